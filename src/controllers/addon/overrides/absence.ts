@@ -1,12 +1,12 @@
-// Missing input never removes overrides: an empty directory may be a new node's or a volume that is not mounted, and a flag may
-// have been forgotten. Pure.
+// Holds the removal of overrides whose directory is empty or omitted, until a user confirms it. The directory may be empty
+// because the node is new or a volume is not mounted, and a user may have forgotten the flag. Pure.
 
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { type Digest, digestOf } from "../../../object/index.ts";
 import type { ActiveFiles } from "./last-good.ts";
 import { isLocal, type Layer, placeOf } from "./layers.ts";
 
-/** The removal of all overrides of a directory, which waits for a confirmation. */
+/** A held removal: all overrides of one directory would be removed, but a user must confirm that first. */
 export interface HeldOverrides {
   readonly digest: Digest;
   readonly reason: string;
@@ -27,7 +27,7 @@ export interface Presence {
 interface Remembered {
   readonly files: ActiveFiles["files"];
   readonly generation: string;
-  /** The `--overrides` that the set was last applied with. */
+  /** The `--overrides` directories that were used when the set was last applied. */
   readonly paths: readonly string[];
 }
 
@@ -57,7 +57,7 @@ export function presenceOf(given: readonly Layer[], { files, generation, paths }
   const local = given.filter(({ id }) => isLocal(id));
   const needed = Math.max(0, ...keysOf(isLocal).map((key) => Number(placeOf(key).id)));
   if (local.length < needed) {
-    // Paths differ between machines, so it is not known which directory is missing: none is read.
+    // Read none of the `--overrides` directories. Paths differ between machines, so we cannot tell which one is missing.
     const unread = unreadLayers(needed, paths);
     const words =
       local.length === 0
@@ -71,8 +71,8 @@ export function presenceOf(given: readonly Layer[], { files, generation, paths }
     if (keys.length === 0 || directory === undefined) continue;
     if (isLocal(id) && isEmpty(directory))
       return { layers: given, held: hold(root, keys, ["the overrides directory is empty", "restore its files"]) };
-    // Git cannot store an empty folder, so an empty one may be an accident. A README in the folder shows that the overrides
-    // were removed on purpose.
+    // Hold the removal if an environment's folder is completely empty. Git cannot store an empty folder, so this may be an
+    // accident. A README in the folder shows that the overrides were removed on purpose.
     if (!isLocal(id) && isEmpty(directory) && directory.ignored.length === 0)
       return { layers: given, held: hold(root, keys, [`${root} is empty`, "restore its files, put a README in it"]) };
   }

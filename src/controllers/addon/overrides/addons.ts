@@ -12,9 +12,9 @@ import { addonAt, matchingAddons } from "../state/addon.ts";
 import { culpritOf, mergeAll, valueAt } from "./merge-all.ts";
 import { isForAddon, mergedOf, type Override, problemIn } from "./override.ts";
 
-/** The add-on directory after the overrides of kind `Addon`. */
+/** The add-on directory after the overrides of kind `Addon` have been merged. */
 export interface OverriddenAddons {
-  /** Without the files of disabled add-ons. */
+  /** The directory's files, except those of disabled add-ons. */
   readonly files: ManifestSnapshot;
   /** The enabled packages, with merged descriptors. */
   readonly found: readonly FoundPackage[];
@@ -26,9 +26,9 @@ export interface OverriddenAddons {
 
 /** How the directory was read. */
 interface AddonsContext {
-  /** See `findPackages`. */
+  /** The names of the packages that have a stored render, by folder. See `findPackages`. */
   readonly known?: ReadonlyMap<string, string>;
-  /** Only a part of the directory is known, so an override without a target is not reported. */
+  /** True if only part of the directory was read. An override that matches no add-on is then not reported. */
   readonly isPartial: boolean;
 }
 

@@ -9,7 +9,7 @@ import { type OverrideFile, parseOverrides } from "./parse.ts";
 
 /** The override files that take effect together. */
 export interface ActiveFiles {
-  /** By key (see `keyOf`), in the order of merging. */
+  /** The files in merge order, by key (see `keyOf`). */
   readonly files: ReadonlyMap<string, OverrideFile>;
   /** The keys of the folders that were mount points. */
   readonly mounts: readonly string[];
@@ -29,7 +29,7 @@ const NONE: ActiveFiles = { files: new Map(), mounts: [] };
  * has an error or is being written, because the override may have moved to that file. The last good files of a layer that is
  * not in `layers` are dropped.
  *
- * @param rejected errors that only merging has revealed
+ * @param rejected errors that an earlier attempt to merge these files has found
  */
 export function readOverrides(
   layers: readonly Layer[],

@@ -13,10 +13,10 @@ export interface Layer {
   readonly directory: ManifestSnapshot | undefined;
 }
 
-/** The id of the first `--overrides` directory. Older releases know only this layer, and store its paths without a prefix. */
+/** The id of the first `--overrides` directory. Older releases support only this layer, so its keys have no id prefix. */
 const FIRST = "1";
 
-/** The layers that a snapshot has files for. */
+/** The layers in a snapshot: the selected environments, then each `--overrides` directory. */
 export function layersOf(snapshot: ManifestSnapshot): readonly Layer[] {
   return [
     ...(snapshot.environments?.selected ?? []).map(({ name, directory }) => ({ ...environmentLayer(name), directory })),

@@ -11,7 +11,7 @@ import {
 import { culpritOf, type MergedTree, mergeAll, valueAt } from "./merge-all.ts";
 import { type Override, problemIn } from "./override.ts";
 
-/** An object after its overrides. */
+/** An object with its overrides merged in. */
 export interface MergedObject {
   readonly manifest: ManifestObject;
   readonly warnings: readonly FileWarning[];

@@ -9,11 +9,11 @@ export type MergeCache = WeakMap<
   { readonly overrides: readonly Override[]; readonly result: MergedObject | Problem }
 >;
 
-/** How overrides find their targets. */
+/** The context for matching overrides to their target objects. */
 interface ObjectsContext {
-  /** Undefined if there is no cluster. An object without a namespace then matches an override in any namespace. */
+  /** Undefined when running without a cluster. An object with no namespace then matches overrides in any namespace. */
   readonly defaultNamespace: string | undefined;
-  /** Only a part of the objects is known, so a missing target is not reported. */
+  /** True if only some of the objects are known. An override that matches no object is then not reported. */
   readonly isPartial: boolean;
   /** The objects of disabled add-ons. An override that targets such an object is not an error. */
   readonly hidden: readonly ManifestObject[];
@@ -73,8 +73,8 @@ function findTargets(
         targetKey(object) === targetKey(override) &&
         (namespace === undefined || (placeOf(object) ?? namespace) === namespace),
     );
-    // An object without a namespace may be cluster-scoped, so only an explicit namespace proves that the targets
-    // differ.
+    // An override without a namespace is ambiguous if it matches objects in different namespaces. At least one match must
+    // set its namespace explicitly, because objects without a namespace may be cluster-scoped.
     const isAmbiguous =
       namespace === undefined &&
       new Set(targets.map(placeOf)).size > 1 &&

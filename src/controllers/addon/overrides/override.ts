@@ -6,7 +6,7 @@ import { DESCRIPTOR_API_VERSION } from "../../../source/index.ts";
 
 /** One document of the overrides directory. */
 export interface Override extends ManifestIdentity {
-  /** Its file is an absolute path, or starts with `_environments/`. */
+  /** Where the override is defined. `origin.file` is an absolute path, or starts with `_environments/`. */
   readonly origin: Origin;
   /** The id of the override's directory. An override in a later directory takes precedence, without a warning. */
   readonly layer: string;
@@ -14,7 +14,7 @@ export interface Override extends ManifestIdentity {
   readonly patch: JsonObject;
   /** True if the override disables its target, false if it re-enables the target. For each target, the last override wins. */
   readonly isDisabling: boolean | undefined;
-  /** The line of a field, or of its nearest parent. */
+  /** The line number of a field. If the field is absent, the line number of its nearest parent. */
   lineOf(path: FieldPath): number;
 }
 
@@ -23,22 +23,25 @@ export function isForAddon({ apiVersion }: ManifestIdentity): boolean {
   return apiVersion === DESCRIPTOR_API_VERSION;
 }
 
-/** Whether the overrides of one target, in the order of merging, leave it disabled. */
+/** Whether a target ends up disabled. `overrides` are the overrides of that target, in merge order. */
 export function isDisabledBy(overrides: readonly Override[]): boolean {
   return overrides.findLast(({ isDisabling }) => isDisabling !== undefined)?.isDisabling === true;
 }
 
-/** The overrides that are merged into a target that is enabled. */
+/** The overrides to merge into an enabled target: all that have a non-empty patch and do not disable the target. */
 export function mergedOf(overrides: readonly Override[]): readonly Override[] {
   return overrides.filter(({ isDisabling, patch }) => isDisabling !== true && Object.keys(patch).length > 0);
 }
 
-/** Group, kind and name. The API version is omitted, so that an override still matches after the add-on changes it. */
+/**
+ * The key that matches an override to its target: group, kind and name. The API version is omitted, so that the override
+ * still matches after the add-on moves to another API version.
+ */
 export function targetKey({ apiVersion, kind, name }: ManifestIdentity): string {
   return `${parseApiVersion(apiVersion).group} ${kind} ${name}`;
 }
 
-/** `Deployment kube-system/coredns` */
+/** Formats a target for messages, such as `Deployment kube-system/coredns`. */
 export function describeTarget({ kind, namespace, name }: ManifestIdentity): string {
   return `${kind} ${namespace === undefined ? "" : `${namespace}/`}${name}`;
 }
@@ -59,13 +62,13 @@ export function problemAt(override: Override, path: FieldPath, message: string):
   return overrideProblem(place, `${describeTarget(override)}: ${message}`);
 }
 
-/** The problem for an error that merging an override has thrown. */
+/** Converts an error that was thrown while merging an override into a `Problem`. */
 export function mergeProblem(override: Override, error: unknown): Problem {
   if (!isKeelsonError(error, "InvalidManifest")) throw error;
   return problemIn(override, error.message);
 }
 
-/** As {@link problemAt}, for a message that starts with the path of its field. */
+/** Like {@link problemAt}, but takes the field's path from the start of `message`. */
 export function problemIn(override: Override, message: string): Problem {
   const named = [...fieldsOf(override.patch)].filter(({ path }) => startsWithPath(message, path));
   return problemAt(override, named.at(-1)?.path ?? [], message);

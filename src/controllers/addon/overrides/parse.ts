@@ -100,8 +100,8 @@ function withoutSwitch({ annotations, ...rest }: JsonObject): JsonObject {
 }
 
 /**
- * Reports a field that has no value. YAML reads a file that was cut off after `spec:` as `spec: null`, which would remove
- * the whole spec.
+ * Reports a field that has no value, because the file may be truncated. YAML reads a file that ends after `spec:` as `spec:
+ * null`, and merging that would remove the whole spec.
  */
 function valuelessField(override: Override, { text, firstLine }: Document): Problem | undefined {
   const nulls = [...fieldsOf(override.patch)].filter(({ value }) => value === null);

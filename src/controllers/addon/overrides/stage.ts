@@ -25,7 +25,7 @@ export interface OverrideStagePorts {
     take(files: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void>;
   };
   readonly defaultNamespace: string;
-  /** The source is a single file of the set. */
+  /** True if the source is a single file, and so contains only part of the set. */
   readonly isPartial: boolean;
   /** See `SetOptions.usesStoredOverrides`. */
   readonly usesStored?: boolean | undefined;
@@ -33,25 +33,25 @@ export interface OverrideStagePorts {
 
 /** What the status records about the overrides, and whether the source may be used. */
 export interface TakeContext {
-  /** The `--overrides` that the set was last applied with. */
+  /** The `--overrides` directories that were used when the set was last applied. */
   readonly paths: readonly string[];
-  /** The digest of the copy in the cluster. If the override files have the same digest, the copy is not read. */
+  /** The digest of the overrides stored in the cluster. If the local files have the same digest, that copy is not read. */
   readonly storedDigest?: string | undefined;
   /** The source must not be used, so all overrides stay as they are. */
   readonly isRefused: boolean;
 }
 
-/** The add-on directory with its renders and overrides. */
+/** The add-on directory after rendering its packages and merging the overrides. */
 interface Overridden {
   readonly snapshot: ManifestSnapshot;
-  /** The digest of the overrides of objects, regardless of which files contain them; undefined if there are none. */
+  /** A digest of the overrides that target objects. It ignores which file each is in. Undefined if there are none. */
   readonly digest: Digest | undefined;
-  /** Whether an override has switched anything off. */
+  /** Whether an override has disabled an add-on or an object. */
   readonly hasDisabled: boolean;
   /** The add-ons that have an override from a file with an error. */
   readonly stale: ReadonlySet<string>;
   readonly held: HeldOverrides | undefined;
-  /** The directories that take effect. */
+  /** The override directories in use. */
   readonly roots: readonly string[];
 }
 
@@ -66,7 +66,7 @@ export class OverrideStage {
   readonly #cache: MergeCache = new WeakMap();
   readonly #writes: Limiter = new Limiter(1);
   #lastGood: ActiveFiles | undefined;
-  /** Changes whenever the overrides are all removed, so that a confirmation removes them only once. */
+  /** Part of a held removal's digest. It changes after each confirmed removal, so that a confirmation works only once. */
   #generation = "";
   /** The environments that the last good files belong to. */
   #environment: readonly string[] = [];
@@ -74,7 +74,7 @@ export class OverrideStage {
     | (Presence & { readonly read: ReadOverrides; readonly addons: OverriddenAddons; readonly isBlocked: boolean })
     | undefined;
   #rejected: { readonly files: string; readonly problems: readonly Problem[] } | undefined;
-  /** The stored copy was not read, because the status shows that it has the active files. */
+  /** True if reading the stored copy was skipped, because its digest in the status matches the active files. */
   #isCopyCurrent = false;
   #storedDigest: string | undefined;
   #isLoaded = false;
@@ -85,7 +85,7 @@ export class OverrideStage {
     this.#ports = ports;
   }
 
-  /** A directory has an error, and there is no earlier version to use instead. Nothing may be applied. */
+  /** True if an overrides directory has an error and there is no last good version to use. Nothing may then be applied. */
   get isBlocked(): boolean {
     return this.#taken?.isBlocked ?? true;
   }
@@ -95,7 +95,7 @@ export class OverrideStage {
     return this.#loadError ?? this.#saveError;
   }
 
-  /** The digest of the files that the cluster's copy is known to have. */
+  /** The digest of the override files stored in the cluster, if it is known. */
   get storedDigest(): string | undefined {
     return this.#storedDigest;
   }
@@ -105,12 +105,15 @@ export class OverrideStage {
     return this.#taken?.read.overrides.filter((each) => isForAddon(each) && each.name === addon) ?? [];
   }
 
-  /** Called when a term begins, because another leader may have stored other files. */
+  /**
+   * Makes the next `take` reload the stored copy. Call it when a leadership term begins: another leader may have changed
+   * the copy.
+   */
   reset(): void {
     this.#isLoaded = false;
   }
 
-  /** Accepts the removal that is held. The next {@link take} carries it out. */
+  /** Confirms the held removal of overrides. The next {@link take} removes them. */
   confirmRemoval(): void {
     const [held, lastGood] = [this.#taken?.held, this.#lastGood];
     if (held === undefined || lastGood === undefined) return;
@@ -134,8 +137,8 @@ export class OverrideStage {
     const environment = isMissing ? this.#environment : (files.environments?.selected ?? []).map(({ name }) => name);
     const presence = this.#presence(files, context);
     const { layers, held } = presence;
-    // An error in the add-on directory may hide the target of an override. In that case, rejected override files stay
-    // rejected until the overrides change.
+    // Keep earlier rejections of override files if the add-on directory is incomplete or has an error, unless the overrides
+    // have changed. An override's target may be missing in that state, so a bad override would look valid.
     const mayHideTargets = isPartial || files.problems.length + files.blank.size > 0;
     const seen = JSON.stringify(
       layers.map(({ directory }) => [...(directory?.nested ?? [])].map(([path, { digest }]) => [path, digest])),
@@ -149,7 +152,8 @@ export class OverrideStage {
     // After a change of environment, the last good files of the previous environment must not be used as a fallback.
     const isNew = environment.join() !== this.#environment.join();
     const unproven = this.#lastGood === undefined ? layers : layers.filter(({ id }) => isNew && !isLocal(id));
-    // The loop ends, because each repetition rejects at least one more file.
+    // Merge, reject the changed files that fail to merge, and repeat. The loop ends because each repetition rejects at
+    // least one more file.
     for (;;) {
       const read = readOverrides(layers, this.#lastGood, [...absence, ...rejected]);
       const addons = overrideAddons(files, read.overrides, { known: packages.known, isPartial });
@@ -166,7 +170,7 @@ export class OverrideStage {
     }
   }
 
-  /** The result for the packages' current renders; undefined before the first {@link take}. */
+  /** Merges the overrides into the objects, using the packages' current renders. Undefined before the first {@link take}. */
   merge(): Overridden | undefined {
     if (this.#taken === undefined) return undefined;
     const {
@@ -209,7 +213,7 @@ export class OverrideStage {
   }
 
   /**
-   * Applies the active overrides to objects that are not in the directory. Omits those that are disabled or fail to
+   * Applies the active overrides to objects that do not come from the directory. Omits objects that are disabled or fail to
    * merge.
    */
   mergeInto(objects: readonly ManifestObject[]): readonly ManifestObject[] {
@@ -223,7 +227,8 @@ export class OverrideStage {
   async save(signal: AbortSignal, isLost = false): Promise<void> {
     const write = async (): Promise<void> => {
       if (this.#isCopyCurrent && !isLost) return;
-      // If a file has an error, do not overwrite a stored copy that has not been read: it may have a newer good version.
+      // Skip the write if a file has an error and we have not read the stored copy yet. That copy may contain a newer good
+      // version of the file.
       if (this.#lastGood === undefined || (!this.#isLoaded && this.#taken?.read.problems.length !== 0)) return;
       const { files, mounts } = this.#lastGood;
       const stored = {
@@ -267,8 +272,8 @@ export class OverrideStage {
   }
 
   /**
-   * Loads the stored copy, unless its digest matches the current files. This way, using an environment adds no request to a
-   * pass in which nothing has changed.
+   * Loads the stored copy, unless its digest matches the current files. Skipping the load saves an API request in every
+   * pass in which the environment's overrides are unchanged.
    */
   async #loadIfNeeded(
     given: readonly Layer[],

@@ -1,5 +1,5 @@
-// A rollback changes an add-on's active version. The status ConfigMap records the revision, so that it stays active after
-// the pin ends and after a restart.
+// After a rollback, an add-on's active version comes from a stored revision. The status ConfigMap records that revision, so
+// that it stays active after the pin ends and after a restart.
 import * as v from "valibot";
 import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "./identity.ts";
@@ -7,8 +7,8 @@ import { type OwnConfigMap, writeOwn } from "./own-config-map.ts";
 import { STATUS_KEY } from "./saved-state.ts";
 
 /**
- * An add-on whose active version is a revision; "" stands for all other add-ons. `isAutomatic`: no user has reviewed
- * the rollback.
+ * An add-on whose active version comes from a stored revision. The add-on name "" means all add-ons without their own
+ * entry. `isAutomatic` is true if no user has reviewed the rollback.
  */
 export type ActiveRevision = readonly [addon: string, revision: number, isAutomatic: boolean];
 
@@ -42,8 +42,8 @@ const REPORT = v.pipe(
 );
 
 /**
- * Whether the last leader ran an older release, which ignores active revisions and so has applied other versions. Such a
- * release is recognised by its status, in which no add-on has a `stage`.
+ * Whether the last leader ignored the active revisions and applied other versions, because it ran an older release. We
+ * detect an older release from the status that it wrote: no add-on there has a `stage`.
  */
 export function wereIgnored(status: OwnConfigMap | undefined): boolean {
   const report = activeRevisionsOf(status).length === 0 ? undefined : v.safeParse(REPORT, status?.data[STATUS_KEY]);

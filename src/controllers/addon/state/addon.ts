@@ -9,14 +9,17 @@ export interface Addon {
   /** `calico`, `dns/` or `web.yaml`: see `addonOf`. */
   readonly name: string;
   readonly kind: "package" | "folder" | "file";
-  /** Relative to the directory; absent for a package that was removed. */
+  /** The path relative to the add-on directory. Absent for a package that was removed. */
   readonly path?: string;
 }
 
 /** The packages of a directory. */
 type Located = readonly { readonly name: string; readonly folder: string }[];
 
-/** The add-on of this name. A package's name has neither a slash nor a dot. */
+/**
+ * Builds an `Addon` from its name. The name shows the kind: a folder ends in a slash, a file has a dot, a package has
+ * neither.
+ */
 export function addonNamed(name: string, packages: Located): Addon {
   const found = packages.find((each) => each.name === name);
   if (found !== undefined) return { name, kind: "package", path: found.folder };
@@ -37,12 +40,12 @@ export function isAddonFile(file: string): boolean {
   return file !== "" && !file.startsWith("/") && !isEnvironmentPath(file);
 }
 
-/** `dns` for `dns/` and `dns.yaml`. */
+/** An add-on's name without the trailing slash or file extension: `dns` for both `dns/` and `dns.yaml`. */
 export function shortAddonName(name: string): string {
   return name.replace(/\/$|\.(?:ya?ml|json)$/i, "");
 }
 
-/** The add-ons that a user may mean, sorted: the one with exactly this name, or else those with this short name. */
+/** The add-ons that match a name typed by a user, sorted. An exact match wins; otherwise short names are compared. */
 export function matchingAddons(text: string, names: ReadonlySet<string>): readonly string[] {
   const wanted = text.replace(/^\.\//, "");
   if (names.has(wanted)) return [wanted];

@@ -12,7 +12,10 @@ import { namesOf } from "./identity.ts";
 const names = namesOf("");
 const TOOLING = "keelson/v1";
 
-/** A mock cluster with this parent, and a keeper that has read it. `writes` records the kinds that each write lists. */
+/**
+ * Creates a mock cluster that contains `parent`, and a keeper that has read it. `writes` records the kinds listed in each
+ * write of the parent.
+ */
 async function setUp(parent: KubeObject | undefined) {
   let stored = parent;
   const writes: string[] = [];

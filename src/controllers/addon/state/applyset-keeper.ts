@@ -39,9 +39,9 @@ type Followed = Pick<Engine, "desired" | "objects" | "status" | "isBusy">;
 
 /** The parent's field manager. kubectl uses `kubectl-applyset`. */
 const MANAGER = "keelson-applyset";
-/** The add-ons wait at most this long for a write of the parent. */
+/** How long applying the add-ons may be delayed by a write of the parent. */
 const WRITE_WITHIN_MS = 5_000;
-/** The time between checks, each of which iterates over all objects. */
+/** The minimum time between checks of the parent. Each check iterates over all objects. */
 const CHECK_INTERVAL_MS = 1_000;
 const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 
@@ -63,9 +63,9 @@ export class ApplySetKeeper implements Membership {
   #isRefused = false;
   #engine: Followed | undefined;
   #signal: AbortSignal | undefined;
-  /** The set that is taking effect, or has taken effect. */
+  /** The desired set last passed to `declaring`. The engine may not be using it yet. */
   #declaring: DesiredSet | undefined;
-  /** The set whose members exactly match the parent's inventory. */
+  /** The desired set for which the parent lists exactly the right kinds and namespaces, and so needs no further check. */
   #exactFor: DesiredSet | undefined;
   #turn: Promise<void> = Promise.resolve();
 
@@ -82,7 +82,7 @@ export class ApplySetKeeper implements Membership {
     });
   }
 
-  /** True if the parent cannot be used, so that no object is labelled as a member. Once true, it stays true. */
+  /** True if the parent cannot be used. No object is then labelled as a member. Once true, it stays true. */
   get isRefused(): boolean {
     return this.#isRefused;
   }
@@ -92,7 +92,7 @@ export class ApplySetKeeper implements Membership {
     return this.#problem;
   }
 
-  /** Reads the parent before anything depends on it. Rejects if the API server does not respond. */
+  /** Reads the parent. Call this before using the keeper. Rejects if the API server does not respond. */
   async open(signal: AbortSignal): Promise<void> {
     try {
       await this.#read(signal);
@@ -103,8 +103,8 @@ export class ApplySetKeeper implements Membership {
   }
 
   /**
-   * Called when a term begins. Reads the parent again, because another leader may have written it, and adds the
-   * engine's desired objects.
+   * Called when a leadership term begins. Rereads the parent, because another leader may have written it. Then adds the
+   * kinds and namespaces of the engine's desired objects to the parent.
    */
   async begin(engine: Followed, signal: AbortSignal): Promise<void> {
     this.#engine = engine;
@@ -117,7 +117,7 @@ export class ApplySetKeeper implements Membership {
     });
   }
 
-  /** Adds a new set's members to the parent. The set takes effect when this resolves. */
+  /** Adds the kinds and namespaces of a new desired set to the parent. The set takes effect after this call resolves. */
   async declaring(desired: DesiredSet): Promise<void> {
     this.#declaring = desired;
     await this.#inTurnOrLater((soon) => this.include(inventoryOf(membersOf(desired)), soon));
@@ -141,7 +141,7 @@ export class ApplySetKeeper implements Membership {
     if (this.#engine !== undefined && this.#engine.desired !== this.#exactFor) this.#burst.changed();
   }
 
-  /** Narrows the parent to the current members, if no work is pending. */
+  /** Removes kinds and namespaces that no longer have members from the parent, if the engine has no pending work. */
   async settled(): Promise<void> {
     await this.#inTurnOrLater((soon) => this.#narrow(soon));
   }
@@ -178,16 +178,16 @@ export class ApplySetKeeper implements Membership {
     if (engine === undefined || engine.isBusy) return;
     const { desired } = engine;
     const isComing = this.#declaring !== undefined && this.#declaring !== desired;
-    // Do not narrow the parent for an empty set: a missing directory does not prove that any object was removed.
+    // Remove nothing from the parent if the set is empty: a missing directory does not prove that any object was removed.
     if (isComing || desired.isEmpty) return;
     const { isSynced, pending, waiting, failures, unavailable } = engine.status();
     if (!isSynced || pending + waiting.length + failures.size + unavailable.size > 0) {
-      // An earlier write of the parent may have failed, so retry it.
+      // The engine has not converged, so only add to the parent. This retries any earlier write that failed.
       await this.include(inventoryOf(membersOf(desired)), signal);
       return;
     }
     const own = inventoryOf(membersOf(desired));
-    // A held object remains a member for as long as it exists.
+    // Include the live objects that we applied: an object whose prune is held remains a member while it exists.
     const live = [...engine.objects].flatMap((row) => (row.live?.hasApplyEntry === true ? [row.live.ref] : []));
     const exact = unionOf(own, inventoryOf(live));
     await this.#write(exact, signal);

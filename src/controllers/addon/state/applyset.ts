@@ -8,15 +8,15 @@ import {
 } from "../../../object/index.ts";
 import { KUBE_SYSTEM, type SetNames } from "./identity.ts";
 
-// The format follows kubectl's code (pkg/cmd/apply/applyset.go), which differs from KEP-3659 in the domain, the form of
-// the id, and the location of the tooling.
+// The format follows kubectl's code (pkg/cmd/apply/applyset.go) rather than KEP-3659. The two differ in the domain of the
+// keys, the format of the id, and where the tool's name is stored.
 
-/** Label of a parent: its own id. */
+/** The label that contains a parent's ApplySet id. */
 export const APPLYSET_ID_LABEL = "applyset.kubernetes.io/id";
-/** Annotation of a parent: `NAME/VERSION` of the one tool that may change it. */
+/** The annotation that names the only tool allowed to change a parent, as `NAME/VERSION`. */
 export const TOOLING_ANNOTATION = "applyset.kubernetes.io/tooling";
 const GROUP_KINDS_ANNOTATION = "applyset.kubernetes.io/contains-group-kinds";
-/** The deprecated annotation, which lists plurals. */
+/** The deprecated annotation, which lists plural resource names instead of kinds. */
 const GROUP_RESOURCES_ANNOTATION = "applyset.kubernetes.io/contains-group-resources";
 const NAMESPACES_ANNOTATION = "applyset.kubernetes.io/additional-namespaces";
 
@@ -48,8 +48,8 @@ export function applySetId({ name, namespace, kind, group }: ObjectRef): string 
 }
 
 /**
- * The parent of a Keelson set. Its namespace is part of the id on every member. Its content never controls what Keelson
- * applies.
+ * The ApplySet parent of a Keelson set. The id in every member's label depends on the parent's namespace. Keelson never
+ * uses the parent's content to decide what to apply.
  */
 export function parentRefOf({ applySetConfigMap }: SetNames): ObjectRef {
   return { group: "", kind: "ConfigMap", namespace: KUBE_SYSTEM, name: applySetConfigMap };

@@ -1,5 +1,5 @@
-// Writes to the control ConfigMap. Entries are found by their target, not their key, so hand-written and invalid
-// entries can be removed too.
+// Functions that write to the control ConfigMap. They find entries by target instead of by key, so that they can also
+// remove hand-written and invalid entries.
 
 import type { KubeClient } from "../../../kube/index.ts";
 import type { Digest } from "../../../object/index.ts";
@@ -24,7 +24,7 @@ import {
 import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "./own-config-map.ts";
 
-/** The author of a request. `at` is RFC 3339. */
+/** Who made a request, when and why. `at` is RFC 3339. */
 export interface Statement {
   readonly by: string;
   readonly at: string;
@@ -32,7 +32,7 @@ export interface Statement {
   readonly signal: AbortSignal;
 }
 
-/** Entries by key; `null` removes one. */
+/** Changes to the ConfigMap, by key. A `null` value removes the entry. */
 type Entries = Readonly<Record<string, object | null>>;
 
 const AUTOMATIC = "Keelson";
@@ -49,10 +49,10 @@ export function writeConfirmation(
   return request({ client, signal }, names, { [CONTROL_KEYS.confirmation]: { digest, at, by, shown } });
 }
 
-/** A user's rollback. Without an add-on it is one of the whole set. */
+/** A rollback that a user requests. If `addon` is not set, the whole set is rolled back. */
 export interface PinRequest extends Statement, Pick<Pin, "revision" | "objects"> {
   readonly addon?: string | undefined;
-  /** The add-on's other names, from renames. Pins under these names are removed. */
+  /** Other names that the add-on has had. Pins under these names are removed. */
   readonly aliases?: readonly string[];
 }
 
@@ -97,12 +97,12 @@ export function writePackageRequest(
     readonly release?: string | undefined;
   },
 ): Promise<void> {
-  // A folder's name is not a valid ConfigMap key.
+  // Encode the name for a retry: the add-on may be a folder, and a folder's name is not a valid ConfigMap key.
   const key = kind === "retry" ? addonKey(kind, value.addon) : `${kind}.${value.addon}.json`;
   return request({ client, signal }, names, { [key]: value });
 }
 
-/** Pauses writes to a target. Another pause of the same target is replaced. */
+/** Pauses writes to a target. Replaces any existing pause of the same target. */
 export async function writePause(
   client: KubeClient,
   names: SetNames,
@@ -169,8 +169,8 @@ export function writeAutomaticPin(
 }
 
 /**
- * Ends an automatic pin, unless a user has replaced it. The inputs that it rejected stay blocked, except `tried`, which
- * is applied now.
+ * Ends an automatic pin, unless a user has replaced the pin. The pin's rejected inputs stay blocked, except `tried`, the
+ * input that is about to be applied.
  */
 export function endAutomaticPin(
   term: Term,
@@ -191,8 +191,8 @@ export function endAutomaticPin(
 }
 
 /**
- * Returns undefined for a list that is too long for the ConfigMap. Without the list, a pin covers the objects of its
- * revision.
+ * Returns `objects`, or undefined if the list is too long for the ConfigMap. A pin that is stored without the list covers
+ * the objects in the pinned revision.
  */
 function ifStorable(objects: readonly string[] | undefined): readonly string[] | undefined {
   return objects !== undefined && objects.length <= MAX_COVERED ? objects : undefined;
@@ -227,7 +227,7 @@ async function request({ client, signal }: Term, names: SetNames, entries: Entri
   await writeOwn(client, names.controlConfigMap, { data: encode(entries), manager: `${names.manager}-cli`, signal });
 }
 
-/** Rejects with `Conflict` if a user writes at the same time. */
+/** Reads the control ConfigMap and writes the entries that `change` returns. Rejects with `Conflict` on a concurrent write. */
 async function compareAndSwap(
   { client, signal }: Term,
   { controlConfigMap, manager }: SetNames,

@@ -6,7 +6,10 @@ import { digestOf, type ObjectRef, refKey } from "../../../object/index.ts";
 import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, watchOwn } from "./own-config-map.ts";
 
-/** The keys of the control ConfigMap. Those that end in a dot are prefixes: each entry has its own key, so writers never collide. */
+/**
+ * The keys of the control ConfigMap. A value that ends in a dot is a key prefix. Each entry with that prefix gets its own
+ * key, so that writers do not overwrite each other.
+ */
 export const CONTROL_KEYS = {
   confirmation: "prune-confirm.json",
   setPin: "hold.json",
@@ -21,8 +24,8 @@ export const CONTROL_KEYS = {
 } as const;
 
 /**
- * Groups of finding ids, each with the objects that the user saw those findings for. An object is named by its uid, or by
- * its kind and add-on if it was only counted.
+ * The prune findings that a user saw when confirming. Each entry pairs finding ids with the objects that had those
+ * findings. An object is identified by its uid, or by its kind and add-on if the report showed only a count.
  */
 export type ShownList = readonly (readonly [ids: readonly string[], items: readonly string[]])[];
 
@@ -36,48 +39,48 @@ export interface Confirmed {
 
 /** The requests to the leader from users and from automatic rollback. Times are milliseconds since the epoch. */
 export interface Control {
-  /** The digest of the held list that a user has confirmed. */
+  /** A user's confirmation of held deletions or changes. */
   readonly confirmation: (Authored & Confirmed) | undefined;
   /** The pin of the whole set. */
   readonly setPin: Pin | undefined;
   /** The pins of single add-ons. They take precedence over `setPin`. */
   readonly pins?: readonly Pin[];
   /**
-   * A rollback that was imported from an older release's state in kube-system. It only suspends writes, and applies
-   * nothing.
+   * A rollback that was imported from an older release's state in kube-system. Keelson suspends writes because of it, but
+   * does not apply its revision.
    */
   readonly suspended?: Pin | undefined;
   /** Who ended the last pin. */
   readonly resumed: Authored | undefined;
   readonly pauses: readonly Pause[];
-  /** By add-on. */
+  /** The versions that were rolled back automatically, by add-on. */
   readonly rejected?: ReadonlyMap<string, Rejections>;
-  /** By add-on. */
+  /** The retry, refresh and adopt requests, by add-on. */
   readonly packages?: ReadonlyMap<string, PackageRequests>;
-  /** The cluster's environment, as `--environment` names it. */
+  /** The cluster's environment, in the format of the `--environment` flag. */
   readonly environment?: string;
   readonly invalid: readonly InvalidEntry[];
 }
 
 /** The versions of one add-on that were rolled back automatically. */
 export interface Rejections {
-  /** Their input digests, oldest first. */
+  /** The input digests of the rejected versions, oldest first. */
   readonly rejected: readonly string[];
-  /** The input digests that no user has allowed again with `keelson resume`. */
+  /** The rejected input digests that are still blocked, because no user has allowed them with `keelson resume`. */
   readonly barred?: readonly string[];
-  /** The digests of their objects. */
+  /** For each rejected version, the digest of its objects. */
   readonly versions?: readonly string[];
 }
 
-/** The target of an entry, as far as it can be read even if the entry is invalid. */
+/** The kind and target of a control entry. They are extracted on a best-effort basis, even from an invalid entry. */
 export interface EntrySubject {
   readonly key: string;
   readonly kind: "pin" | "rejected" | "pause" | "other";
-  /** Undefined for the whole set, or if it cannot be read. */
+  /** Undefined if the entry applies to the whole set, or if its target cannot be parsed. */
   readonly target: PauseTarget | undefined;
 }
 
-/** An entry that cannot be parsed. The add-ons that it may concern keep their active version: see `decide`. */
+/** An entry that cannot be parsed. Any add-on that the entry might apply to keeps its active version: see `decide`. */
 export interface InvalidEntry extends EntrySubject {
   readonly message: string;
 }
@@ -88,11 +91,14 @@ export interface PackageRequests {
   readonly retry?: number;
   /** The time of the last `keelson refresh`. */
   readonly refresh?: number;
-  /** The last `keelson adopt helm/NAME`. `release` is the uid of the Secret of the accepted revision. */
+  /**
+   * The last `keelson adopt helm/NAME`. `release` is the uid of Helm's Secret for the release revision that the user
+   * accepted.
+   */
   readonly adopt?: { readonly at: number; readonly release: string };
 }
 
-/** The author of an entry, and its time (0 if it has none). */
+/** Who wrote an entry, and when. `at` is 0 if the entry has no time. */
 export interface Authored {
   /** The self-reported name of the author. The API server does not record which user wrote an object. */
   readonly by: string;
@@ -111,8 +117,8 @@ export interface Pin extends Authored {
    */
   readonly rejected?: readonly string[];
   /**
-   * The keys of the objects that an add-on's pin covers, even if they later move to another file or add-on. Earlier
-   * releases omit this field.
+   * The keys of the objects that an add-on's pin covers. The objects stay pinned even if they later move to another file or
+   * add-on. Earlier releases omit this field.
    */
   readonly objects?: readonly string[];
   /** For an automatic rollback: the shortened digests of the rejected version's objects. */
@@ -131,7 +137,7 @@ export interface Pause extends Authored {
   readonly target: PauseTarget;
   readonly until: number;
   readonly reason: string | undefined;
-  /** The keys of the objects that the folder or file declared when it was paused. They identify the target after a rename. */
+  /** The keys of the objects that the folder or file declared when it was paused. Used to find the target after a rename. */
   readonly objects?: readonly string[] | undefined;
 }
 
@@ -181,7 +187,7 @@ export function parseControl(own: Pick<OwnConfigMap, "data" | "writers"> | undef
   };
 }
 
-/** A missing control ConfigMap. */
+/** The result of parsing a control ConfigMap that does not exist. */
 export const EMPTY_CONTROL: Control = {
   confirmation: undefined,
   setPin: undefined,
@@ -201,7 +207,7 @@ export function subjectOf(key: string, text: string): EntrySubject {
   return { key, kind, target: target?.kind === "addon" ? target : undefined };
 }
 
-/** Whether an entry is about this target. If the entry's text names no target, its ConfigMap key is compared instead. */
+/** Whether an entry targets `wanted`. If the entry's value names no target, its ConfigMap key is compared instead. */
 export function isAbout({ key, kind, target }: EntrySubject, wanted: PauseTarget): boolean {
   if (target !== undefined) return target.kind === wanted.kind && targetId(target) === targetId(wanted);
   if (kind === "pause") return key === pauseKey(wanted);
@@ -251,7 +257,7 @@ const WANTED: Readonly<Record<string, string>> = {
 const JSON_TEXT = v.pipe(v.string(), v.parseJson());
 const TEXTS = v.array(v.string());
 const TIME = v.pipe(v.string(), v.transform(Date.parse), v.number());
-/** A malformed optional text, such as the reason, does not invalidate its entry. */
+/** An optional text field, such as the reason. A malformed value is ignored and does not make the entry invalid. */
 const REMARK = v.fallback(v.undefinedable(v.pipe(v.string(), v.nonEmpty())), () => undefined);
 const AUTHOR = v.object({ by: REMARK, at: v.fallback(TIME, 0) });
 const CONFIRMATION = v.object({
@@ -317,18 +323,21 @@ function claimOf(name: string): string {
 }
 
 /**
- * A confirmation expires, because it is for the list that a user has just seen. The same objects may be held again
- * months later for another reason.
+ * How long a confirmation is valid. It must expire because it applies only to the list that the user has just seen: the
+ * same objects may be held again months later for another reason.
  */
 const CONFIRMED_FOR_MS = 3_600_000;
 
-/** The digest that is confirmed at `now` (wall clock, milliseconds). */
+/** The confirmed digest, or undefined if there is none or it has expired. `now` is in milliseconds since the epoch. */
 export function confirmedDigest(control: Control, now: number): string | undefined {
   const { confirmation } = control;
   return confirmation !== undefined && now - confirmation.at < CONFIRMED_FOR_MS ? confirmation.digest : undefined;
 }
 
-/** The entries of an untrusted control ConfigMap that can only suspend writes: its pauses, and its rollback as a suspension. */
+/**
+ * Extracts the entries that are safe to import from an untrusted control ConfigMap, because they can only stop writes.
+ * Pauses are copied, and a rollback is converted to a suspension.
+ */
 export function suspendingEntries({ data }: OwnConfigMap): Readonly<Record<string, string>> {
   const pauses = Object.fromEntries(Object.entries(data).filter(([key]) => key.startsWith(CONTROL_KEYS.pause)));
   const pin = data[CONTROL_KEYS.setPin];
@@ -337,12 +346,12 @@ export function suspendingEntries({ data }: OwnConfigMap): Readonly<Record<strin
 
 /** The callbacks of {@link watchControl}. */
 export interface ControlListener {
-  /** Undefined: the ConfigMap was deleted. */
+  /** Called with the ConfigMap's content, or with undefined if the ConfigMap was deleted. */
   onControl(own: OwnConfigMap | undefined): void;
   onUnavailable(error: KeelsonError): void;
 }
 
-/** Reports the control ConfigMap, now and after each change, until `signal` fires. */
+/** Calls `listener` with the control ConfigMap, now and after each change, until `signal` aborts. */
 export async function watchControl(
   on: { readonly client: KubeReader; readonly clock: Clock; readonly names: SetNames },
   listener: ControlListener,

@@ -1,4 +1,4 @@
-// The control ConfigMap remembers a cluster's environment, so every daemon sees a change at once.
+// A cluster's environment is stored in the control ConfigMap, so that every daemon sees a change immediately.
 
 import type { Term } from "../../../runtime/index.ts";
 import { CONTROL_KEYS } from "./control.ts";
@@ -14,8 +14,8 @@ export function formatEnvironment(environment: Environment): string {
 }
 
 /**
- * The inverse of {@link formatEnvironment}. A name that was mistyped in a manual edit is reported as a missing
- * environment.
+ * The inverse of {@link formatEnvironment}. Names are not validated here: a typo from a manual edit is later reported as a
+ * missing environment.
  */
 export function parseEnvironment(text: string | undefined): Environment | undefined {
   if (text === undefined) return undefined;

@@ -27,7 +27,7 @@ export interface MovePorts {
 /** The state that an older release left in kube-system. */
 export interface FormerState {
   readonly state: SavedState | undefined;
-  /** See `suspendingEntries`. */
+  /** The entries to import from the old control ConfigMap. See `suspendingEntries`. */
   readonly control: Readonly<Record<string, string>>;
 }
 
@@ -116,8 +116,8 @@ function formerNames(names: SetNames): SetNames {
 }
 
 /**
- * Imports only the holds: held objects stay held, and no confirmation is carried over. If the older release read the
- * same directory, it counts as the same source, so a file that is removed with the upgrade is a normal removal.
+ * Extracts the held prunes from an older release's state. Confirmations are not imported. If the older release read the
+ * same directory, we treat that directory as the same source, so a file removed during the upgrade is pruned normally.
  */
 function holdsOf(stored: OwnConfigMap, path: string | undefined): SavedState | undefined {
   const state = decodeState(stored.data[STATE_KEY]);

@@ -14,12 +14,15 @@ const ANSWER = "keelson.dev/answer";
 /** How long a running owner may take to answer a challenge. */
 const ANSWER_WITHIN_MS = 5_000;
 /**
- * The timeout for an owner in the same leadership term. It is shorter because the add-ons are waiting, and that owner is
- * nearly always this instance's previous process, from before a restart.
+ * How long an owner from the same leadership term may take to answer. This timeout is shorter, because the wait delays the
+ * add-ons and the owner is nearly always this instance's own process from before a restart.
  */
 const TWIN_ANSWERS_WITHIN_MS = 1_000;
 const POLL_INTERVAL_MS = 200;
-/** A waiting instance challenges again after this time, because an owner that was killed never releases its claim. */
+/**
+ * How long a waiting instance waits before it challenges again. It must retry, because a killed owner never releases its
+ * claim.
+ */
 const ASK_AGAIN_MS = 15_000;
 
 /** The election that made an instance the leader. Two terms of one Lease never overlap. */
@@ -42,10 +45,10 @@ export interface GuardOptions {
 }
 
 /**
- * Prevents two instances from managing the same set. Leader election only covers instances in the same election: a
- * static Pod and a Deployment use different Leases, a single pass on the leader's host also counts as leader, and some
- * instances have no election. So the status ConfigMap names the owner. A new instance writes a challenge there, which a
- * running owner sees through its watch and answers. Nothing is written in steady state.
+ * Prevents two instances from managing the same set. Leader election is not enough: a static Pod and a Deployment use
+ * different Leases, a single pass on the leader's host also counts as leader, and some instances run without an election.
+ * The status ConfigMap therefore records which instance owns the set. A new instance writes a challenge to that ConfigMap.
+ * If the owner is running, it sees the challenge through its watch and answers. Nothing is written in steady state.
  */
 export class InstanceGuard {
   readonly #options: GuardOptions;
@@ -98,13 +101,13 @@ export class InstanceGuard {
     }
   }
 
-  /** Whether the status ConfigMap names an owner, which may have stopped. */
+  /** Whether the status ConfigMap names an owner. Does not check that the owner is still running. */
   async isClaimed(signal: AbortSignal): Promise<boolean> {
     const { client, names } = this.#options;
     return ownerOf(await readOwn(client, names.statusConfigMap, signal)) !== undefined;
   }
 
-  /** Resolves once no running owner responds to a challenge. Calls `onRefused` for each response until then. */
+  /** Repeats the challenge until no owner answers. Calls `onRefused` each time an owner does answer. */
   async untilFree(onRefused: (error: KeelsonError) => void, signal: AbortSignal): Promise<void> {
     for (;;) {
       try {
@@ -123,7 +126,8 @@ export class InstanceGuard {
     const owner = ownerOf(own);
     const challenger = own.annotations[CHALLENGE];
     if (owner !== undefined && owner !== instance) {
-      // If the owner is in another term of the same Lease, leader election decides which instance stops.
+      // Do not call `onLost` if the owner uses our Lease in another term: leader election will stop one of the two
+      // instances.
       if (!this.#isOfAnotherTerm(own))
         onLost(new KeelsonError("AnotherInstance", `instance ${owner} took over while this one was not responding`));
     } else if (challenger !== undefined && challenger !== instance && own.annotations[ANSWER] !== challenger) {

@@ -7,7 +7,7 @@ import {
   PACKAGE_LABEL,
 } from "../../../object/index.ts";
 
-/** The names of Keelson's own objects for one set. `set` is "" for the default set, and otherwise a DNS label. */
+/** The names of Keelson's own objects for one set. `set` is "" for the default set, and a DNS label for any other set. */
 export interface SetNames {
   /** The field manager for server-side apply. */
   readonly manager: string;
@@ -53,10 +53,10 @@ export function hostOf(instance: string): string {
   return instance.replace(/_.*/s, "");
 }
 
-/** Label of every member of an ApplySet: the id of its parent. */
+/** The label on every member of an ApplySet. Its value is the parent's id. */
 export const APPLYSET_PART_OF_LABEL = "applyset.kubernetes.io/part-of";
 
-/** The ApplySet that the members of a set are marked with. */
+/** The ApplySet whose id goes into the member label of the set's objects. */
 export interface Membership {
   readonly id: string;
   /** Another tool owns the parent, so no object is labelled as a member. */

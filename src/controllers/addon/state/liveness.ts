@@ -9,7 +9,7 @@ import { type OwnConfigMap, pollOwn, watchOwn, writeOwn } from "./own-config-map
 const ASKED = "keelson.dev/asked";
 const ANSWERED = "keelson.dev/answered";
 
-/** A running daemon watches the ConfigMap, and answers within milliseconds. */
+/** How long to wait for an answer. A running daemon watches the ConfigMap, and answers within milliseconds. */
 const ANSWER_WITHIN_MS = 2_000;
 const POLL_INTERVAL_MS = 100;
 
@@ -21,8 +21,9 @@ export interface LivenessPorts {
 }
 
 /**
- * Responds to a liveness check in the status ConfigMap. The status is not written in steady state, so its age does not show
- * whether the daemon is running. A heartbeat would need constant writes; a check needs only two, and only on request.
+ * Answers a liveness check that a client wrote to the status ConfigMap. The age of the status does not show whether the
+ * daemon is running, because an unchanged status is not rewritten. A heartbeat would need constant writes, whereas a check
+ * needs two writes and only runs on request.
  */
 export function answerQuestion(
   { client, names }: Pick<LivenessPorts, "client" | "names">,

@@ -1,13 +1,13 @@
-// Detects which nodes run a release that supports environments. Every release records its directory digest under the
-// node's name in the nodes ConfigMap. This release repeats the digest in an annotation, which an older release neither
-// writes nor updates.
+// Detects which nodes run a release that supports environments. Every release records its directory digest under the node's
+// name in the nodes ConfigMap. Releases that support environments also copy the digest to an annotation. If that annotation
+// is missing or differs, the node runs an older release.
 
 import type { KubeReader } from "../../../kube/index.ts";
 import { contentDigest } from "../../../manifest/index.ts";
 import type { SetNames } from "./identity.ts";
 import { readOwn } from "./own-config-map.ts";
 
-/** The annotation that repeats a node's digest. The name is hashed, because it may be too long for a key. */
+/** The key of the annotation that copies a node's digest. The node name is hashed, because it may be too long for a key. */
 export function releaseMark(node: string): string {
   return `keelson.dev/environments-${contentDigest(node).replace(/\W/g, "").slice(-16)}`;
 }

@@ -128,9 +128,9 @@ export interface OwnContent {
 }
 
 /**
- * Updates parts of one of Keelson's ConfigMaps with a merge patch, and creates it and its namespace if they are
- * missing. It is not an apply, because the parts have different writers (daemon, command line, challenger). With
- * `resourceVersion` it is a compare-and-swap.
+ * Updates parts of one of Keelson's ConfigMaps, and creates the ConfigMap and its namespace if they are missing. Uses a
+ * merge patch instead of server-side apply, because the parts have different writers (daemon, command line, challenger). If
+ * `resourceVersion` is set, the write is a compare-and-swap.
  */
 export async function writeOwn(
   client: KubeClient,
@@ -143,7 +143,8 @@ export async function writeOwn(
     ...(resourceVersion === undefined ? {} : { resourceVersion }),
     ...(annotations === undefined ? {} : { annotations }),
   };
-  // A key cannot be in both `data` and `binaryData`, and a removed key must be deleted from both.
+  // Delete each written key from `binaryData`. A key cannot be in both `data` and `binaryData`, and a removed key may be in
+  // either field.
   const binaryData = Object.fromEntries(Object.keys(data ?? {}).map((key) => [key, null]));
   const body = JSON.stringify({ metadata, ...(data === undefined ? {} : { data, binaryData }) });
   const options = { fieldManager: manager, signal } as const;

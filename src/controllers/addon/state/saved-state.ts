@@ -5,7 +5,7 @@ import type { Digest } from "../../../object/index.ts";
 
 /** Keys of the status ConfigMap. */
 export const STATUS_KEY = "status.json";
-/** Base64 of gzipped JSON: a set of 20,000 held objects stays far below the limit of 1 MiB. */
+/** The key of the saved state. The value is base64 of gzipped JSON, so even 20,000 held objects stay far below 1 MiB. */
 export const STATE_KEY = "state";
 
 /** The space for the state in the status ConfigMap, in characters. */
@@ -20,28 +20,28 @@ export interface SavedState extends EngineState {
   readonly statefulSets?: readonly StatefulSetState[] | undefined;
 }
 
-/** Stands in for the name of a source in state that was stored before sources had names. */
+/** The placeholder source name for state that was stored before sources had names. */
 export const SAME_SOURCE = "*";
 
-/** The stored state of the source. Each number in it is the sequence number of a desired set. */
+/** The stored state of the source. Desired sets are numbered in sequence, and every number here refers to a desired set. */
 export interface SourceState {
   /** The name of the active source. */
   readonly source: string;
   readonly set: number;
-  /** For objects that `left` does not list: the last set that declared them, or -1 if that is unknown. */
+  /** The last desired set that declared the objects that are not listed in `left`, or -1 if unknown. */
   readonly known: number;
-  /** For each condition that may hide objects, such as a file error: the set in which the condition began. */
+  /** For each condition that can make objects look removed, such as a file error: the desired set in which it began. */
   readonly since: Readonly<Record<string, number>>;
   /** Folders that have been mount points. */
   readonly mounts: readonly string[];
   /**
-   * The keys of objects that are in the cluster but not declared, grouped by the file ("" if unknown) and the set that
-   * last declared them. A key that several files declared is listed under each.
+   * The keys of objects that are in the cluster but no longer declared. They are grouped by the file ("" if unknown) and
+   * the desired set that last declared them. A key that several files declared is listed under each of those files.
    */
   readonly left: readonly (readonly [file: string, set: number, keys: readonly string[]])[];
 }
 
-/** The stored state of an add-on that depends on another add-on, or that another depends on. Serializable as JSON. */
+/** The stored state of an add-on that has dependencies or is a dependency. Serializable as JSON. */
 export interface OrderedAddon {
   readonly addon: string;
   readonly after: readonly string[];
@@ -52,7 +52,7 @@ export interface OrderedAddon {
 /** The stored state of dependencies. */
 export interface DependenciesState {
   readonly order: readonly OrderedAddon[];
-  /** When each wait began, in milliseconds since the epoch, by object key or package name. */
+  /** The start time of each wait for a dependency, by object key or package name. In milliseconds since the epoch. */
   readonly since: readonly (readonly [string, number])[];
 }
 
@@ -62,17 +62,17 @@ export interface HealthyVersion {
   readonly revision: number;
   /** The add-on's name in that revision, if it was renamed together with an upgrade. */
   readonly storedAs?: string | undefined;
-  /** The key of its package's input, if that is known. */
+  /** The key of the package input that produced this version, if known. */
   readonly key?: Digest | undefined;
   /** The add-on's former names. Versions that were rejected under those names stay rejected. */
   readonly formerNames?: readonly string[] | undefined;
-  /** Its time limit for automatic rollback. */
+  /** The add-on's time limit for automatic rollback. */
   readonly limitMs: number;
-  /** The digests of its Pod templates. Earlier releases stored none. */
+  /** The digests of this version's Pod templates. Absent in the state of earlier releases. */
   readonly templates?: readonly string[] | undefined;
-  /** When an upgrade replaced this version, in milliseconds since the epoch. */
+  /** The time at which an upgrade replaced this version, in milliseconds since the epoch. */
   readonly leftAt?: number | undefined;
-  /** The previous healthy version. Until the time `until`, a crash loop causes a rollback to that version. */
+  /** The previous healthy version. A crash loop before `until` rolls the add-on back to this previous version. */
   readonly previous?:
     | (Pick<HealthyVersion, "version" | "revision" | "storedAs" | "key" | "templates" | "leftAt"> & {
         readonly until: number;
@@ -89,8 +89,8 @@ export interface StatefulSetState {
 }
 
 /**
- * Encodes the saved state. Equal states give equal texts. If the removed objects do not fit, they are recorded as
- * unknown, so any condition that could hide them holds their prune.
+ * Encodes the saved state. Equal states produce equal strings. If the list of removed objects is too large, it is dropped
+ * and their last declaration is recorded as unknown. Any source error that could hide those objects then holds their prune.
  */
 export function encodeState(state: SavedState): string {
   const text = pack(state);
@@ -146,7 +146,7 @@ const HEALTHY = v.object({
   previous: v.optional(v.object({ ...VERSION, until: v.number() })),
 });
 
-/** Used only to validate, so unknown fields are kept. */
+/** The schema of the saved state. We validate with it but do not parse with it, so unknown fields are kept. */
 const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   kinds: TEXTS,
   confirmed: TEXTS,

@@ -29,13 +29,13 @@ export interface SetClaimOptions {
 export interface SetClaimListener {
   /** Called when another instance manages the set. */
   readonly onLost: (error: KeelsonError) => void;
-  /** Called when the watch fails, so that challenges and liveness checks are not seen. */
+  /** Called when the watch of the status ConfigMap fails. This instance then misses challenges and liveness checks. */
   readonly onUnavailable: (error: KeelsonError) => void;
   /** Whether this instance is the active leader. Only the leader answers liveness checks. */
   readonly isLeading: () => boolean;
   /** The status ConfigMap was deleted. */
   readonly onDeleted?: () => void;
-  /** Pruning is turned off in this engine while the state cannot be stored. */
+  /** The engine. The claim disables its pruning while the state cannot be stored. */
   readonly engine: Pick<Engine, "setPrune">;
 }
 
@@ -70,9 +70,9 @@ export class SetClaim {
   }
 
   /**
-   * Claims the set for a single pass, without waiting. Rejects with `AnotherInstance` if a running instance responds; a
-   * forced pass runs alongside that instance instead. A failure to write the claim is only logged, because the pass may fix
-   * the cause of that failure.
+   * Claims the set for a single pass, without waiting. Rejects with `AnotherInstance` if a running instance responds,
+   * unless the pass is forced: both then run at the same time. A failure to write the claim is only logged, because the
+   * pass may fix its cause.
    */
   async beginOnce(
     { isForced, onLost }: Pick<SetClaimListener, "onLost"> & { readonly isForced: boolean },
@@ -118,8 +118,8 @@ export class SetClaim {
   }
 
   /**
-   * Retries until the claim is written. Calls `ready` when add-ons may be applied, even if the state cannot be stored, so
-   * that the add-ons are still reconciled.
+   * Retries until the claim is written. Calls `ready` when add-ons may be applied. That can happen before the claim is
+   * written, so that add-ons are reconciled even while the state cannot be stored.
    */
   async #claim(engine: SetClaimListener["engine"], ready: () => void, signal: AbortSignal): Promise<void> {
     const { clock, changeLog, election } = this.#options;
@@ -146,7 +146,8 @@ export class SetClaim {
         };
         const message = "cannot claim this set in {configMap}: {error}; nothing is deleted until the claim succeeds";
         changeLog.report({ key: "claim", level: "warn", message, fields });
-        // An elected leader must continue, because the add-ons may contain the fix for the rejected write.
+        // Start applying without the claim, but do not prune. An elected leader must not wait, because an add-on may
+        // contain the fix for the rejected write.
         if (election !== undefined || isKeelsonError(error, "Forbidden")) {
           isActing = true;
           engine.setPrune(false);

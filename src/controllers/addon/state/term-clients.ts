@@ -3,13 +3,13 @@ import type { KubeClient, KubeReader } from "../../../kube/index.ts";
 import { fencedClient } from "../../../kube/index.ts";
 import type { ManagedTerm } from "../../../runtime/index.ts";
 
-/** The controller's API clients. Only this class keeps the raw client, whose writes are not limited to a leadership term. */
+/** The controller's API clients. The raw client can write outside a leadership term, so only this class has access to it. */
 export class TermClients {
-  /** For use at any time. */
+  /** A read-only client, which may be used at any time. */
   readonly reader: KubeReader;
-  /** For components that outlive a term. Outside a term, each write fails with `NotLeader` before it is sent. */
+  /** A client for components that outlive a leadership term. Outside a term, writes fail with `NotLeader` and are not sent. */
   readonly fenced: KubeClient;
-  /** For recording this node's directory digest. Apart from the Lease, that is the only write that a follower makes. */
+  /** A client for recording this node's directory digest. A follower writes nothing else, apart from the Lease. */
   readonly forNodeNote: KubeClient;
   #term: Pick<ManagedTerm, "check"> | undefined;
 

@@ -5,11 +5,11 @@ import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, writeOwn } from "./own-config-map.ts";
 
-/** The add-ons whose version is newer than the revision `after`. Any later revision makes this record obsolete. */
+/** The add-ons that have changed since revision number `after`. Storing a later revision makes this record obsolete. */
 export interface Unrecorded {
   readonly after: number;
   readonly addons: readonly string[];
-  /** The node whose directory they came from. */
+  /** The node whose directory the changed add-ons were read from. */
   readonly node?: string | undefined;
 }
 

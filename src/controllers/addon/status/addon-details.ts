@@ -9,11 +9,11 @@ export interface AddonDetails {
   /** The descriptor with its overrides, if the add-on is a valid package. */
   readonly descriptor: Descriptor | undefined;
   readonly hooks: readonly HookReport[];
-  /** The overrides of its descriptor. */
+  /** The overrides that target the add-on's descriptor. */
   readonly overrides: readonly { readonly origin: Origin; readonly patch: JsonObject }[];
   /**
-   * The masked values of its chart, if it has one. `values` and `pending` are functions, because only the add-on's own
-   * page needs them.
+   * The masked values of the add-on's chart, if it has a chart. `values` and `pending` are computed on demand, because only
+   * the add-on's detail page needs them.
    */
   readonly values: () => readonly ShownValue[] | undefined;
   readonly pending: () => readonly PendingChange[];
@@ -28,13 +28,13 @@ export interface PendingChange {
   readonly fields: readonly FieldChange[];
 }
 
-/** One hook for one event. */
+/** The state of one chart hook for one hook event. */
 export interface HookReport {
   readonly object: ObjectRef;
   readonly event: HookEvent;
   /** `idle`: the hook's event is not in progress. */
   readonly state: "idle" | "pending" | "running" | "succeeded" | "failed";
   readonly failure?: string | undefined;
-  /** Milliseconds since the epoch. */
+  /** The time of the next retry, in milliseconds since the epoch. */
   readonly retryAt?: number | undefined;
 }

@@ -1,15 +1,15 @@
-// A short form for the state of add-ons that do not fit into the status ConfigMap in full. Pure.
+// A compact encoding for add-on statuses that do not fit into the status ConfigMap in full. Pure.
 import { compareText } from "../../../object/index.ts";
 import { addonNamed } from "../state/addon.ts";
 import type { AddonGroup, AddonStatus, StatusReport } from "./status-reports.ts";
 
-/** The short form of as many add-ons as fit into `bytes`, grouped by state. */
+/** Encodes as many add-ons as fit into `bytes`, grouped by state. */
 export function groupedAddons(addons: readonly AddonStatus[], bytes: number): readonly AddonGroup[] {
   const groups = new Map<string, AddonGroup & { readonly addons: string[] }>();
   let left = bytes;
   for (const { name, state, stage, asDeclared, healthy, pending, objects, converged, ready } of addons) {
     const entry = `${objects} ${converged} ${ready} ${name}`;
-    // An allowance for quotes and indentation.
+    // Add 12 bytes per entry for quotes and indentation.
     left -= Buffer.byteLength(entry) + 12;
     if (left < 0) break;
     const shared = { state, asDeclared, healthy, ...(stage && { stage }), ...(pending && { pending }) };

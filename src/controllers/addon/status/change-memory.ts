@@ -13,9 +13,7 @@ const NOTHING: Noted = {};
 const MAX_TEXT = 300;
 const MAX_RECENT = 20;
 
-/**
- * Remembers when something was last changed, and when drift was last repaired, by file and for the whole set.
- */
+/** Remembers the last change and the last reverted drift, for each file and for the whole set. */
 export class ChangeMemory {
   readonly #files: Map<string, Noted> = new Map();
   #all: Noted = NOTHING;
@@ -99,7 +97,7 @@ function merged(before: Noted, now: Noted): Noted {
   return { ...(lastChange === undefined ? {} : { lastChange }), ...(lastDrift === undefined ? {} : { lastDrift }) };
 }
 
-/** Times are ISO 8601 in UTC, so they can be compared as strings. */
+/** Returns the later note. Timestamps are ISO 8601 in UTC, so they can be compared as strings. */
 function later(a: ChangeNote | undefined, b: ChangeNote | undefined): ChangeNote | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   return a.at > b.at ? a : b;

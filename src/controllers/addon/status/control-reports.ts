@@ -1,4 +1,4 @@
-// Pins and pauses, as status, plan and history show them. Pure.
+// Builds the reports of pins and pauses for `keelson status`, `plan` and `history`. Pure.
 import { addonOf } from "../../../manifest/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { namedTarget, type Pause, type Pin } from "../state/control.ts";

@@ -1,4 +1,4 @@
-// Finds the objects and reasons in a report that a digest confirms. Pure.
+// Given a confirmation digest, finds the objects and reasons that it covers in a held report. Pure.
 import type { Kept } from "../../../engine/index.ts";
 import { digestOf, type GroupKind, groupKindKey, refKey } from "../../../object/index.ts";
 import type { ShownList } from "../state/control.ts";
@@ -7,7 +7,7 @@ import type { HeldChangeReport, HeldFinding, HeldGroup, HeldObject, HeldReport }
 
 /** The part of a report that one digest confirms. */
 export interface Covered {
-  /** The digest of the objects or changes, as the report has it. */
+  /** The digest of the objects or changes, exactly as it appears in the report. */
   readonly digest: string;
   readonly released: readonly HeldObject[];
   /** Further objects that `released` does not list, counted by add-on and kind. */
@@ -15,18 +15,18 @@ export interface Covered {
   /** The same list as `HeldReport.findings`. */
   readonly findings?: readonly HeldFinding[];
   readonly change?: HeldChangeReport;
-  /** All changes, if the digest covers several. `change` is the first. */
+  /** All changes, if the digest covers more than one. `change` is then the first entry of this list. */
   readonly changes?: readonly HeldChangeReport[];
 }
 
 /**
- * The number of digits in the digest of the reasons. A full digest is the digest of the objects (the only form that earlier
- * releases know), followed by these digits.
+ * A full digest is the digest of the objects, followed by this many hex digits from a digest of the reasons. Earlier
+ * releases know only the short digest, which has no such suffix.
  */
 const REASON_DIGITS = 8;
 const FULL_DIGEST = new RegExp(`^(v1:[0-9a-f]{32})[0-9a-f]{${REASON_DIGITS}}$`);
 
-/** The digest of the objects alone. */
+/** The short digest, which covers the objects but not the reasons. */
 export function shortDigestOf(digest: string): string {
   return FULL_DIGEST.exec(digest)?.[1] ?? digest;
 }
@@ -38,7 +38,8 @@ export function shortDigestOf(digest: string): string {
 export function fullDigestOf(held: HeldReport, digest: string): string {
   const covered = coveredBy(held, digest);
   if (covered?.findings === undefined) return digest;
-  // A plan and a status may list different parts of a long list, so compare the reasons by kind of object.
+  // If the list is truncated, identify objects by kind instead of by uid. A plan and a status may list different objects of
+  // a long list, but must produce the same digest.
   const subjectOf = (item: HeldItem): string =>
     "object" in item ? (covered.more === undefined ? item.uid : groupKindKey(item.object)) : groupKindKey(item);
   const reasons = reasonsIn(covered).flatMap(([item, ids]) => ids.map((id) => `${subjectOf(item)} ${id}`));
@@ -46,13 +47,13 @@ export function fullDigestOf(held: HeldReport, digest: string): string {
   return FULL_DIGEST.test(full) ? full : digest;
 }
 
-/** The report with `fullDigest`. */
+/** Adds `fullDigest` to a report. */
 export function withFullDigest(held: HeldReport): HeldReport {
   const full = held.digest === undefined ? undefined : fullDigestOf(held, held.digest);
   return full === undefined || full === held.digest ? held : { ...held, fullDigest: full };
 }
 
-/** The part of a report that a short or full digest confirms; undefined if the report does not offer that digest. */
+/** The part of a report that a short or full digest confirms; undefined if the digest matches nothing in the report. */
 export function confirmationOf(held: HeldReport, given: string): Covered | undefined {
   const digest = shortDigestOf(given);
   const covered = coveredBy(held, digest);
@@ -72,7 +73,7 @@ export function shownIn(covered: Covered): ShownList | undefined {
   return [...groups.values()];
 }
 
-/** The stored reasons of each of these objects, by uid. */
+/** For each object, its uid and the ids of the findings that the user saw for it. */
 export function shownFor(
   shown: ShownList,
   objects: readonly Kept[],
@@ -90,8 +91,8 @@ function countedAs(kind: GroupKind, addon = ""): string {
 }
 
 /**
- * Each item with the ids of its findings. A finding caused by another listed object is omitted, because that object is
- * deleted too.
+ * Pairs each item with the ids of its findings. Omits a finding that another listed object causes, because the confirmation
+ * deletes that object too.
  */
 function reasonsIn({ released, more = [], findings = [] }: Covered): readonly (readonly [HeldItem, string[]])[] {
   const listed = new Set(released.map(({ object }) => refKey(object)));

@@ -3,10 +3,10 @@ import { type Finding, reasonIdOf } from "../../../engine/index.ts";
 import { describeRef, groupKindKey, holdsData, refKey } from "../../../object/index.ts";
 import type { HeldFinding, HeldGroup, HeldObject, HeldReport } from "./status-reports.ts";
 
-/** A removed object, or several that are only counted. */
+/** A removed object, or a group of removed objects for which the report has only a count. */
 export type HeldItem = HeldObject | HeldGroup;
 
-/** The object stays, it needs a confirmation, or it will be deleted when a condition is met. */
+/** What happens to a removed object: it stays, its deletion needs confirmation, or it is deleted once a condition is met. */
 export type RemovalOutcome = "stays" | "confirm" | "delete";
 
 /** The objects that share both a reason and an outcome. */
@@ -14,7 +14,7 @@ export interface ExplainedOutcome {
   readonly outcome: RemovalOutcome;
   /** `Stays`, `Needs your confirmation` or `Will be deleted when …`. */
   readonly label: string;
-  /** CRDs, Namespaces and volumes first. */
+  /** The objects, sorted with CRDs, Namespaces and volumes first. */
   readonly items: readonly HeldItem[];
 }
 
@@ -22,14 +22,14 @@ export interface ExplainedOutcome {
 export interface ExplainedReason {
   readonly cause: string;
   readonly remedy?: string;
-  /** A confirmation can destroy more than the listed objects. */
+  /** True if confirming the deletion can destroy more than the listed objects. */
   readonly isWarning: boolean;
   readonly outcomes: readonly ExplainedOutcome[];
 }
 
-/** Why removed objects are not deleted. Show it in this order, and never shorten a warning. */
+/** Why removed objects are not deleted. Show `warnings` before `reasons`, and never shorten a warning. */
 export interface Explanation {
-  /** Describes the data that confirming the listed CRDs, Namespaces and volumes destroys. */
+  /** Warnings about the data that is lost if the listed CRDs, Namespaces and volumes are deleted. */
   readonly warnings: readonly string[];
   /** Sorted with warnings first, then reasons that concern objects with data. */
   readonly reasons: readonly ExplainedReason[];
@@ -46,7 +46,7 @@ export const DATA_WARNINGS: ReadonlyMap<string, string> = new Map([
 const PASSWORD_WARNING = ["Secret", "Deleting a generated password may make a remaining volume unreadable."] as const;
 const ORDER: readonly RemovalOutcome[] = ["confirm", "delete", "stays"];
 
-/** A finding as the status stores it. */
+/** Converts a finding to the form that is stored in the status. */
 export function heldFinding(finding: Finding): HeldFinding {
   const { rule, effect, message, until, remedy, isWarning, isLeftOver, doubt, about } = finding;
   const id = reasonIdOf(finding);
@@ -64,7 +64,7 @@ export function heldFinding(finding: Finding): HeldFinding {
   };
 }
 
-/** Explains a whole list, or any part of one, such as the objects of one add-on or of one confirmation. */
+/** Explains a list of held objects. The list may be a subset, such as the objects of one add-on or one confirmation. */
 export function explainRemovals(held: Pick<HeldReport, "objects" | "more" | "waiting" | "findings">): Explanation {
   const { objects, more = [], waiting = [], findings: table = [] } = held;
   const listed = new Set(objects.filter(({ confirmable }) => confirmable).map(({ object }) => refKey(object)));
@@ -116,7 +116,7 @@ interface Listed extends ExplainedOutcome {
 function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: ReadonlySet<string>) {
   const staying = all.filter(({ effect }) => effect === "keep" || effect === "orphan");
   if (staying.length > 0) {
-    // Show only the findings that keep the object, and those whose cause may be hiding its manifest.
+    // Show only the findings that keep the object, and those that warn that the source may still declare the object.
     const findings = all.filter((each) => each.hidden || staying.includes(each));
     return { outcome: "stays" as const, label: "Stays", findings };
   }
@@ -135,8 +135,8 @@ function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: Read
 }
 
 /**
- * Builds a finding from an earlier release's status, which has only a reason and does not say whether a hold ends
- * automatically.
+ * Builds a finding for an item from an earlier release's status. That status has only a reason text, and does not record
+ * whether the hold ends automatically.
  */
 function legacyFinding(item: Pick<HeldItem, "reason" | "leftOver"> & { readonly confirmable?: boolean }): HeldFinding {
   const effect = item.confirmable === false ? "keep" : item.leftOver ? "confirm" : "wait";
@@ -159,7 +159,7 @@ export function isData(item: HeldItem): boolean {
   return "object" in item && item.confirmable && (holdsData(item.object) || item.password === true);
 }
 
-/** How many objects these items stand for. */
+/** The total number of objects in these items. A group adds its `count`. */
 export function sizeOf(items: readonly HeldItem[]): number {
   return items.reduce((sum, item) => sum + ("count" in item ? item.count : 1), 0);
 }

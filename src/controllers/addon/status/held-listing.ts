@@ -9,7 +9,7 @@ const NAMED_BYTES = 130_000;
 const GROUP_BYTES = 40_000;
 const WAITING_BYTES = 15_000;
 
-/** How the removed objects that still exist are shown. */
+/** The removed objects that still exist, as the status lists them. */
 export interface HeldListing {
   readonly objects: readonly HeldObject[];
   readonly more: readonly HeldGroup[];
@@ -20,9 +20,9 @@ export interface HeldListing {
 }
 
 /**
- * Lists as many objects as fit, with CRDs, Namespaces and volumes first. The remaining confirmable objects are counted by
- * add-on, kind and rules. CRDs, Namespaces and volumes are never just counted: if they do not fit, they are listed after
- * earlier objects have been deleted. Pure.
+ * Lists as many objects as fit, with CRDs, Namespaces and volumes first. The remaining confirmable objects are only
+ * counted, in groups by add-on, kind and prune rules. CRDs, Namespaces and volumes are never grouped: any that do not fit
+ * are omitted until the listed objects have been deleted. Pure.
  */
 export function heldListing(kept: readonly Kept[], waits: readonly Waiting[] = []): HeldListing {
   const table = new FindingTable();
@@ -48,7 +48,10 @@ class FindingTable {
   readonly findings: HeldFinding[] = [];
   readonly #places: Map<string, number> = new Map();
 
-  /** The first entries that fit into `bytes` together with their new findings. */
+  /**
+   * Builds an entry for each source until `bytes` is used up. Findings that an entry adds to the table count towards its
+   * size.
+   */
   within<S, T>(
     sources: readonly S[],
     bytes: number,
@@ -105,15 +108,15 @@ function heldGroup(members: readonly [Kept, ...Kept[]]): HeldGroup {
 }
 
 /**
- * The findings of a group. Its members match the same rules, but their messages may differ, so only a few are kept as
- * examples.
+ * The findings to show for a group. Its objects match the same rules but may have different messages, so only a few
+ * messages are kept as examples.
  */
 function groupFindings(members: readonly Kept[]): readonly Finding[] {
   const distinct = new Map(members.flatMap(({ findings = [] }) => findings.map((each) => [each.message, each])));
   return [...distinct.values()].slice(0, (members[0]?.findings?.length ?? 0) + 10);
 }
 
-/** The size of indented JSON, with an allowance for line breaks and indentation. */
+/** Estimates an item's size in bytes as indented JSON. */
 function sizeOf(item: unknown): number {
   return Buffer.byteLength(JSON.stringify(item)) * 1.2 + 40;
 }

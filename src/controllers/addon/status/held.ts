@@ -15,14 +15,17 @@ interface HeldList {
 }
 
 /**
- * A list with its digest; undefined if the list is empty. Any change to the list changes the digest, so a confirmation
- * never covers more than the user saw.
+ * Pairs the objects with their digest; undefined if there are no objects. Any change to the list changes the digest, so a
+ * confirmation never covers more than the user saw.
  */
 function listOf(objects: readonly Kept[]): HeldList | undefined {
   return objects.length === 0 ? undefined : { digest: digestOf(objects.map(toConfirm).sort()), objects };
 }
 
-/** An object's input to the digest. For a Namespace it includes the reason, which names the contents that are deleted too. */
+/**
+ * The values that an object contributes to the digest. A Namespace also contributes its reason, because the reason lists
+ * the contents that would be deleted with the Namespace.
+ */
 function toConfirm({ live, filter, reason, ownReason = reason }: Kept): readonly string[] {
   return filter === "holds-others" ? [live.key, live.uid, ownReason] : [live.key, live.uid];
 }
@@ -47,8 +50,8 @@ function addonLists(listed: readonly Kept[]): readonly (HeldList & HeldAddon)[] 
 }
 
 /**
- * The digest of the held objects that the set applied or, if there are none, of those that it never applied. Undefined if
- * nothing can be confirmed.
+ * The digest of the held objects that this set applied. If there are none, the digest of the held objects that it never
+ * applied. Undefined if nothing can be confirmed.
  */
 export function heldDigest(kept: readonly Kept[]): Digest | undefined {
   const [own, foreign] = wholeLists(heldListing(kept).listed);
@@ -64,8 +67,8 @@ export function digestsIn(confirmation: string | undefined): readonly string[] {
 }
 
 /**
- * The items that a confirmation covers, in the form for `Engine.confirm`; empty if its digests match nothing that is
- * held.
+ * The items that a confirmation covers, in the form that `Engine.confirm` takes. Empty if the confirmation's digests match
+ * nothing that is held.
  */
 export function confirmedBy(
   confirmation: string | undefined,
@@ -80,7 +83,7 @@ export function confirmedBy(
   return [...changes.map(({ digest }) => digest), ...new Set(uids)];
 }
 
-/** The reasons that the user saw for each confirmed object, by uid. An earlier release stored none. */
+/** The reasons that the user saw for each confirmed object, by uid. Empty if an earlier release wrote the confirmation. */
 export function reasonsShownBy(
   { digest, shown = {} }: Pick<NonNullable<Control["confirmation"]>, "digest" | "shown">,
   kept: readonly Kept[],

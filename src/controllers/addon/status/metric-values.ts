@@ -48,14 +48,14 @@ export function controllerMetrics(of: {
 }): ControllerMetrics {
   const { parts, errors, leader, journal } = of;
   const directory = parts?.pipeline.current;
-  // Unavailable kinds have their own metric.
+  // Leave unavailable kinds out of the problem count, because they have their own metric.
   const withoutKinds = { remarks: parts?.engine.desired.remarks ?? [], unavailable: new Map<string, never>() };
   return {
     controller: "addon",
     isLeading: leader.kind === "leading",
     ...(parts?.engine.metricValues() ?? NOTHING_YET),
     problems: problemReports(directory?.snapshot, withoutKinds, errors).length,
-    // A follower does not know the renders that the leader has stored since it started.
+    // Only the leader reports these metrics. A follower does not see renders that were stored after the follower started.
     ...(leader.kind === "leading" &&
       parts && {
         packages: directory?.packages.map((each) => ({

@@ -1,4 +1,4 @@
-// A daemon publishes its prune settings, so that a plan on another machine can predict it. Pure.
+// A daemon publishes its prune settings, so that a plan on another machine can predict what the daemon will prune. Pure.
 import * as v from "valibot";
 import type { PrunePolicy } from "../../../engine/index.ts";
 
@@ -12,7 +12,7 @@ export interface PruneSettingsReport {
   /** A user has replaced the default list. */
   readonly explicitList: boolean;
   readonly legacy: "hold" | "auto" | "ignore";
-  /** A number of objects, or a percentage of the set's objects. Absent if there is no limit. */
+  /** The prune limit, as a number of objects or a percentage of the set's objects. Absent if there is no limit. */
   readonly limit?: { readonly count: number } | { readonly percent: number };
 }
 
@@ -39,8 +39,8 @@ export function pruneSettingsReport(policy: PrunePolicy): PruneSettingsReport {
 }
 
 /**
- * The policy `own`, overridden with a daemon's published settings. Undefined if none are published, as with an earlier
- * release.
+ * Merges a daemon's published settings into the policy `own`. Undefined if the daemon published no settings, which is the
+ * case for earlier releases.
  */
 export function prunePolicyFrom(published: unknown, own: PrunePolicy): PrunePolicy | undefined {
   if (!v.is(SETTINGS, published)) return undefined;

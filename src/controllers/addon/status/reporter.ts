@@ -22,14 +22,14 @@ import { type SetNames, SYSTEM_NAMESPACE } from "../state/identity.ts";
 import { explainRemoval } from "./held-explanation.ts";
 import type { AddonObserver } from "./view.ts";
 
-/** The outputs of a reporter. */
+/** The destinations that a reporter writes to. */
 export interface AddonReporterOptions {
   readonly log: Logger;
   /** Logs each message once until it changes. */
   readonly changeLog: ChangeLog;
   readonly recorder: EventRecorder;
   readonly names: SetNames;
-  /** Called when an object's prune is newly held, for the journal. */
+  /** Called when an object's prune becomes held, so that the journal can record the hold. */
   readonly onHoldBack?: (kept: EngineStatus["kept"][number]) => void;
   readonly observer?: AddonObserver | undefined;
 }
@@ -74,7 +74,8 @@ export class AddonReporter implements EngineListener {
   }
 
   /**
-   * Logs advice on the first revert if a known controller set the drifted field, because that controller will set it again.
+   * Logs advice the first time we revert a field that a known controller set, because that controller will set the field
+   * again.
    */
   #warnOfConflict({ step: { reason }, key, ref, origin }: Change): void {
     if (reason.kind !== "drifted") return;
@@ -189,7 +190,7 @@ export class AddonReporter implements EngineListener {
     this.#paused(paused);
   }
 
-  /** Logs each prune that waits for a confirmation once, until its reason changes or it is no longer held. */
+  /** Logs each prune that needs confirmation. A prune is logged again only if its reason changes or it is held again later. */
   #holds(kept: EngineStatus["kept"]): void {
     const keys = new Set<string>();
     for (const each of kept) {
@@ -218,7 +219,7 @@ export class AddonReporter implements EngineListener {
     this.#holdKeys = keys;
   }
 
-  /** Logs each step that a pause skips once, until the step changes or runs. */
+  /** Logs each step that is skipped because of a pause. A step is logged only once, until it changes or runs. */
   #paused(paused: EngineStatus["paused"]): void {
     const keys = new Set<string>();
     for (const { step, until } of paused) {
@@ -236,7 +237,7 @@ export class AddonReporter implements EngineListener {
     this.#pauseKeys = keys;
   }
 
-  /** An upgrade was rolled back automatically. */
+  /** Logs an automatic rollback and records an Event for it. */
   onRollback(addon: string, cause: string): void {
     this.#options.log.error("Add-on {addon} is {cause}", { addon, cause });
     this.#sourceEvent("RolledBack", `Add-on ${addon} is ${cause}`);
@@ -288,7 +289,7 @@ const ACTIONS: Readonly<Record<Change["step"]["kind"], string>> = {
   release: "Release",
 };
 
-/** The Event for a completed step. The first sync produces many similar ones, which are marked as minor. */
+/** The Event for a completed step. The first sync produces many similar Events, so those are marked as minor. */
 function eventOf({ outcome, step }: Change, note: string): EventText {
   const { reason } = step;
   if (reason.kind === "drifted") {
@@ -302,7 +303,8 @@ function eventOf({ outcome, step }: Change, note: string): EventText {
 }
 
 /**
- * Assumes version v1, which all pruned kinds have. For an object that is no longer declared, only group and kind are known.
+ * The API version to use for an object that is no longer declared. Only its group and kind are known, so this assumes v1,
+ * which all pruned kinds have.
  */
 function apiVersionIn({ group }: { readonly group: string }): string {
   return apiVersionOf({ group, version: "v1" });
@@ -314,7 +316,7 @@ interface SourceMessage {
   readonly level: "info" | "warn" | "error";
   readonly message: string;
   readonly place?: Place;
-  /** The reason of the accompanying Event. */
+  /** The `reason` field of the Event to record with this message, if any. */
   readonly event?: string;
 }
 

@@ -17,7 +17,7 @@ import type { AddonStatus, FileState, FileStatus } from "./status-reports.ts";
 
 /** The data from which each add-on's status is computed. */
 export interface AddonsInput {
-  /** All files, before the list is truncated. */
+  /** The statuses of all files, before the list is truncated. */
   readonly files: readonly FileStatus[];
   readonly engine: EngineStatus;
   readonly known: KnownObjects;
@@ -100,8 +100,8 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
 }
 
 /**
- * The add-ons that have an applied object whose manifest is now skipped because of a mistyped label. The previously applied
- * version of that object still runs.
+ * The add-ons with an object that was applied earlier, but whose manifest is now skipped because of a mistyped label. The
+ * earlier version of that object is still in the cluster.
  */
 export function mistypedAddons({ kept }: EngineStatus, omitted: readonly OmittedObject[] = []): ReadonlySet<string> {
   const mentioned = kept.filter(({ filter, live }) => filter === "mentioned" && live.hasApplyEntry);
@@ -126,8 +126,8 @@ function versionOf(
   const { stage, reason, version, activates } = decisions.of(name);
   const view = packages.find((each) => each.name === name);
   const [chart, newest] = [activeChart(name, { directory: input, decisions }), view?.nextChart ?? view?.chart];
-  // While the source's version is active, single objects may still wait, and an upgrade may still have to become
-  // healthy.
+  // Report a wait even if the source's version is active: individual objects may still be waiting, and an upgrade may not
+  // be healthy yet.
   const wait = stage === "current" || stage === "waiting" ? describeWait(name, input) : undefined;
   const message =
     stage === "unmanaged" ? describeUnmanaged(asDeclared) : (wait ?? describeUpgrade(name, input) ?? reason);

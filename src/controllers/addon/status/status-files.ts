@@ -16,7 +16,7 @@ export interface FilesInput {
 
 /** The number of unready objects that are listed for a file. */
 const SHOWN = 3;
-/** A higher limit for workloads, because `keelson wait` can ignore Pods on lost nodes only if their workload is listed. */
+/** The higher limit for unready workloads. `keelson wait` can ignore Pods on lost nodes only if their workload is listed. */
 const SHOWN_WORKLOADS = 30;
 
 interface Tally {
@@ -29,7 +29,7 @@ interface Tally {
   readonly unready: UnreadyReport[];
 }
 
-/** One status for each file, with its numbers of objects, objects in sync and ready objects. Pure. */
+/** One status for each file, with counts of its objects: total, in sync and ready. Pure. */
 export function fileStatuses(input: FilesInput): readonly FileStatus[] {
   const { known, memory } = input;
   const tallies = new Map<string, Tally>();

@@ -5,15 +5,15 @@ import { isAddonFile } from "../state/addon.ts";
 /** The overrides of a set. Their errors are listed with the other problems. */
 export interface OverridesReport {
   /**
-   * The first of {@link paths}, or else the first environment's folder. Older releases keep the stored overrides only
-   * if this is set.
+   * The first entry of {@link paths}, or the first environment's folder if `paths` is empty. Older releases keep the stored
+   * overrides only if this field is set.
    */
   readonly path: string;
   /** The absolute path of each `--overrides` directory. Older releases omit this field. */
   readonly paths?: readonly string[];
   /** The digest of the override files that are stored in the cluster. Set in a status, but not in a plan. */
   readonly digest?: string;
-  /** Overrides without a target, and fields that are overridden twice: the first 50. */
+  /** The first 50 warnings about overrides that match no target and fields that are overridden twice. */
   readonly warnings: readonly { readonly file: string; readonly line: number; readonly message: string }[];
 }
 

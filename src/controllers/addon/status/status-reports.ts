@@ -23,7 +23,7 @@ export interface Place {
 
 /** An error in the files or the settings. */
 export interface ProblemReport {
-  /** Its add-on, if that is known. */
+  /** The add-on that has the problem, if known. */
   readonly addon?: string;
   readonly file: string;
   /** 1-based; 0 for the whole file. */
@@ -50,8 +50,8 @@ export interface HeldFinding {
   /** The key of the object that causes this finding. The finding no longer applies if that object is deleted too. */
   readonly about?: string;
   /**
-   * The id by which a confirmation refers to this finding. Absent if the finding needs no confirmation, or cannot be
-   * overridden.
+   * The id that a confirmation uses to refer to this finding. Absent if the finding needs no confirmation, or if a
+   * confirmation cannot override it.
    */
   readonly id?: string;
 }
@@ -63,18 +63,18 @@ export interface HeldObject {
   readonly reason: string;
   /** Whether `keelson prune --confirm` deletes it. An object with a mistyped document cannot be confirmed. */
   readonly confirmable: boolean;
-  /** Informational only: Keelson would never delete it without a confirmation. */
+  /** The object is listed only for information, not as an error. Keelson never deletes it without a confirmation. */
   readonly leftOver?: true;
-  /** Keelson never applied it: `foreignDigest` confirms its deletion. */
+  /** Keelson never applied this object. Use `foreignDigest` to confirm its deletion. */
   readonly foreign?: true;
-  /** The add-on that declared it last, if that is known. */
+  /** The add-on that last declared the object, if known. */
   readonly addon?: string;
   /**
    * The object is a Secret with generated values that a volume needs. Its deletion is confirmed together with the add-on's
    * CRDs, Namespaces and volumes.
    */
   readonly password?: true;
-  /** Indexes into `HeldReport.findings`. Earlier releases stored none. */
+  /** Indexes into `HeldReport.findings`. Absent in the status of an earlier release. */
   readonly findings?: readonly number[];
 }
 
@@ -90,12 +90,12 @@ export interface HeldGroup extends Pick<HeldObject, "addon" | "leftOver" | "fore
   readonly reason: string;
 }
 
-/** The confirmation of one add-on's deletions. */
+/** The digest that confirms the deletions of one add-on. */
 export interface HeldAddon {
   readonly addon: string;
   /** Covers the add-on's confirmable objects other than CRDs, Namespaces and volumes. */
   readonly digest: string;
-  /** Only CRDs, Namespaces and volumes remain, and the digest covers those. */
+  /** Set if only CRDs, Namespaces and volumes remain. `digest` then covers those objects. */
   readonly data?: true;
 }
 
@@ -114,23 +114,26 @@ export interface HeldChangeReport {
 
 /** The deletions and changes that wait for `keelson prune --confirm`. */
 export interface HeldReport {
-  /** Confirms the deletion of the set's own objects; if there are none, it equals `foreignDigest`. Absent if nothing is confirmable. */
+  /**
+   * Confirms the deletion of the objects that this set applied. Equals `foreignDigest` if there are no such objects. Absent
+   * if nothing can be confirmed.
+   */
   readonly digest?: string;
   /**
-   * `digest`, followed by a digest of the reasons. A confirmation with this value also fails if only the reasons have
-   * changed.
+   * `digest`, followed by a digest of the reasons. A confirmation with this value fails if either the objects or the
+   * reasons have changed.
    */
   readonly fullDigest?: string;
   /** Confirms the deletion of the objects that Keelson never applied. */
   readonly foreignDigest?: string;
-  /** CRDs, Namespaces and volumes first. */
+  /** The held objects, with CRDs, Namespaces and volumes first. */
   readonly objects: readonly HeldObject[];
   readonly more?: readonly HeldGroup[];
   /** The number of confirmable objects that fit into neither `objects` nor `more`. No digest covers them. */
   readonly leftOut?: number;
   /** Objects that will be deleted automatically after a wait. They cannot be confirmed. */
   readonly waiting?: readonly HeldObject[];
-  /** How many objects `waiting` has no room for. */
+  /** The number of waiting objects that did not fit into `waiting`. */
   readonly moreWaiting?: number;
   /** The findings that `objects`, `more` and `waiting` refer to by index, without duplicates. */
   readonly findings?: readonly HeldFinding[];
@@ -154,7 +157,7 @@ export interface WaitingReport {
 /** One object that waits for the end of a pin. */
 export interface WaitingObject extends Place {
   readonly action: "added" | "changed" | "removed";
-  /** Its namespace is as written: "" if the manifest has none. */
+  /** The namespace is taken from the manifest, and is "" if the manifest has none. */
   readonly object: ObjectRef;
 }
 
@@ -165,7 +168,7 @@ export interface PinReport {
   readonly revision: number;
   /** The add-on's version in that revision. Only in the output of `keelson rollback`. */
   readonly version?: string;
-  /** The user who requested it: `alice (alice@cp-1)`. */
+  /** The user who requested the rollback, such as `alice (alice@cp-1)`. */
   readonly by: string;
   /** RFC 3339; absent if the control entry has no time. */
   readonly since?: string;
@@ -173,11 +176,13 @@ export interface PinReport {
   /** Why the pin has no effect: its revision is missing or damaged. */
   readonly refused?: string;
   readonly waiting?: WaitingReport;
-  /** Keelson rolled an unhealthy upgrade back. New files for the add-on also end this rollback. */
+  /** Keelson rolled back an unhealthy upgrade. The rollback ends on a resume, or when the add-on's files change. */
   readonly automatic?: true;
 }
 
-/** A target that is not written to for a limited time. Exactly one of `object`, `file` and `addon` is set. */
+/**
+ * An active pause: Keelson does not write to the target before `until`. Exactly one of `object`, `file` and `addon` is set.
+ */
 export interface PauseReport {
   readonly addon?: string;
   readonly object?: ObjectRef;
@@ -192,15 +197,15 @@ export interface PauseReport {
 
 /** One object that is not in sync. */
 export interface StatusObject extends Place {
-  /** Its add-on, if that is known. */
+  /** The object's add-on, if known. */
   readonly addon?: string;
   readonly object: ObjectRef;
   /** `failed`, `fighting`, `waiting`, `paused`, `omitted`. */
   readonly state: string;
   readonly message: string;
-  /** When this state began; RFC 3339. */
+  /** The time at which this state began; RFC 3339. */
   readonly since?: string;
-  /** The next retry; RFC 3339. If absent, it is retried when the object or its file changes. */
+  /** The time of the next retry; RFC 3339. If absent, Keelson retries when the object or its file changes. */
   readonly retry?: string;
   /** The add-on whose change has to be applied before this object is pruned. */
   readonly after?: string;
@@ -223,7 +228,7 @@ export interface RevertedDrift {
   readonly apiVersion: string;
   /** The digest of the manifest that the object was reverted to. */
   readonly digest: string;
-  /** The change as a patch of that manifest, in JSON. Absent for a Secret and above 16 KiB. */
+  /** The manual change as a JSON-encoded patch of that manifest. Absent for a Secret, or if the patch exceeds 16 KiB. */
   readonly patch?: string;
 }
 
@@ -242,13 +247,13 @@ export interface UnreadyReport {
   /** `InProgress`, `Failed`, `Terminating` or `NotFound`. */
   readonly readiness: string;
   readonly message: string;
-  /** Why its Pods do not start. The command that reads the status looks this up. */
+  /** Why the workload's Pods do not start. Not stored: the command that reads the status fills this in. */
   readonly why?: string;
 }
 
 /** The status of one file in the directory. */
 export interface FileStatus {
-  /** Its add-on, if that is known. */
+  /** The file's add-on, if known. */
   readonly addon?: string;
   readonly file: string;
   readonly state: FileState;
@@ -259,7 +264,7 @@ export interface FileStatus {
   readonly ready: number;
   /** The first objects that are not ready. */
   readonly unready?: readonly UnreadyReport[];
-  /** The last write to one of its objects. */
+  /** The last write to one of the file's objects. */
   readonly lastChange?: ChangeNote;
   /** The last time that drift was reverted. */
   readonly lastDrift?: ChangeNote;
@@ -267,7 +272,7 @@ export interface FileStatus {
 
 /** The status of one add-on. */
 export interface AddonStatus extends Addon {
-  /** The most urgent state of its files. `failed` also if a prune is held. */
+  /** The most urgent state among the add-on's files, or `failed` if a prune is held. */
   readonly state: FileState;
   /** Every object is in sync, no file has an error, and no prune is held or waiting. */
   readonly asDeclared: boolean;
@@ -276,9 +281,9 @@ export interface AddonStatus extends Addon {
   readonly objects: number;
   readonly converged: number;
   readonly ready: number;
-  /** Why its version is active. Absent in the status of an earlier release. */
+  /** Which version of the add-on is active, and why. Absent in the status of an earlier release. */
   readonly stage?: Stage;
-  /** The reason for that stage: an error, a pin, or what it waits for. */
+  /** The reason for `stage`: an error, a pin, or what the add-on is waiting for. */
   readonly message?: string;
   /** The source has another version of the add-on, which is not applied because it is waiting or has failed. */
   readonly pending?: true;
@@ -289,17 +294,23 @@ export interface AddonStatus extends Addon {
    * dashboard reads it from a Secret.
    */
   readonly failedPods?: readonly PodFailure[];
-  /** The folders or files that declare the add-on after a rename. While pinned, an add-on keeps its name from the revision. */
+  /**
+   * The new names of a renamed add-on: the folders or files that declare it now. While the add-on is pinned, `name` remains
+   * the name from the pinned revision.
+   */
   readonly renamedTo?: readonly string[];
   /** The revision that the active version comes from. Absent if the active version comes from the source. */
   readonly revision?: number;
   /** The chart's version, or else the version in the labels or images of the active manifests. */
   readonly version?: string;
-  /** How many of its prunes are held. */
+  /** The number of the add-on's objects whose prune is held. */
   readonly held?: number;
-  /** The chart of its active version. */
+  /** The chart of the add-on's active version. */
   readonly chart?: ChartVersion;
-  /** The chart in the source, if it differs from the active chart because it is waiting, has failed, or was rolled back. */
+  /**
+   * The chart in the source. Set only if that chart is not active because its upgrade is waiting, has failed or was rolled
+   * back.
+   */
   readonly nextChart?: ChartVersion;
   /**
    * Warnings about a patch that matches nothing, a certificate that expires soon, a chart that needs `keelson refresh`, a
@@ -342,9 +353,9 @@ export interface StatusReport {
   readonly version: 1;
   /** The set's name (`--set`); empty for the default set. */
   readonly set: string;
-  /** The instance that wrote it: `HOST_PID_START`. */
+  /** The instance that wrote this status: `HOST_PID_START`. */
   readonly instance: string;
-  /** RFC 3339; when it was written. */
+  /** The time at which this status was written; RFC 3339. */
   readonly updated: string;
   /** The source directory. */
   readonly path: string;
@@ -356,8 +367,8 @@ export interface StatusReport {
   /** The OCI artifact that the desired objects came from. */
   readonly artifact?: Artifact;
   /**
-   * Why the artifact that the OCI tag points to is fully or partly inactive: an invalid signature, invalid content, or a
-   * rollback.
+   * Artifacts that the OCI tag points to but that are not fully active, each with the reason: an invalid signature, invalid
+   * content, or a rollback.
    */
   readonly rejectedArtifacts?: readonly RejectedArtifact[];
   /** True if `asDeclared` is false only because the OCI tag cannot be checked. */
@@ -382,22 +393,22 @@ export interface StatusReport {
   /** Every object is ready. */
   readonly healthy: boolean;
   readonly message?: string;
-  /** By state: `desired`, `converged`, `ready`, `failed`, `held`, … */
+  /** Object counts by state: `desired`, `converged`, `ready`, `failed`, `held`, … */
   readonly summary: SummaryReport;
   /** The last change of any object, including removed ones. */
   readonly lastChange?: ChangeNote;
   readonly lastDrift?: ChangeNote;
   /** The last reverted drift of up to 20 objects, newest first. */
   readonly reverted?: readonly RevertedDrift[];
-  /** The last 20 changes of the set, oldest first, for `keelson audit` on another machine. */
+  /** The set's last 20 changes, oldest first. `keelson audit` shows them when it runs on a machine without the journal. */
   readonly recent?: readonly ChangeNote[];
   /** The path of the audit journal on the machine of `instance`. Absent until that instance has written to the journal. */
   readonly journal?: string;
-  /** By name. Removed add-ons are listed while their prune is held or waiting. */
+  /** The add-ons, sorted by name. A removed add-on is listed while its prune is held or waiting. */
   readonly addons?: readonly AddonStatus[];
-  /** The add-ons that did not fit into `addons`. Only the ConfigMap has this form: commands list them all under `addons`. */
+  /** The add-ons that did not fit into `addons`. This field exists only in the ConfigMap: commands merge it into `addons`. */
   readonly moreAddons?: readonly AddonGroup[];
-  /** By path. */
+  /** The files, sorted by path. */
   readonly files?: readonly FileStatus[];
   /** Every object that is not in sync. */
   readonly objects: readonly StatusObject[];
@@ -411,7 +422,7 @@ export interface StatusReport {
   readonly upgrades?: readonly UpgradeReport[];
   /** The first few installations and upgrades that wait for a dependency. */
   readonly dependencies?: readonly DependencyReport[];
-  /** The entries that did not fit. The summary still counts everything. */
+  /** The number of entries omitted from each list for lack of space. `summary` still counts everything. */
   readonly leftOut?: LeftOutReport;
   /** The newest revision of the set; absent before the first. */
   readonly revision?: number;
@@ -435,6 +446,6 @@ export interface DaemonReport {
 /** A status as `keelson status` shows it: the stored report, and whether its daemon is running. */
 export interface StatusView extends StatusReport {
   readonly daemon: DaemonReport;
-  /** The context of the reader's kubeconfig, and the API server's address. */
+  /** The kubeconfig context of the command that read the status, and the API server's address. */
   readonly clusterName?: string;
 }

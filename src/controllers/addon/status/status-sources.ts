@@ -8,19 +8,19 @@ export interface SourceReport {
   /** A digest of its files' paths and contents. Absent if the directory could not be read. */
   readonly digest?: string;
   /**
-   * If the directory is a ConfigMap volume: `NAMESPACE/NAME` of each ConfigMap, omitting the continuations `NAME-2` to
-   * `NAME-8`.
+   * If the directory is a ConfigMap volume: `NAMESPACE/NAME` of each ConfigMap. The overflow ConfigMaps `NAME-2` to
+   * `NAME-8` are not listed.
    */
   readonly configMaps?: readonly string[];
 }
 
 /**
- * The ConfigMap that the Deployment in deploy/base mounts. It is the default, because a volume records the name of its
- * ConfigMap only if `keelson configmaps` generated that ConfigMap.
+ * The ConfigMap that the Deployment in deploy/base mounts. We assume this name if the volume records none: a volume records
+ * the name only of a ConfigMap that `keelson configmaps` generated.
  */
 const DEFAULT_CONFIG_MAP = `${SYSTEM_NAMESPACE}/keelson-addons`;
 
-/** The add-on directory, then each `--overrides`. Pure. */
+/** One report for the add-on directory, followed by one for each `--overrides` directory. Pure. */
 export function sourceReports(snapshot: ManifestSnapshot | undefined, set: string): readonly SourceReport[] {
   const directories = snapshot === undefined ? [] : [snapshot, ...overrideDirectories(snapshot)];
   return directories.map(({ root, contentDigest, configMaps: named }, at) => {

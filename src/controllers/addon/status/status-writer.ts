@@ -15,7 +15,10 @@ export interface StatusWriterOptions {
   /** The longest delay between retries. */
   readonly intervalMs?: number | undefined;
   readonly names: SetNames;
-  /** Computes the current status. With `isUrgentOnly`, only the parts whose change needs an immediate write. */
+  /**
+   * Computes the current status. With `isUrgentOnly`, it computes only the parts that must be written as soon as they
+   * change.
+   */
   readonly report: (options?: Pick<StatusInput, "isUrgentOnly">) => StatusReport;
   readonly state: () => SavedState;
   /** Called after this state was written to the ConfigMap. */
@@ -28,22 +31,25 @@ export interface StatusWriterOptions {
 /** The delay between a change and the write, so that a burst of changes needs only one write. */
 const TOGETHER_MS = 1_000;
 /**
- * The longer delay while the engine is busy: each status would soon be outdated, and computing it reads every object.
+ * The longer delay that applies while the engine is busy. A status would soon be outdated then, and computing a status
+ * iterates over every object.
  */
 const UNDER_WAY_MS = 5_000;
 const RETRY = { baseMs: 10_000, maxMs: 10_000, jitter: 0 } as const;
-/** Readiness flaps and drift comes in bursts. If nothing else has changed, such changes are batched for this long. */
+/** The minimum time between writes if only readiness or drift has changed. Readiness flaps, and drift comes in bursts. */
 const MIN_WRITE_INTERVAL_MS = 5_000;
-/** The maximum length of a status that is stored with indentation. Nobody reads a longer one, so indenting only adds size. */
+/** Indent the stored JSON only up to this length. Nobody reads a longer status by hand, so indentation would only add size. */
 const INDENTED = 200_000;
 
-/** Keeps the status ConfigMap up to date, with one write for a burst of changes and none if nothing differs. */
+/**
+ * Keeps the status ConfigMap up to date. Batches a burst of changes into one write, and skips the write if nothing changed.
+ */
 export class StatusWriter {
   readonly #options: StatusWriterOptions;
   readonly #burst: Burst;
-  /** The digest of the last write. The text itself is large if there are thousands of objects. */
+  /** The digest of the content last written. We keep only a digest, because the text is large with thousands of objects. */
   #written = "";
-  /** The urgent part of the last write; `#writtenAt` is its monotonic time. */
+  /** The urgent part of the content last written. `#writtenAt` is the monotonic time of that write. */
   #urgent = "";
   #writtenAt = Number.NEGATIVE_INFINITY;
   #isUnderWay = false;
@@ -70,7 +76,10 @@ export class StatusWriter {
     this.#burst.begin(term);
   }
 
-  /** Schedules a write. Set `isAwaited` if a step or a user's `keelson wait` needs it soon. */
+  /**
+   * Schedules a write. Set `isAwaited` if a step or a user's `keelson wait` is waiting for the write, so that it happens
+   * soon.
+   */
   changed(isAwaited = false): void {
     this.#isAwaited ||= isAwaited;
     this.#burst.changed(this.#isUnderWay && !isAwaited ? UNDER_WAY_MS : TOGETHER_MS);

@@ -42,8 +42,9 @@ import type {
 } from "./status-reports.ts";
 
 /**
- * The size limit of each list, in bytes of JSON. Together with the saved state, a status stays below a ConfigMap's 1
- * MiB, whatever the number of objects and the length of messages. Entries that do not fit are counted.
+ * The size limit of each list, in bytes of JSON. These limits keep the status and the saved state together below a
+ * ConfigMap's 1 MiB, regardless of the number of objects and the length of messages. Entries that do not fit are only
+ * counted.
  */
 const BUDGET = {
   objects: 130_000,
@@ -53,7 +54,7 @@ const BUDGET = {
   moreAddons: 60_000,
   waits: 12_000,
 } as const;
-/** Messages are truncated, because a webhook's response can have any length. */
+/** Messages are truncated to this length, because a webhook's response can be arbitrarily long. */
 const MAX_MESSAGE = 1_000;
 
 /** The data from which a status is built. */
@@ -90,7 +91,7 @@ export interface StatusInput {
   readonly isUrgentOnly?: boolean;
   /** Lists all add-ons and files, even if they would not fit a ConfigMap. Default false. */
   readonly isComplete?: boolean;
-  /** The constantly changing file that has delayed all deletions for minutes. */
+  /** A file that keeps changing, and has therefore blocked all deletions for several minutes. */
   readonly changingFile?: ChangingFile | undefined;
   /** Why this node's directory is not applied, if it lags behind another node's. */
   readonly lag?: string | undefined;
@@ -328,7 +329,10 @@ export function statusContent(report: StatusReport): string {
   return JSON.stringify({ ...report, updated: "", instance: hostOf(report.instance), leader: undefined, objects });
 }
 
-/** The part of {@link statusContent} whose change is written immediately. Readiness and last changes can wait. */
+/**
+ * The part of {@link statusContent} that is written as soon as it changes. It omits readiness and the last changes, which
+ * can wait.
+ */
 export function urgentContent(report: StatusReport): string {
   const { lastChange: _, lastDrift: __, reverted: _reverted, summary, leftOut, ...rest } = report;
   const { ready: ___, ...counts } = summary;

@@ -21,7 +21,7 @@ export interface AddonView {
   readonly leader: LeaderState;
   /** The newest revision that is known; undefined before the first. */
   readonly revision: number | undefined;
-  /** Iterates over all objects, and lists all add-ons and files. */
+  /** Computes the status with all add-ons and files. This iterates over all objects. */
   status(): StatusReport;
   readonly details: (addon: string) => AddonDetails;
 }

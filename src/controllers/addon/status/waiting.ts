@@ -4,7 +4,7 @@ import type { ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { WaitingObject, WaitingReport } from "./status-reports.ts";
 
-/** The number of objects that are listed. The counts include all. */
+/** The maximum number of objects to list. The counts still include all objects. */
 const SHOWN = 100;
 
 interface Member extends SetMember {
