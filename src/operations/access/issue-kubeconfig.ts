@@ -22,7 +22,7 @@ export interface IssuedKubeconfig {
   readonly text: string;
   /** NAMESPACE/NAME of the ServiceAccount. */
   readonly account: string;
-  /** When its token expires. The server may grant a shorter lifetime than requested. */
+  /** The time at which the token expires. The server may grant a shorter lifetime than requested. */
   readonly expires: string;
 }
 

@@ -13,9 +13,9 @@ export interface KubeconfigReport {
   readonly path: string;
   /** NAMESPACE/NAME of the ServiceAccount. */
   readonly account: string;
-  /** When its token expires. */
+  /** The time at which the token expires. */
   readonly expires: string;
-  /** The parts of the directory that its permissions do not cover. */
+  /** The parts of the directory that the ServiceAccount's permissions do not cover. */
   readonly problems: RbacReport["problems"];
 }
 

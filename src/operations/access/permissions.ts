@@ -37,7 +37,7 @@ export interface PermissionsInput {
   readonly pruned: readonly ApiResource[];
   /** The set's name; "" for the default set. */
   readonly set: string;
-  /** Whether the set is kept as an ApplySet. */
+  /** Whether Keelson maintains an ApplySet parent for the set. */
   readonly isApplySet: boolean;
   /** Whether any add-on is rolled back automatically. */
   readonly rollsBack?: boolean;
@@ -54,7 +54,7 @@ export interface PermissionsInput {
   readonly isExposed: boolean;
   /** The namespace of the revisions; undefined if none are kept. */
   readonly revisionNamespace: string | undefined;
-  /** The set's Namespaces exist before the daemon starts, so they can contain Roles. */
+  /** True if the set's Namespaces exist before the daemon starts, so that Roles can be created in them. */
   readonly hasNamespaces: boolean;
   readonly discovery: Pick<Discovery, "find">;
 }
@@ -82,7 +82,7 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
     ...overridePermissions(input),
     ...valuesPermissions(input),
   ];
-  // Renders of packages are stored as Secrets, also if no revisions are kept.
+  // Grant access to Secrets if there are packages. Their renders are stored as Secrets, even if no revisions are kept.
   if ([...desired.objects.values()].some(({ manifest }) => manifest.package !== undefined))
     permissions.push(
       ...permissionsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, [
@@ -123,8 +123,8 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
 }
 
 /**
- * Permissions on nodes and Pods: dependencies and automatic rollback read nodes, a rollback reads logs, and Keelson
- * deletes a StatefulSet's stuck Pod.
+ * Permissions on nodes and Pods. Dependency checks and automatic rollback read nodes, automatic rollback reads Pod logs,
+ * and Keelson deletes stuck Pods of StatefulSets.
  */
 function podPermissions(
   { rollsBack, hasDependencies, desired, set, revisionNamespace }: PermissionsInput,
@@ -248,11 +248,12 @@ function ownPermissions({
   const ofElection = {
     follow: [
       ...permissionsTo(leases, KUBE_SYSTEM, ["get", "list", "watch"], ["kube-controller-manager"]),
-      // To find out which node has the newest files, whether that node still exists, and whether it is the only node.
+      // The next two permissions let a daemon find the node with the newest files, and check whether that node still exists
+      // and is the only node.
       ...permissionsTo(configMaps, at, ["get", "patch"], [nodesConfigMap]),
       ...permissionsTo({ group: "", resource: "nodes" }, "", ["get", "list"]),
     ],
-    // RBAC cannot restrict `create` by resource name.
+    // `create` is granted for all Leases, because RBAC cannot restrict that verb by resource name.
     lease: [
       ...permissionsTo(leases, KUBE_SYSTEM, ["get", "patch"], [`keelson-addon${set === "" ? "" : `-${set}`}`]),
       ...permissionsTo(leases, KUBE_SYSTEM, ["create"]),
@@ -270,7 +271,7 @@ function ownPermissions({
     ...(isApplySet ? permissionsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [applySetConfigMap]) : []),
     ...(isApplySet ? permissionsTo(configMaps, KUBE_SYSTEM, ["create"]) : []),
     ...permissionsTo(configMaps, at, ["create"]),
-    // To import an older release's state from kube-system once.
+    // The next two permissions are for the one-time import of an older release's state from kube-system.
     ...permissionsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [statusConfigMap]),
     ...permissionsTo(configMaps, KUBE_SYSTEM, ["get"], [controlConfigMap]),
     ...permissionsTo(configMaps, at, ["list", "watch"], [statusConfigMap, controlConfigMap]),
@@ -330,7 +331,7 @@ function rbacPermissions(
 ): readonly Permission[] {
   if (ref.kind === "Role" || ref.kind === "ClusterRole") {
     const resource = ref.kind === "Role" ? "roles" : "clusterroles";
-    // A create by POST has no name in its path, so `escalate` cannot be restricted by name.
+    // Restrict `escalate` to the role's name only if the role is never created by POST, which has no name in its path.
     const names = mode === "Reconcile" && !mayRecreate ? [ref.name] : [];
     return permissionsTo({ group: RBAC, resource }, namespace, ["escalate"], names);
   }
@@ -345,7 +346,7 @@ function rbacPermissions(
   );
 }
 
-/** Removes duplicates, and permissions that are implied by one that is cluster-wide or has no resourceNames. */
+/** Removes duplicates, and permissions that a broader permission implies (cluster-wide, or without resourceNames). */
 function withoutImplied(permissions: readonly Permission[]): readonly Permission[] {
   const id = ({ namespace, group, resource, verb, names }: Permission): string =>
     [namespace, group, resource, verb, ...names].join(" ");
@@ -362,7 +363,7 @@ function withoutImplied(permissions: readonly Permission[]): readonly Permission
   return left.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, permission]) => permission);
 }
 
-/** The kinds in the prune list that the directory uses. A prune list with only these kinds needs no extra watches. */
+/** The kinds in the prune list that the directory uses. Reducing the prune list to these kinds avoids extra watches. */
 export function prunedKindsOf(desired: DesiredSet, pruned: readonly GroupKind[]): readonly string[] {
   const kinds = new Set(pruned.map(groupKindKey));
   const texts = new Set<string>();

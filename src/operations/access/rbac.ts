@@ -25,7 +25,7 @@ export interface RbacOptions {
   readonly serviceAccount: string | undefined;
   /** The ServiceAccount's namespace; default keelson-system. */
   readonly namespace: string | undefined;
-  /** Also prints the directory's Namespaces, so that namespaced Roles can be used for them. */
+  /** Also prints the directory's Namespaces, so that Roles can be created in them instead of cluster-wide rules. */
   readonly hasNamespaces: boolean;
   /** Asks the cluster which kinds it serves. Otherwise only built-in kinds and the directory's CRDs are known. */
   readonly isOnline: boolean;
@@ -84,7 +84,7 @@ async function report(
     rights,
     objects: rbacObjects(rights, { name, namespace, serviceAccount, madeNamespaces }),
     pruneList: prunedKindsOf(desired, pruned),
-    // Suggest no prune list if there are packages, because an explicit list would also limit their pruning.
+    // Report 0 if there are packages, so that no prune list is suggested: an explicit list would also limit their pruning.
     watchedForPruneOnly: snapshot.objects.some((each) => each.package !== undefined)
       ? 0
       : pruned.length - prunedKindsOf(desired, pruned).length,

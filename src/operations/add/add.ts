@@ -52,7 +52,7 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
   }
 }
 
-/** The new files and, if they include a downloaded chart, its origin. */
+/** Reads or downloads the files to add. For a downloaded chart, also returns the chart's origin. */
 async function gather(
   options: AddOptions,
   tools: ChartTools,
@@ -66,7 +66,8 @@ async function gather(
   const exact = (text: string | undefined): string | undefined => (text === "latest" ? undefined : text);
   if (chart !== undefined) {
     const origin = await origins.originOf(chart);
-    // Helm's cached index of a named repository may lack the version. `referenceOf` updates that index.
+    // Resolve a named repository through `referenceOf`, which updates Helm's cached index. A stale index may lack the
+    // version.
     const isByName = origin !== undefined && chart.repo === undefined && !origin.startsWith("oci://");
     const reference = (isByName && (await origins.referenceOf(origin))) || chart;
     return { inputs: await download({ ...reference, version: exact(chart.version) }), origin };

@@ -1,4 +1,5 @@
-// Where a chart was downloaded from. The descriptor records it in an annotation, which no render reads.
+// A chart's origin is the URL that it was downloaded from. The descriptor records it in an annotation that rendering
+// ignores.
 
 import { existsSync } from "node:fs";
 import { type ChartReference, helmRepositories, type RenderSettings, updateRepository } from "../../render/index.ts";
@@ -10,7 +11,8 @@ import { type ChartReference, helmRepositories, type RenderSettings, updateRepos
 export const ORIGIN_ANNOTATION = "source.keelson.dev/chart";
 
 /**
- * Converts between origins and the arguments of `helm pull`. It lists Helm's repositories once, and updates each once.
+ * Converts between chart origins and `helm pull` arguments. Lists Helm's repositories only once, and updates each
+ * repository at most once.
  */
 export class ChartOrigins {
   readonly #settings: RenderSettings;
@@ -36,8 +38,8 @@ export class ChartOrigins {
   }
 
   /**
-   * The `helm pull` arguments for an origin; undefined if the text is not an origin. If the repository is configured in
-   * Helm, it is referred to by name, so that Helm uses its credentials.
+   * The `helm pull` arguments for an origin; undefined if the text is not an origin. If Helm has the repository configured,
+   * the arguments use the repository's name, so that Helm uses the stored credentials.
    */
   async referenceOf(origin: string, version?: string): Promise<ChartReference | undefined> {
     if (/^oci:\/\/\S+$/.test(origin)) return { chart: origin, version };
@@ -57,7 +59,7 @@ export class ChartOrigins {
   }
 }
 
-/** Removes the credentials, and the query, which may contain a token. */
+/** Removes the credentials and the query string from a URL. The query string may contain a token. */
 function plainUrl(url: string): string {
   return url.replace(/\/\/[^/]*@/, "//").replace(/\/*(?:[?#].*)?$/, "");
 }

@@ -28,7 +28,7 @@ export interface ChartTools {
   readonly folder: string;
 }
 
-/** The archive of a chart in a repository, a file or a folder, named after its chart and version. */
+/** Gets a chart from a repository, file or folder, and returns it as an archive named `NAME-VERSION.tgz`. */
 export async function chartArchive(reference: ChartReference, tools: ChartTools): Promise<AddedFile> {
   const bytes = Buffer.from(await archiveBytes(reference, tools));
   const files = readChartArchive(bytes, reference.chart);

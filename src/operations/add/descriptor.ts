@@ -3,15 +3,15 @@ import { dump } from "js-yaml";
 import { readDocuments } from "../../manifest/index.ts";
 import { digestOf, fieldOf, isJsonObject } from "../../object/index.ts";
 
-/** The first document of a descriptor, as written: without defaults. */
+/** Parses the first document of a descriptor, without filling in defaults. */
 export function descriptorTree(text: string): unknown {
   const [document] = readDocuments(text);
   return document?.kind === "value" ? document.value : undefined;
 }
 
 /**
- * A descriptor with one field set. Comments and layout are kept if the field can be edited in place, which is checked by
- * parsing the result; otherwise the descriptor is formatted again.
+ * Sets one field in a descriptor's text. Tries an in-place edit that keeps comments and layout, and verifies the edit by
+ * parsing it. If that fails, the whole descriptor is reformatted.
  */
 export function withField(
   text: string,

@@ -54,8 +54,8 @@ export function staysInside(folder: string, path: string): boolean {
 }
 
 /**
- * Installs each file atomically, with the descriptor last. The daemon ignores the staging folder, because its name starts
- * with "..".
+ * Installs each file atomically through a staging folder, with the descriptor last. The staging folder's name starts with
+ * "..", so the daemon ignores that folder.
  */
 export function install(folder: string, files: readonly AddedFile[], isNew: boolean): void {
   mkdirSync(dirname(folder), { recursive: true });

@@ -33,7 +33,10 @@ export async function readInputs(file: string, name: string, tools: ChartTools):
   return [{ path: isManifest(base) && base !== DESCRIPTOR_FILE ? base : "manifests.yaml", bytes, objects }];
 }
 
-/** Expands a glob that the shell did not expand. Each file keeps the part of its path from the first wildcard on. */
+/**
+ * Expands a glob that the shell did not expand. Each match is stored under its path relative to the last folder before the
+ * first wildcard.
+ */
 function matchesOf(glob: string, name: string, tools: ChartTools): Promise<readonly Input[]> | readonly Input[] {
   const steps = glob.split("/");
   const first = steps.findIndex((step) => WILDCARD.test(step));

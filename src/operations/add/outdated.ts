@@ -9,7 +9,7 @@ import { chartOfPackage, type FoundPackage } from "../../source/index.ts";
 import { loadVariants } from "../offline/environment-files.ts";
 import { ChartOrigins, isLaterVersion, ORIGIN_ANNOTATION } from "./chart-origin.ts";
 
-/** One chart of an add-on, or of its override in one environment. */
+/** The version check of one chart: either the add-on's own chart, or the chart that an environment's override sets. */
 export interface OutdatedChart {
   readonly addon: string;
   /** Absent for the add-on's own chart. An environment is listed only if it uses a different chart. */
@@ -91,7 +91,10 @@ async function withState(
   }
 }
 
-/** Returns a function that looks up an origin's newest stable version, once per origin. Helm pulls that version by default. */
+/**
+ * Returns a function that finds an origin's newest stable version, and caches the result. The function pulls the chart
+ * without a version, because Helm then chooses the newest stable one.
+ */
 function newestVersions(settings: Settings, io: OperationIo): (origin: string) => Promise<string | undefined> {
   const helm = renderSettings(settings, io);
   const [origins, limiter] = [new ChartOrigins(helm, io.signal), new Limiter(REQUESTS_AT_ONCE)];

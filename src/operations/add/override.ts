@@ -14,7 +14,7 @@ import { withPath } from "./yaml-edit.ts";
 /** A field of a descriptor, with its new value. */
 export type Field = readonly [path: readonly string[], value: unknown];
 
-/** Where an override goes. */
+/** The package and environment to write an override for. */
 interface OverridePlace {
   /** The add-on directory. */
   readonly root: string;
@@ -24,7 +24,7 @@ interface OverridePlace {
   readonly variant: Variant | undefined;
 }
 
-/** The fields that merge a values file into an override's `spec.values`, as Helm would merge the file. */
+/** Converts a values file to fields under an override's `spec.values`. Setting those fields merges the file as Helm would. */
 export function valuesFields({ path, bytes }: AddedFile): readonly Field[] {
   const values = readValues(bytes, path);
   if (isEncrypted(values))
@@ -79,7 +79,7 @@ export function overrideFile({ root, name, environment, variant }: OverridePlace
   };
 }
 
-/** Whether the value is an empty mapping over an existing mapping, so that merging it changes nothing. */
+/** Whether the new value is an empty mapping and the field already contains a mapping. Merging then changes nothing. */
 function isEmptyOver(text: string, [path, value]: Field): boolean {
   const [document] = isJsonObject(value) ? readDocuments(text) : [];
   return document?.kind === "value" && isJsonObject(path.reduce(fieldOf, document.value));

@@ -30,14 +30,17 @@ export interface AddOptions {
   readonly chart?: ChartReference | undefined;
   /** Without `chart`: the version to download from the chart's recorded origin, or `latest`. */
   readonly version?: string | undefined;
-  /** The environment whose override gets the chart and the values. Default: the package itself gets them. */
+  /** The environment whose override receives the chart and values. If undefined, they are written to the package itself. */
   readonly environment?: string | undefined;
-  /** Values files of a chart. They take precedence over those of an existing package, and replace a file of the same name. */
+  /**
+   * Values files for a chart. They take precedence over the package's existing values files, and replace any with the same
+   * name.
+   */
   readonly values?: readonly string[];
   /** If `namespace` or `mode` is undefined, an existing descriptor keeps its value. */
   readonly namespace: string | undefined;
   readonly mode: string | undefined;
-  /** Also remove a file of the package that has no object in common with the new files. */
+  /** Remove an existing file of the package even if the new files contain none of its objects. */
   readonly replace: boolean;
 }
 
@@ -54,14 +57,14 @@ export interface AddReport {
   readonly removed: readonly string[];
   /** Files of the previous version that were kept because an override uses them. */
   readonly kept?: readonly KeptFile[];
-  /** The environment that was changed, and the file of its override. */
+  /** The environment that was changed. `override` is the override file that was written for it. */
   readonly environment?: string;
   readonly override?: string;
   /** The names of the existing environments. Set only if `environment` was newly created. */
   readonly newBeside?: readonly string[];
   /** The package's previous chart origin. Set if the origin was removed because the new chart comes from a local file. */
   readonly lostOrigin?: string;
-  /** The environments that have their own chart, and so do not get this one. */
+  /** The environments that override the chart, and so are not affected by the new chart. */
   readonly pinned?: readonly { readonly environment: string; readonly chart: string }[];
   /** The chart's version, or else the version in the labels or images of the manifests. Absent if there is none. */
   readonly version?: string;

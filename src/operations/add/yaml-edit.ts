@@ -5,8 +5,8 @@ import { digestOf, fieldOf, isJsonObject, type JsonObject, stringifyJson } from 
 import { descriptorTree } from "./descriptor.ts";
 
 /**
- * A document with the field at `path` set, or removed if `value` is undefined. The edit is checked by parsing the result;
- * if that check fails, the document is formatted again.
+ * Sets the field at `path` in a YAML document, or removes the field if `value` is undefined. The edit is verified by
+ * parsing the result. If that check fails, the whole document is reformatted.
  */
 export function withPath(text: string, path: readonly string[], value: unknown): string {
   const tree = descriptorTree(text);

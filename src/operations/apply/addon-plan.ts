@@ -26,7 +26,8 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
   );
   const paused = report.paused?.filter(({ object }) => engine.addonOf(refKey(object)) === addon);
   const planned = new Set([...steps, ...(paused ?? [])].map(({ object }) => refKey(object)));
-  // If the report lacks one of the engine's steps, the API server rejected its dry run, or the step only verifies the object.
+  // Count the objects that the API server rejected in the dry run: the engine has a step for them, but the report does not.
+  // Exclude steps that only verify an object, because the report omits those too.
   const pending = new Set(
     engine
       .plan()

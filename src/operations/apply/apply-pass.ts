@@ -38,13 +38,16 @@ export interface ApplyPassOptions extends PassOptions {
    * readiness.
    */
   readonly waitMs?: number | undefined;
-  /** If the user approved a plan: the uids of the objects that it listed. No other object is deleted. */
+  /** The uids of the objects listed in the plan that the user approved. If set, no other object is deleted. */
   readonly deletable?: ReadonlySet<string> | undefined;
   /** Called with the state of each add-on while the pass runs, at most four times a second. */
   readonly onProgress?: ((addons: readonly AddonStatus[]) => void) | undefined;
 }
 
-/** How long a pass waits for each hook or dependency by default, as Helm does. The next pass continues with the same Job. */
+/**
+ * The default timeout for each hook or dependency, the same as Helm's. After a timeout, the next pass waits for the same
+ * Job.
+ */
 export const DEFAULT_WAIT_MS: number = 5 * 60_000;
 const PROGRESS_EVERY_MS = 250;
 const RELEASE_WITHIN_MS = 2_000;
@@ -58,8 +61,8 @@ export function applyPass(ports: PassPorts, options: ApplyPassOptions, stop: Abo
   const { deletable } = options;
   return withClaim(ports, options, stop, async (signal) => {
     const mode = modeOf(options);
-    // Check the environment before applying the admission controls. If the pass waits for the controls, the inputs may
-    // become stale, so they are read again afterwards.
+    // Read the inputs first, to check the environment before the admission controls are applied. With --admission-wait,
+    // read the inputs again afterwards, because they may change during the wait.
     const checked = await readInputs(ports, { ...options, mode }, signal);
     const inputs = options.admissionWait ? undefined : checked;
     const refused = await applyControls(ports, options, signal);
@@ -108,7 +111,7 @@ function modeOf({ waitMs }: ApplyPassOptions): "apply" | "apply --wait" {
   return waitMs === undefined ? "apply" : "apply --wait";
 }
 
-/** Runs `work` while this process has claimed the set. Its signal aborts if another instance takes the set over. */
+/** Claims the set, runs `work`, and releases the claim. The signal passed to `work` aborts if another instance takes over. */
 async function withClaim<T>(
   ports: PassPorts,
   options: PassOptions,
@@ -192,7 +195,7 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
   return reportApply(opened, { planned, awaitsReadiness: waitMs !== undefined, log });
 }
 
-/** Starts watches only if the pass may have to wait. Otherwise it only lists, which is faster. */
+/** Starts watches, but only if the pass may have to wait for something. Any other pass only lists, which is faster. */
 async function watchIfWaiting({ loop, parts }: OpenLoop, { ports, options, signal }: Execution): Promise<void> {
   const { engine, packages, dependencies, rollback, versions, names } = parts;
   const mayWait = packages.steps.length > 0 || dependencies.isUsed || rollback.isUsed || versions.isDue;

@@ -90,7 +90,7 @@ function unfinishedPackages({ packages, versions }: SetParts, awaitsReadiness: b
   return [...progressing, ...removing];
 }
 
-/** Reports add-ons that still wait for a dependency. An invalid dependency is already reported for its file. */
+/** Reports add-ons that still wait for a dependency. Skips invalid dependencies, which are already reported as file errors. */
 function unfinishedWaits({ dependencies, pipeline }: SetParts): readonly ProblemReport[] {
   const errors = new Set(pipeline.current?.rules.dependencies.map(({ error }) => error));
   return dependencies.reports
@@ -109,7 +109,7 @@ function unreadyProblems(parts: SetParts): readonly ProblemReport[] {
   }));
 }
 
-/** Objects whose CRD is in the set and was never served. Any other missing kind is already reported for its file. */
+/** Reports objects whose CRD is in the set but was never served. Other missing kinds are already reported as file errors. */
 function unservedObjects({ engine }: SetParts, { blocked, remarks }: EngineStatus): readonly ProblemReport[] {
   const reported = new Set(remarks.filter(({ code }) => code === "NoMatch").map(({ key }) => key));
   return [...blocked.keys()].flatMap((key) => {

@@ -16,7 +16,8 @@ import { passOptions, passPorts } from "./open-loop.ts";
 /** How `keelson apply` was called. */
 export interface ApplyOptions extends Pick<ApplyPassOptions, "waitMs" | "deletable" | "onProgress"> {
   /**
-   * True if the user named the files and configured no election. A host outside the control plane then needs no leadership.
+   * True if the user named the files and configured no election. The pass then skips leader election on any host that is
+   * not a control-plane node.
    */
   readonly maySkipElection?: boolean;
 }
@@ -26,7 +27,7 @@ export function apply(settings: Settings, io: OperationIo, how: ApplyOptions = {
   return withPass(settings, { ...how, io }, (ports, options) => applyPass(ports, options, io.signal));
 }
 
-/** Executes exactly the steps of a saved plan, from the plan's own directory unless another one is given. */
+/** Executes exactly the steps of a saved plan. Reads the directory recorded in the plan, unless the user names another. */
 export async function applyPlan(
   settings: Settings,
   how: ApplyOptions & { readonly plan: string; readonly isDirectoryGiven: boolean },
@@ -52,8 +53,8 @@ function withPass(
   return withClient(settings, io, async (client, clusterName) => {
     const isWorkstation =
       maySkipElection && !settings.forceLeader && !(await isControlPlaneNode(client, settings.hostname, io.signal));
-    // Without an election, the pass still detects a running daemon through a challenge. Older releases do not respond to
-    // that challenge, so check for them separately.
+    // Check separately for a daemon of an older release. Without an election, the pass detects a running daemon only
+    // through a challenge, and older releases do not answer challenges.
     if (isWorkstation) await rejectOlderDaemon({ client, set: settings.set, signal: io.signal });
     const used: Settings = isWorkstation ? { ...settings, leaderElect: "always" } : settings;
     const options = { ...passOptions(used, io), waitMs, deletable, onProgress };

@@ -4,7 +4,7 @@ import { type Digest, describeRef, digestOf, fieldOf, isJsonObject, refKey } fro
 import type { PlanReport, StepAction, StepReport } from "../reports.ts";
 import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";
 
-/** The parts of a saved plan that are compared with the current state: where it was made, and its steps. */
+/** The parts of a saved plan that are compared with the current state: its set, cluster, source and steps. */
 export type BoundPlan = Pick<PlanReport, "set" | "path" | "cluster" | "desired" | "steps" | "environment"> & {
   readonly overridesPaths?: readonly string[];
   /** Only {@link hooksIn} reads it. */
@@ -89,7 +89,7 @@ export function changesSince(plan: BoundPlan, now: PlanReport): readonly string[
   const moved: string[] = [];
   if (plan.set !== now.set) moved.push(`it is for ${setName(plan.set)}, and this is ${setName(now.set)}`);
   if (plan.cluster === undefined || plan.cluster !== now.cluster) moved.push("it was made for another cluster");
-  // In another cluster or set every object differs, so listing them adds nothing.
+  // If the cluster or set differs, stop here. Every object would differ too, so listing the objects would not help.
   if (moved.length > 0) return moved;
   const steps = changedSteps(plan, now);
   if (plan.desired !== now.desired) moved.push(`the directory has changed (${now.desired})`);
@@ -176,7 +176,8 @@ export function admitPlanned(
     if (of.action === "wait") return isCreationOf(of, step) ? "execute" : "refuse";
     if (!isWrite(of.action)) return "leave";
     if (isSameStep(of, step)) return "execute";
-    // While the planned version waits for a dependency, the previously applied version remains the desired one.
+    // Skip a step that only verifies the object, instead of rejecting it. Such steps are expected: while the planned
+    // version waits for a dependency, the previously applied version is still the desired one.
     return isMereCheck(step) ? "leave" : "refuse";
   };
 }

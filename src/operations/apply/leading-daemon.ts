@@ -1,5 +1,5 @@
 // If a daemon leads the set, that daemon will apply the changes. A plan therefore uses the daemon's settings instead of the
-// command's. Pure.
+// settings on the command line. Pure.
 import * as v from "valibot";
 import {
   decodeState,
@@ -34,9 +34,9 @@ const LED = v.pipe(
 );
 
 /**
- * The daemon that has claimed the set and written its status, if any. A daemon releases its claim when it stops. A killed
- * daemon is still returned, because its Pod restarts with the same settings. A plan with the settings of `apply` would show
- * some objects as held although the restarted daemon deletes them.
+ * The daemon that has claimed the set and written its status, if any. A daemon that stops gracefully releases its claim. A
+ * killed daemon does not, and is deliberately still returned, because its Pod restarts with the same settings. Planning
+ * with the settings of `apply` instead would show objects as held that the restarted daemon then deletes.
  */
 export function leadingDaemon<Options extends SetOptions>(
   stored: OwnConfigMap | undefined,

@@ -1,4 +1,4 @@
-// Starts the add-on loop for one command. Nothing here writes.
+// Starts the add-on loop for one command. Nothing in this file writes to the cluster.
 import { type Clock, systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import {
@@ -78,10 +78,10 @@ export interface OpenLoop {
   readonly changes: readonly Change[];
 }
 
-/** How the loop of a command is run. Default: as a plan. */
+/** How a command runs its loop. By default, the loop only plans. */
 export interface OpenOptions extends Partial<Pick<LoopOptions, "mode" | "admit" | "isBound">> {
   readonly onChange?: (change: Change) => void;
-  /** By default, the inputs are read when the loop is opened. */
+  /** Inputs that the caller has already read. If undefined, they are read when the loop is opened. */
   readonly inputs?: LoopInputs | undefined;
 }
 
@@ -123,9 +123,10 @@ export function passOptions(settings: Settings, io: OperationIo): PassOptions {
 }
 
 /**
- * Reads the set's ConfigMaps, and the source in the cluster's environment.
+ * Reads the set's ConfigMaps, and loads the source with the overrides of the selected environment.
  *
- * @throws KeelsonError `Refused` if the environment is missing or not chosen, or is not the cluster's (except in a plan)
+ * @throws KeelsonError `Refused` if the environment does not exist, or the source needs one and none is selected. Except in
+ * a plan, also if the selected environment differs from the cluster's.
  */
 export async function readInputs(
   { client, source }: PassPorts,
@@ -154,9 +155,9 @@ export async function readInputs(
 }
 
 /**
- * The problem to report if the directory is missing, for example after a typo. The command reports nothing else, because
- * every stored object would look removed. Undefined if there is a rollback to apply, which needs no files, or if the source
- * is an artifact, whose errors belong in the status.
+ * The problem to report if the directory is missing, for example after a typo. The command then reports nothing else,
+ * because every stored object would look removed. Returns undefined if a rollback is active, because a rollback needs no
+ * files. Also returns undefined for an OCI artifact, whose errors are reported in the status.
  */
 export function missingDirectory({ files, control }: LoopInputs, { isRemote }: PassOptions): ProblemReport | undefined {
   const [message, { setPin, pins = [] }] = [describeAbsence(files), parseControl(control)];
@@ -165,8 +166,8 @@ export function missingDirectory({ files, control }: LoopInputs, { isRemote }: P
 }
 
 /**
- * Like {@link openLoop}, with the settings of the process that would apply the files: the leading daemon, or else
- * `apply`.
+ * Like {@link openLoop}, but uses the settings of the process that would apply the files: the leading daemon if there is
+ * one, and otherwise `keelson apply`.
  */
 export async function openPrediction(
   ports: PassPorts,

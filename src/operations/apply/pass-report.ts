@@ -38,7 +38,7 @@ export interface PlanReportInput {
   readonly problems: readonly ProblemReport[];
   readonly omitted: readonly OmittedReport[];
   readonly identity: SetIdentity;
-  /** The directory, for finding the lines of rejected fields. */
+  /** The add-on directory. Used to find the line number of a field that the API server rejects. */
   readonly root: string;
   readonly signal: AbortSignal;
 }
@@ -90,8 +90,8 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
 }
 
 /**
- * Whether a step only verifies an object and probably changes nothing, for example if the server has normalised a quantity.
- * If the apply does change nothing, the step is not reported.
+ * Whether a step only verifies an object and probably changes nothing. This happens, for example, if the API server has
+ * normalised a quantity. The step is not reported if its apply turns out to be a no-op.
  */
 export function isMereCheck(step: Step | undefined): step is Step & { readonly kind: "apply" } {
   if (step?.kind !== "apply" || step.reason.kind !== "unverified") return false;
@@ -136,7 +136,7 @@ function isRefusal(error: KeelsonError): boolean {
   return error.disposition === "user" || error.code === "NamespaceNotFound";
 }
 
-/** A step without its diff: the line that plan prints and that apply executes. */
+/** The report of a step, without its diff. `plan` and `apply` both describe steps in this form. */
 export function bareStep(step: Step): StepReport {
   const bare = { action: actionOf(step), object: refOfStep(step), reason: describeReason(step.reason), diff: [] };
   const live = "live" in step ? { uid: step.live.uid, resourceVersion: step.live.resourceVersion } : {};
@@ -145,7 +145,8 @@ export function bareStep(step: Step): StepReport {
 }
 
 /**
- * The digest that a saved plan records for an object. It excludes the values that its chart generates in each render.
+ * The digest that a saved plan records for an object. It ignores values that the chart generates, which differ in each
+ * render.
  */
 export function plannedDigest({ manifest, digest }: DesiredObject): Digest {
   return manifest.generated?.digest ?? digest;
@@ -233,7 +234,7 @@ export interface ApplyReportInput {
   readonly problems: readonly ProblemReport[];
   readonly omitted: readonly OmittedReport[];
   readonly held: HeldReport;
-  /** The directory, for finding the lines of rejected fields. */
+  /** The add-on directory. Used to find the line number of a field that the API server rejects. */
   readonly root: string;
 }
 

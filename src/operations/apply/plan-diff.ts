@@ -27,13 +27,13 @@ export interface DiffContext {
   readonly client: KubeClient;
   readonly identity: SetIdentity;
   readonly signal: AbortSignal;
-  /** The whole plan. An object in a namespace that the plan creates cannot be dry-run yet. */
+  /** All steps of the plan. Used to detect an object that cannot be dry-run yet, because the plan creates its namespace. */
   readonly steps: readonly Step[];
   /** Called with each warning of the dry run. */
   readonly onWarning?: (text: string) => void;
 }
 
-/** A step's field changes, and the objects that a delete also deletes. */
+/** A step's field changes. For a deletion, `takes` counts the objects that are deleted along with the object. */
 export interface StepDiff {
   readonly diff: readonly FieldChange[];
   readonly takes: readonly TakesReport[];
@@ -81,7 +81,7 @@ async function diffOfApply(desired: DesiredObject, context: DiffContext): Promis
     if (isBeforeItsTime(error, desired, context)) return { diff: changesOf(before, tree), takes: [] };
     const object = { live: before, tree };
     const remark = (await migrationOf(error, object, context)) ?? repairOf(error, desired, object);
-    // The other fields cannot be dry-run before the repair is made.
+    // Return only the remark, without a diff: the dry run cannot succeed until the migration or repair has been done.
     if (remark !== undefined)
       return { ...NOTHING, remark, ...(isRecreated(error, desired, before) && { recreates: true }) };
     throw error;
@@ -105,7 +105,7 @@ async function migrationOf(error: unknown, { live, tree }: Pair, context: DiffCo
   return `it drops ${dropped.join(", ")}: first ${objects} are rewritten in ${storage}, then status.storedVersions is updated`;
 }
 
-/** Describes the repair that an apply makes automatically if the server rejects it; undefined if there is none. */
+/** Describes how Keelson would automatically recover from this rejection of an apply; undefined if it cannot recover. */
 function repairOf(error: unknown, desired: DesiredObject, object: Pair): string | undefined {
   if (object.live === undefined) return undefined;
   if (isKeelsonError(error) && isRecreated(error, desired, object.live))
@@ -176,7 +176,7 @@ function withoutNotes(object: KubeObject): KubeObject {
     : { ...object, metadata: { ...metadata, annotations: Object.fromEntries(shown) } };
 }
 
-/** Removes the metadata that the server generated for this dry run, because a new object is shown in full. */
+/** Removes the metadata that the server generated for this dry run. The diff of a new object would otherwise show it. */
 function withoutBookkeeping(object: KubeObject): KubeObject {
   const {
     managedFields: _1,

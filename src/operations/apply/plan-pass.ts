@@ -53,7 +53,7 @@ export async function planPass(
   return options.addon === undefined ? report : planOfAddon(report, opened, options.addon);
 }
 
-/** The plan of a loop that has not written yet. */
+/** Builds the plan report from a loop that has not written anything yet. */
 export async function reportPlan(
   { parts, directory }: OpenLoop,
   { set, path, isRemote }: PassOptions,
@@ -90,7 +90,7 @@ export async function reportPlan(
       const addon = engine.addonOf(refKey(step.object));
       const after = awaitedBy(engine.object(refKey(step.object)), rules);
       const isOnlyValues = packages.some((each) => each.name === addon && each.isOnlyValues);
-      // Do not name the object's file as the cause: it is the chart's template, which has not changed.
+      // If only the values have changed, name them as the cause. The object's file is a chart template, which is unchanged.
       const reason = isOnlyValues
         ? step.reason.replace(`file ${step.file}:${step.line}`, "the chart's values")
         : step.reason;
@@ -111,7 +111,7 @@ function awaitedBy(row: ObjectRow | undefined, { dependencies }: UpgradeRules): 
   return [...new Set(applying.flatMap(({ after }) => after))];
 }
 
-/** The uid of kube-system identifies a cluster. */
+/** The uid of the kube-system Namespace, which identifies the cluster. */
 async function clusterUid(client: KubeClient, signal: AbortSignal): Promise<string | undefined> {
   const namespaces = { ...CONFIG_MAPS, kind: "Namespace", resource: "namespaces", namespaced: false };
   try {

@@ -40,8 +40,8 @@ export interface Member {
 const SHORT: ReadonlyMap<string, string> = new Map([["cm", "configmaps"]]);
 
 /**
- * Reads the parent and validates it as kubectl does: its id must match its name. Its tooling must be kubectl, or
- * Keelson if an adoption has already begun.
+ * Reads the parent and validates it as kubectl does: the id must match the one derived from the parent's name. The tooling
+ * annotation must name kubectl, or Keelson if an adoption has already begun.
  */
 export async function findForeignSet(
   client: KubeClient,
@@ -104,8 +104,8 @@ function unreadable(text: string, why: string): KeelsonError {
 }
 
 /**
- * Lists every object with the set's label, in the kinds and namespaces that its parent names. A kind that is no longer
- * served has no objects. A kind that cannot be listed aborts the adoption.
+ * Lists every object with the ApplySet's member label, in the kinds and namespaces that the parent lists. Kinds that are no
+ * longer served are skipped. If a kind cannot be listed, the adoption is aborted.
  */
 export async function listMembers(
   client: KubeClient,
@@ -173,7 +173,7 @@ async function kindsOf(
   for (const text of groupKinds ?? groupResources ?? []) {
     let resource = await find(text);
     if (resource === undefined) {
-      // A CRD may have been created since discovery was read.
+      // Refresh discovery and try again, because the CRD may have been created after discovery was cached.
       discovery.invalidate();
       resource = await find(text);
     }

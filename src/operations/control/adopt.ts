@@ -82,10 +82,10 @@ export async function adopt(
 }
 
 /**
- * Takes over the members of a kubectl ApplySet that the directory declares. Keelson becomes the owner of the fields
- * that kubectl applied, so that a field removed from the manifest is removed from the object, and the member label
- * names this set. The parent's tooling is changed first, so that kubectl refuses to apply or prune from then on; its
- * record of the other members is kept. Deletes nothing, and is idempotent.
+ * Takes over those members of a kubectl ApplySet that the directory declares. Each member's label is changed to this set.
+ * Keelson becomes the owner of the fields that kubectl applied, so that removing a field from the manifest removes it from
+ * the object. The parent's tooling annotation is changed first, so that kubectl refuses to apply or prune from then on.
+ * The parent keeps its record of the other members. Deletes nothing, and is idempotent.
  *
  * @throws KeelsonError `Refused`, with nothing written, if the ApplySet is not kubectl's, its id does not match, its
  * members cannot be listed or were applied by another manager, or the directory declares none of them; `NotFound` if
@@ -155,15 +155,15 @@ function reasonToLeave({ object }: Member, declared: DesiredObject | undefined):
 }
 
 /**
- * Rejects a member that a field manager other than `from` applied. This is checked before any write, because the member's
- * fields could not be adopted later once its label had changed.
+ * Throws if a field manager other than `from` applied the member. We check this before any write, because a member's fields
+ * can no longer be adopted after its label has changed.
  */
 function requireManager({ member: { object }, report }: Planned, from: string): void {
   if (report.action !== "adopt" || entryOf(object, from, "Apply") !== undefined) return;
   const appliers = (object.metadata.managedFields ?? []).flatMap(({ manager, operation, subresource = "" }) =>
     operation === "Apply" && subresource === "" && manager !== undefined ? [manager] : [],
   );
-  // If no manager has used server-side apply, Keelson's first apply takes over the fields from client-side apply.
+  // Accept a member that has never been applied server-side. Keelson's first apply takes over client-side apply's fields.
   if (appliers.length === 0) return;
   const message = `${describeRef(report.object)} was applied by ${appliers.join(", ")}, not by ${from}: pass kubectl's field manager with --field-manager; nothing was written`;
   throw new KeelsonError("Refused", message);
@@ -184,7 +184,7 @@ interface Taking {
   readonly signal: AbortSignal;
 }
 
-/** Transfers the members, after adding them to Keelson's parent and locking kubectl out of its own parent. */
+/** Adds the members' kinds and namespaces to Keelson's parent, locks kubectl out of its parent, then transfers each member. */
 async function takeAll(planned: readonly Planned[], taking: Taking): Promise<readonly AdoptedReport[]> {
   const { keeper, signal } = taking;
   const taken = planned.filter(({ report }) => report.action !== "leave");
@@ -239,7 +239,8 @@ async function takeMember({ member, report, isPackaged = false }: Planned, takin
 }
 
 /**
- * The patch that transfers a member: its label, and kubectl's managedFields entry if the object is reconciled. Pure.
+ * The patch that transfers a member to this set. It changes the member label and, for a Reconcile object, takes over
+ * kubectl's managedFields entry. Pure.
  */
 export function memberOperations(
   live: KubeObject,

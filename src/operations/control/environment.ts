@@ -47,8 +47,8 @@ export function environment(
 }
 
 /**
- * Throws if a daemon runs a release without environments. That daemon may become the leader at any time, and would apply
- * the add-ons without the environment's overrides.
+ * Throws if a daemon runs a release that does not support environments. That daemon may become the leader at any time, and
+ * would apply the add-ons without the environment's overrides.
  */
 async function rejectOlderRelease(ports: HistoryPorts): Promise<void> {
   const { client, set, signal } = ports;

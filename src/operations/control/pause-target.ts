@@ -37,7 +37,7 @@ export async function pauseTarget(ports: HistoryPorts, what: string): Promise<Pa
   throw new KeelsonError("NotFound", message, { disposition: "user" });
 }
 
-/** An add-on that is one file is paused as that file, which older releases understand too. */
+/** The pause target for an add-on. A single-file add-on becomes a file target, because older releases understand those too. */
 function addonTarget(addon: string): PauseTarget {
   return MANIFEST_NAME.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
 }

@@ -25,7 +25,7 @@ import { rejectOlderDaemon } from "../status/stored-status.ts";
 /** A confirmation, with all objects that it deletes. */
 export type Confirmation = ConfirmReport & Covered;
 
-/** Confirms the deletions or held changes that `digest` covers. With `addon`, it must be a digest of that add-on. */
+/** Confirms the deletions or held changes that `digest` covers. If `addon` is set, the digest must belong to that add-on. */
 export async function confirmPrune(
   settings: Settings,
   digest: string,
@@ -43,8 +43,8 @@ export async function confirmPrune(
     if (covered.change === undefined) rejectUnlisted(status);
     const { by, now } = await requestOf(client, io);
     const earlier = await storedConfirmation(client, { set: settings.set, now, signal });
-    // The control ConfigMap stores only one confirmation, so carry over earlier digests that are still pending. Without a
-    // daemon, they wait for the next apply.
+    // Carry over earlier digests that are still pending, because the control ConfigMap stores only one confirmation. If no
+    // daemon is running, a digest stays pending until the next `keelson apply`.
     const pending = (earlier?.digest.split(" ") ?? []).filter(
       (each) => status.held.addons && each !== covered.digest && isListed(status.held, each),
     );
@@ -65,8 +65,8 @@ function otherReasons(digest: string): KeelsonError {
 }
 
 /**
- * Rejects a digest that covers unlisted objects. Earlier releases truncated a long list, but their digest still covered
- * all of it.
+ * Throws if the digest may cover objects that the status does not list. Earlier releases truncated a long list, but
+ * computed the digest from the whole list.
  */
 function rejectUnlisted({ instance, held, leftOut }: StatusReport): void {
   if (leftOut?.held === undefined || held.leftOut !== undefined) return;

@@ -18,7 +18,7 @@ export function resume(settings: Settings, io: OperationIo, addon?: string): Pro
   );
 }
 
-/** Asks the leader to follow the directory again. */
+/** Asks the leader to end a rollback and apply the directory again. */
 export async function requestResume(ports: HistoryPorts, { by, now }: Request, given?: string): Promise<ResumeReport> {
   const { client, signal } = ports;
   await rejectOlderDaemon(ports);

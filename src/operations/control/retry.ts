@@ -21,11 +21,11 @@ import { knownAddon } from "./pause-target.ts";
 /** A retry request for the leader or the next `keelson apply`. */
 export interface RetryReport {
   readonly addon: string;
-  /** The add-on's pin, if any. A retry does not end it. While a user's pin is active, no hook or render runs. */
+  /** The add-on's pin, if any. A retry does not end the pin. While a user's pin is active, no hook or render runs. */
   readonly pin?: PinReport;
 }
 
-/** Ends the back-off of an add-on's failed render, hook or objects. */
+/** Asks the leader to retry an add-on's failed render, hook or objects now, without waiting for the back-off. */
 export function retry(settings: Settings, addon: string, io: OperationIo): Promise<RetryReport> {
   return withClient(settings, io, async (client) =>
     requestRetry(historyPorts(settings, client, io), await requestOf(client, io), addon),
@@ -36,7 +36,8 @@ export function retry(settings: Settings, addon: string, io: OperationIo): Promi
 export async function requestRetry(ports: HistoryPorts, { by, now }: Request, text: string): Promise<RetryReport> {
   const { client, set, signal } = ports;
   const names = namesOf(set);
-  // A removed package whose delete hook has failed may have no object left for the status to list.
+  // Check the stored packages first. The status may not list a removed package whose delete hook has failed, because the
+  // package may have no objects left.
   const isStored = packageFoldersOf(await readOwn(client, names.statusConfigMap, signal)).has(text);
   const addon = isStored ? text : await knownAddon(ports, text);
   const { pins, setPin } = await controlOf(ports);
