@@ -78,17 +78,17 @@ export interface OmittedReport extends Place {
 export interface PlanReport {
   /** The charts that would be installed, upgraded or migrated; absent if there are none. */
   readonly packages?: readonly PackagePlan[];
-  /** Format of this report; it changes when an older program could misread it. */
+  /** The format version. It is increased whenever an older release could misread the report. */
   readonly version: 1;
   /** The set's name (`--set`); empty for the default set. */
   readonly set: string;
-  /** The directory, absolute, or the artifact's reference. */
+  /** The absolute path of the directory, or the reference of the OCI artifact. */
   readonly path: string;
   /** The OCI artifact that was planned. */
   readonly artifact?: RevisionSummary["artifact"];
   /** Absent if no environment is selected. */
   readonly environment?: readonly string[];
-  /** The cluster has another environment, so the plan cannot be applied. */
+  /** The planned environment differs from the cluster's stored environment, so the plan cannot be applied. */
   readonly environmentConflict?: true;
   /** The daemon that leads the set. The plan uses its source name, default namespace, prune settings and overrides. */
   readonly daemon?: PredictedDaemon;
@@ -111,11 +111,11 @@ export interface PlanReport {
   readonly problems: readonly ProblemReport[];
   /** Documents that no label selects: they are not applied. */
   readonly omitted: readonly OmittedReport[];
-  /** The only add-on that is shown. */
+  /** Set if the plan is limited to one add-on. */
   readonly addon?: string;
-  /** Add-ons for which a revision is planned, instead of the directory. */
+  /** The pinned add-ons. The plan uses their pinned revisions instead of the directory. */
   readonly pins?: readonly PinReport[];
-  /** The revision that is planned for, instead of the directory. */
+  /** The pin of the whole set. The plan uses the pinned revision instead of the directory. */
   readonly hold?: PinReport;
   /** Absent if no paused object is out of sync. */
   readonly paused?: readonly PausedReport[];
@@ -142,7 +142,7 @@ export interface OverriddenReport extends FieldChange, Place {}
 /** One object, explained. */
 export interface ExplainReport extends Place {
   readonly object: ObjectRef;
-  /** `omitted`: its document carries no label that selects it; `undeclared`: it has no document. */
+  /** `omitted` if the object's document has no label that selects it; `undeclared` if no document declares the object. */
   readonly mode: LintMode | "undeclared";
   /** The planned action and its reason. */
   readonly decision: string;
@@ -153,10 +153,10 @@ export interface ExplainReport extends Place {
   readonly live?: {
     readonly uid: string;
     readonly resourceVersion: string;
-    /** By the rules of kstatus, with the reason. */
+    /** The kstatus result, with its reason. */
     readonly readiness: string;
   };
-  /** This set's entry comes first. */
+  /** The object's field managers, with this set's own manager first. */
   readonly owners: readonly OwnerReport[];
   /** Keelson's fields that other managers own too. They remain if they are removed from the manifest. */
   readonly shared: readonly { readonly field: string; readonly managers: readonly string[] }[];
@@ -221,21 +221,21 @@ export interface ApplyReport extends Pick<PlanReport, "clusterName" | "environme
   /** The plan that was executed: the same steps, reasons and order that `keelson plan` prints. */
   readonly steps: readonly StepReport[];
   readonly objects: readonly OutcomeReport[];
-  /** By outcome. */
+  /** Object counts by outcome. */
   readonly summary: SummaryReport;
   readonly held: HeldReport;
   readonly problems: readonly ProblemReport[];
   /** Documents that no label selects: they are not applied. */
   readonly omitted: readonly OmittedReport[];
-  /** Add-ons for which a revision was applied, instead of the directory. */
+  /** The pinned add-ons. Their pinned revisions were applied instead of the directory. */
   readonly pins?: readonly PinReport[];
-  /** The revision that was applied, instead of the directory. */
+  /** The pin of the whole set. The pinned revision was applied instead of the directory. */
   readonly hold?: PinReport;
   /** Absent if no paused object is out of sync. */
   readonly paused?: readonly PausedReport[];
 }
 
-/** How a document of the directory is treated; `omitted` carries no label that selects it. */
+/** How a document in the directory is treated. `omitted` means that the document has no label that selects it. */
 export type LintMode = "Reconcile" | "EnsureExists" | "omitted";
 
 /** One object of the directory. */
@@ -244,9 +244,9 @@ export interface LintObject {
   readonly line: number;
   readonly mode: LintMode;
   readonly object: ObjectRef;
-  /** Why it is omitted, unless it simply has no label. */
+  /** Why the object is omitted. Absent if the object simply has no label. */
   readonly hint?: string;
-  /** The name of its package. */
+  /** The name of the object's package. */
   readonly package?: string;
 }
 
@@ -255,7 +255,7 @@ export interface LintReport {
   readonly objects: readonly LintObject[];
   /** `environments` lists the environments that have the problem, unless all do. */
   readonly problems: readonly (ProblemReport & { readonly environments?: readonly string[] })[];
-  /** The environments that were checked, each as `--environment` names it; absent if there are none. */
+  /** The environments that were checked, in the format of `--environment`; absent if there are none. */
   readonly environments?: readonly string[];
   /** The files in the directory that are not manifests, with the reason; absent if there are none. */
   readonly ignored?: readonly IgnoredFile[];
@@ -280,16 +280,22 @@ export type AddonOutcome = "active" | "pinned" | "superseded" | "rolled back" | 
 
 /** The revisions of a set, oldest first. */
 export interface HistoryReport {
-  /** If set, only the revisions that changed this add-on or that it is pinned to are listed, and only its objects are counted. */
+  /**
+   * If set, the history is limited to this add-on. It lists the revisions that changed the add-on and its pinned revision,
+   * and counts only its objects.
+   */
   readonly addon?: string;
   readonly revisions: readonly (RevisionSummary & { readonly outcome?: AddonOutcome; readonly version?: string })[];
   /** The current failure of the add-on's files, render or hooks. `version` is the chart version that did not become active. */
   readonly failure?: { readonly message: string; readonly version?: string };
   /** The source has a version of the add-on that is not applied, because it is waiting or has failed. */
   readonly pending?: { readonly message: string; readonly version?: string };
-  /** The most recent chart upgrades that a later source change replaced before their pre hooks succeeded, oldest first. */
+  /**
+   * The most recent chart upgrades that never completed, oldest first. Each was superseded by a later change to the source
+   * before its pre hooks succeeded.
+   */
   readonly attempts?: readonly {
-    /** RFC 3339: when it was replaced. */
+    /** The time at which the upgrade was superseded; RFC 3339. */
     readonly time: string;
     readonly outcome: "failed" | "abandoned";
     readonly version?: string;
@@ -303,10 +309,10 @@ export interface HistoryReport {
 export interface RevisionObjectReport extends Place {
   readonly object: ObjectRef;
   readonly mode: RevisionMode;
-  /** The name of its package. */
+  /** The name of the object's package. */
   readonly package?: string;
   readonly digest: string;
-  /** As it is applied; values of Secrets are masked. */
+  /** The manifest as it is applied, with Secret values masked. */
   readonly manifest: KubeObject;
 }
 
@@ -327,9 +333,9 @@ export interface RevisionDiffReport {
   readonly from: number;
   readonly to: number;
   readonly changes: readonly RevisionChangeReport[];
-  /** In the preview of a rollback: CRDs of packages that differ, and keep their newest version. */
+  /** In a rollback preview: the CRDs of packages that differ between the revisions but are not rolled back. */
   readonly keptCrds?: readonly string[];
-  /** In the preview of a rollback: the hooks that Helm would run, such as `pre-rollback Job undo of db`. */
+  /** In a rollback preview: the hooks that Helm would run but Keelson skips, such as `pre-rollback Job undo of db`. */
   readonly skippedHooks?: readonly string[];
 }
 
@@ -351,7 +357,7 @@ export interface UnpauseReport extends Pick<ResumeReport, "removed"> {
 export interface AuditReport {
   /** From this machine's journal. */
   readonly lines: readonly JournalLine[];
-  /** Set if the journal of the set's last writer is on another machine or in another state directory. */
+  /** Set if the instance that last wrote to the set keeps its journal on another machine or in another state directory. */
   readonly cluster?: {
     readonly instance: string;
     readonly host: string;
@@ -404,10 +410,10 @@ export interface PausedReport {
   readonly reason: string;
 }
 
-/** The daemon that a plan predicts. */
+/** The daemon whose behaviour a plan predicts. */
 export interface PredictedDaemon {
   readonly instance: string;
-  /** Its add-on directory. */
+  /** The daemon's add-on directory. */
   readonly path: string;
   /**
    * The daemon runs an earlier release, which does not publish its prune settings. The plan uses the command's settings

@@ -17,7 +17,7 @@ import { hasRun, ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
 type Row = HistoryReport["revisions"][number];
 
-/** The revisions that changed an add-on, and the one that it is pinned to. */
+/** The revisions that changed an add-on, plus the revision that the add-on is pinned to. */
 export async function historyOfAddon(
   ports: HistoryPorts,
   all: readonly RevisionSummary[],
@@ -48,7 +48,7 @@ export function outcomeOf(stored: readonly AddonInRevision[], at: number): Addon
   if (next === undefined) return "active";
   const versionOf = ({ name, members }: AddonInRevision): string => storedVersionOf(name, members);
   const firstSeen = (of: AddonInRevision): number => stored.map(versionOf).indexOf(versionOf(of));
-  // A change to an older version is a rollback, whether a pin or the files caused it.
+  // Report a change back to an earlier version as a rollback, whether it came from a pin or from reverted files.
   return next.members.size > 0 && firstSeen(next) < firstSeen(own) ? "rolled back" : "superseded";
 }
 
@@ -56,13 +56,17 @@ function rowOf({ summary, members, change, isAlone }: AddonInRevision, isOldest:
   const { added = 0, changed = 0, removed = [] } = change ?? {};
   const isOwnCause =
     change === undefined || isAlone || summary.rollbackTo !== undefined || summary.cause === FIRST_REVISION;
-  // The oldest stored revision always looks like a change, but the revision that made the change has expired.
+  // Report no cause for the oldest stored revision. It always looks like a change, but the real change may have been in an
+  // earlier revision that has expired.
   const isExpired = isOldest && summary.revision > 1 && change !== undefined;
   const cause = isExpired ? "the oldest stored revision" : isOwnCause ? summary.cause : describeChange(change);
   return { ...summary, objects: members.size, added, changed, removed: removed.length, cause };
 }
 
-/** A chart's version is in the summary. The version of plain manifests must be read from the revision's objects. */
+/**
+ * The add-on's version in a revision. A chart's version is in the summary; for plain manifests, the revision must be
+ * loaded.
+ */
 async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevision): Promise<string | undefined> {
   const { revision: number, charts = {} } = summary;
   if (Object.hasOwn(charts, name)) return charts[name]?.version;
@@ -72,7 +76,8 @@ async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevisi
 
 /**
  * The upgrades of an add-on that no revision contains, because their objects were not applied. `changedIn` is the last
- * revision that changed the add-on. A status from before that revision may wrongly report the upgrade as still pending.
+ * revision that changed the add-on. The `pending` flag of a status older than that revision is ignored, because it may be
+ * stale.
  */
 export async function unappliedOfAddon(
   ports: HistoryPorts,
@@ -105,7 +110,7 @@ async function readRecord(
     const records = await new RenderStore({ client, set, namespace: SYSTEM_NAMESPACE }).outlines(signal);
     return records.find(({ name }) => name === addon);
   } catch (error) {
-    // The user may have permission only for the revisions' namespace.
+    // Ignore `Forbidden`: the user may have access only to the namespace of the revisions.
     if (!isKeelsonError(error, "Forbidden")) throw error;
     return undefined;
   }

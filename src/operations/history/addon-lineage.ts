@@ -16,9 +16,9 @@ import { ifUnreadable } from "./stored-version.ts";
 /** An add-on in one revision. */
 export interface AddonInRevision {
   readonly summary: RevisionSummary;
-  /** Its name in this revision. */
+  /** The add-on's name in this revision. */
   readonly name: string;
-  /** Its objects. */
+  /** The add-on's objects in this revision. */
   readonly members: Members;
   /** The objects of all add-ons. */
   readonly all: Members;
@@ -83,8 +83,8 @@ export function hasOtherInput(name: string, ...summaries: readonly (RevisionSumm
 }
 
 /**
- * Whether a package has the same input and overrides in both revisions. If so, an object that is only in `before` was just
- * waiting to be pruned.
+ * Whether a package has the same input and overrides in both revisions. If so, an object that appears only in `before` is
+ * not a real change: that object was already waiting to be pruned.
  */
 function hasSameFiles(name: string, before: RevisionSummary | undefined, after: RevisionSummary): boolean {
   const [input, files] = [after.inputs?.[name], after.source?.packages[name]];
@@ -106,9 +106,12 @@ function changeOfInput(
 export interface RollbackScope {
   /** The add-on's name in the target revision. */
   readonly addon: string;
-  /** The other names that it has had since. */
+  /** The other names that the add-on has had since the target revision. */
   readonly aliases: readonly string[];
-  /** The keys of its objects in the target or the newest revision, except those that have moved from or to another add-on. */
+  /**
+   * The keys of the add-on's objects in the target revision or the newest revision. Objects that have moved from or to
+   * another add-on are excluded.
+   */
   readonly objects: readonly string[];
 }
 

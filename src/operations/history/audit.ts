@@ -20,7 +20,7 @@ const MAX_RECENT = 50;
 
 /** The journal filters from the command line. */
 export interface AuditQuery {
-  /** A duration back from now, or a time. */
+  /** The start of the time range: a duration before now, or a timestamp. */
   readonly since?: string | undefined;
   /** `NAME`, `KIND/NAME` or `KIND/NAMESPACE/NAME`. */
   readonly object?: string | undefined;
@@ -29,8 +29,8 @@ export interface AuditQuery {
 }
 
 /**
- * Lines of this machine's journal. With `io`, also the recent changes in the cluster's status if the leader's journal
- * is elsewhere.
+ * Searches this machine's journal. If `io` is set and the leader's journal is elsewhere, also returns the recent changes
+ * from the cluster's status.
  *
  * @throws KeelsonError `NotFound` if there is no local journal, and the status provides no changes either
  */
@@ -67,7 +67,7 @@ async function clusterPart(
   );
   if (report === undefined || (await isWrittenHere(settings, report))) return undefined;
   const { instance, journal, recent = [], files = [] } = report;
-  // Older releases have only the last change and the last drift of each file.
+  // Include the last change and the last drift of each file, because the status of an older release has no `recent` list.
   const notes = [
     ...recent,
     ...[report, ...files].flatMap(({ lastChange, lastDrift }) => [lastChange ?? [], lastDrift ?? []].flat()),
@@ -84,8 +84,8 @@ async function clusterPart(
 }
 
 /**
- * Whether the local journal has the set's last change. The status's instance name does not show that, because a pass
- * without changes writes the status too.
+ * Whether the local journal contains the set's last change. The instance name in the status cannot tell us this, because a
+ * pass that changes nothing also writes the status.
  */
 async function isWrittenHere(settings: Settings, { lastChange }: StatusReport): Promise<boolean> {
   if (lastChange === undefined) return false;
@@ -121,7 +121,7 @@ function queryOf({ since, object, limit }: AuditQuery): JournalQuery {
   return { since: since === undefined ? undefined : timeOf(since), object: pattern, limit };
 }
 
-/** A duration back from now, or a point in time. */
+/** Parses `--since`, a duration before now or a timestamp, to milliseconds since the epoch. */
 function timeOf(since: string): number {
   const parsed = parseDuration(since);
   if (parsed.kind === "ok") return systemClock.now() - parsed.value;

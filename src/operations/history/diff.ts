@@ -71,8 +71,8 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
 }
 
 /**
- * Reduces a revision to the objects of the requested add-on. A rollback excludes objects that have moved to another
- * add-on.
+ * Returns a function that reduces a revision to the objects of the requested add-on. For a rollback preview, it excludes
+ * objects that have moved to another add-on.
  */
 async function selection(
   ports: HistoryPorts,

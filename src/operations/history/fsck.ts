@@ -37,7 +37,7 @@ export interface FsckOptions extends PassOptions {
   readonly history: Pick<RevisionStore, "list" | "load">;
 }
 
-/** A finding, and a fix that changes no declared value. */
+/** A finding, with an optional fix. A fix never changes a value that a manifest declares. */
 interface Finding {
   readonly report: FindingReport;
   readonly repair?: (signal: AbortSignal) => Promise<void>;
@@ -75,8 +75,8 @@ export async function fsck(settings: Settings, isFixing: boolean, io: OperationI
 
 /**
  * Compares the directory, the whole cluster (the metadata of every kind), field ownership and the last revision. Writes
- * only with `isFixing`, and then only labels, annotations and managedFields. It never creates or deletes an object or
- * any other value.
+ * only if `isFixing` is set, and then changes only labels, annotations and managedFields. It never creates or deletes an
+ * object, or any other field.
  */
 async function fsckPass(ports: PassPorts, options: FsckOptions, signal: AbortSignal): Promise<FsckReport> {
   const { client } = ports;
@@ -197,7 +197,7 @@ async function lostRenders(
 function duplicates({ parts: { engine } }: OpenLoop): readonly Finding[] {
   return engine.desired.remarks.flatMap(({ code, key, message, origin }) => {
     const used = engine.desired.objects.get(key);
-    // Both declarations have a remark. Report only the one that is not used.
+    // The engine has a remark for each of the two duplicate documents. Report only the document that is not used.
     if (code !== "DuplicateObject" || used === undefined || used.origin === origin) return [];
     const advice = "remove one of the two documents";
     return [{ report: { kind: "duplicate", object: used.ref, message, advice, ...origin } as const }];
@@ -297,7 +297,7 @@ function strayFindings({ client, opened, marked }: Compared, { prune }: FsckOpti
     }
     if (identity.classLabels(labels).length === 0 || otherSets(object, identity).length > 0) return [];
     if ((object.metadata.ownerReferences ?? []).some(({ controller }) => controller === true)) return [];
-    // The Endpoints controller copies a Service's labels.
+    // Skip the Endpoints of a labelled Service: the Endpoints controller copies the labels from the Service.
     if (ref.kind === "Endpoints" && marked.has(refKey({ ...ref, kind: "Service" }))) return [];
     const message = "has an add-on label, but this set did not apply it: it is never pruned without confirmation";
     return [{ report: { kind: "foreign", object: ref, message, advice: "remove the label, or declare the object" } }];

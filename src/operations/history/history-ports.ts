@@ -25,7 +25,7 @@ export interface Request {
   readonly reason?: string | undefined;
 }
 
-/** The set that the settings name. */
+/** Builds the ports for the set that `settings` selects. */
 export function historyPorts(settings: Settings, client: KubeClient, io: OperationIo): HistoryPorts {
   const { set, revisionNamespace } = settings;
   return { client, set, revisionNamespace, signal: io.signal };

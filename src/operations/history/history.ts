@@ -10,7 +10,7 @@ import { historyOfAddon, unappliedOfAddon } from "./addon-history.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
 
-/** The revisions of the set, or those of one add-on with its upgrades that were not applied. */
+/** The revisions of the set. If `addon` is set, only that add-on's revisions, plus its upgrades that were not applied. */
 export function history(settings: Settings, io: OperationIo, addon?: string): Promise<HistoryReport> {
   return withClient(settings, io, async (client) => {
     const ports = historyPorts(settings, client, io);

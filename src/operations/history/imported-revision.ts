@@ -5,9 +5,9 @@ import type { HistoryPorts } from "./history-ports.ts";
 import { storeOf } from "./history-ports.ts";
 
 /**
- * Whether an imported revision is safe to pin although it is untrusted. It is safe if Keelson itself has applied or stored
- * each of its objects, and it contains every object of the newest revision. This is true for a rollback that was active
- * while Keelson was upgraded.
+ * Whether an imported, and therefore untrusted, revision is safe to pin. It is safe if it contains every object of the
+ * newest revision, and Keelson itself has applied or stored each object in it. Both conditions hold for a rollback that was
+ * active while Keelson was upgraded.
  */
 export async function isAlreadyActive(ports: HistoryPorts, contents: readonly RevisionObject[]): Promise<boolean> {
   const { client, signal } = ports;

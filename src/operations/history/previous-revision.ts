@@ -50,7 +50,7 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   );
   const [newest, changedIn = 0] = [all.at(-1)?.revision, versions.at(-1)?.summary.revision];
   const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn }));
-  // The leader may have stored the newer version between these reads.
+  // Start over if a revision was stored in the meantime: the leader may have just stored the newer version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
   while (!hasNewer && (await isSameVersion(ports, versions.at(-2), versions.at(-1)))) versions.pop();
   const latest = versions.at(-1)?.summary.revision ?? 0;
@@ -79,9 +79,9 @@ function afterPrunes(stored: readonly AddonInRevision[], revision: number): numb
 }
 
 /**
- * Whether two revisions contain the same version of an add-on, for the purpose of a rollback. Some changes create a
- * revision but leave nothing to undo: encrypting values marks their fields, and moving an object between packages changes
- * its labels.
+ * Whether two revisions contain the same version of an add-on, for the purpose of a rollback. Two kinds of change create a
+ * revision but leave nothing to undo. Encrypting values only marks their fields as secret, and moving an object between
+ * packages only changes its labels.
  */
 async function isSameVersion(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
   if (before === undefined || after?.change?.added !== 0 || after.change.removed.length > 0) return false;
@@ -102,13 +102,17 @@ function withoutMask(body: string): KubeObject {
   return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } };
 }
 
-/** Whether an add-on has a version that the newest revision lacks: it waits, has failed, or has only just been applied. */
+/**
+ * Whether an add-on has a version that is not in the newest revision, because it is waiting, has failed, or was only just
+ * applied.
+ */
 async function hasNewerVersion(
   ports: HistoryPorts,
   addon: string,
   { newest, changedIn }: { readonly newest: number | undefined; readonly changedIn: number },
 ): Promise<boolean> {
-  // Checks the stages in the order in which an upgrade passes through them, so that one in progress is not missed.
+  // Check for a pending version first, then for an applied but unrecorded one. An upgrade passes through these states in
+  // the same order, so we cannot miss it if it advances between the two checks.
   if ((await unappliedOfAddon(ports, addon, changedIn)).pending !== undefined) return true;
   const status = await readOwn(ports.client, namesOf(ports.set).statusConfigMap, ports.signal).catch(
     (error: unknown) => {

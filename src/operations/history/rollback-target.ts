@@ -7,15 +7,15 @@ import { hasRun, storedVersionOf } from "./stored-version.ts";
 
 /** The inputs for choosing the target, other than the add-on's history. */
 export interface TargetFacts {
-  /** The first revision with the add-on's newest stored version, or the revision that the add-on is pinned to. */
+  /** The revision that the add-on is pinned to or, without a pin, the first revision with its newest stored version. */
   readonly latest: number;
   /** The add-on has a newer version that is not in any revision yet. */
   readonly hasNewer: boolean;
-  /** Whether a version was rolled back automatically, under the name that the add-on had then. */
+  /** Whether a version was rolled back automatically. `name` is the add-on's name at the time of that version. */
   readonly isRejected: (name: string, version: Digest) => boolean;
 }
 
-/** The last version that ran before the newest one; undefined if there is none. */
+/** The revision of the last version that ran before the newest version; undefined if there is none. */
 export function rollbackTarget(stored: readonly AddonInRevision[], facts: TargetFacts): number | undefined {
   const { latest, hasNewer, isRejected } = facts;
   const versions = [...stored.entries()].filter(

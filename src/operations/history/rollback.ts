@@ -15,7 +15,7 @@ import { isAlreadyActive } from "./imported-revision.ts";
 /** The target of a rollback: the set or an add-on, and a revision. */
 export interface RollbackTarget {
   readonly revision: number;
-  /** Undefined: the whole set. */
+  /** The add-on to roll back. If undefined, the whole set is rolled back. */
   readonly addon?: string | undefined;
   readonly reason?: string | undefined;
   /** The user has confirmed the rollback. This is required for an imported revision. */

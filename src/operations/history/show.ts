@@ -11,7 +11,10 @@ export function showRevision(settings: Settings, revision: number, io: Operation
   return withClient(settings, io, (client) => readRevision(historyPorts(settings, client, io), revision));
 }
 
-/** A revision with its objects, Secret values masked. Rejects with `NotFound`, listing the stored revisions. */
+/**
+ * A revision with its objects, with Secret values masked. If it does not exist, the `NotFound` error lists the stored
+ * revisions.
+ */
 async function readRevision(ports: HistoryPorts, revision: number): Promise<RevisionReport> {
   const { contents, ...summary } = await storeOf(ports).load(revision, ports.signal);
   return {

@@ -16,8 +16,8 @@ export function ifUnreadable(error: unknown): undefined {
 }
 
 /**
- * Whether the add-on was really installed in a revision. A revision may have only a chart's Namespace and `crds/`,
- * which precede its install hooks. A rollback to it would uninstall the chart.
+ * Whether the add-on was fully installed in a revision. A revision may contain only a chart's Namespace and `crds/`, which
+ * are applied before the install hooks. Rolling back to such a revision would uninstall the chart.
  */
 export function hasRun(members: Members): boolean {
   const precedesHooks = (key: string, { file, mode, package: of }: IndexEntry): boolean =>

@@ -4,11 +4,11 @@ import type { KubeObject } from "../../object/index.ts";
 import type { DirectoryFile } from "../../source/index.ts";
 import { originKey, packBundle, partName, readDirectory } from "../../source/index.ts";
 
-/** The bytes of data in one ConfigMap. The API server's limit is 1 MiB including metadata. */
+/** The maximum bytes of data to put in one ConfigMap. The API server's limit is 1 MiB including metadata. */
 const BUDGET = 900_000;
 /**
- * The number of ConfigMaps that the Deployment mounts (deploy/base). Empty ConfigMaps are printed too, so that applying the
- * output clears removed files from all of them.
+ * The number of ConfigMaps that the Deployment mounts (deploy/base). All of them are printed, even if empty, so that
+ * applying the output also clears files that were removed.
  */
 const COUNT = 8;
 const MAX_KEY_LENGTH = 253;
@@ -16,15 +16,15 @@ const MAX_KEY_LENGTH = 253;
 /** The names and namespace of the ConfigMaps. */
 export interface ConfigMapNames {
   readonly namespace: string;
-  /** The name of the first; the others are `NAME-2`, `NAME-3`, … */
+  /** The name of the first ConfigMap. The others are named `NAME-2`, `NAME-3`, … */
   readonly name: string;
   /** Makes a bundle even if one key per file is possible. */
   readonly isBundle?: boolean;
 }
 
 /**
- * A directory as the ConfigMaps that a Deployment of Keelson mounts: one key per file if that is possible, else a bundle.
- * A release that does not know bundles sees an empty directory, and prunes nothing.
+ * Converts a directory to the ConfigMaps that Keelson's Deployment mounts. Uses one key per file if possible, and otherwise
+ * a bundle. A release without support for bundles sees a bundle as an empty directory, and prunes nothing.
  *
  * @throws KeelsonError `Refused` if it does not fit, `Unreadable` if a file cannot be read
  */

@@ -1,4 +1,5 @@
-// Loads a directory's packages under each environment and override directory, for commands that work on all of them.
+// Loads a directory's packages once for each environment and each `--overrides` directory. Used by commands that must
+// consider every environment.
 
 import { posix } from "node:path";
 import type { Settings } from "../../config/index.ts";
@@ -13,7 +14,7 @@ export interface Variant {
   /** Undefined for an `--overrides` directory. */
   readonly environment: string | undefined;
   readonly packages: readonly FoundPackage[];
-  /** Its overrides, in the order of merging. */
+  /** The variant's overrides, in merge order. */
   readonly overrides: ReturnType<Awaited<ReturnType<typeof loadOverrides>>["readOverrides"]>["overrides"];
   /** The override files whose effect is unknown: they have an error, or are encrypted and may refer to files of a package. */
   readonly unknown: readonly string[];
@@ -28,8 +29,8 @@ export interface Variants {
 }
 
 /**
- * Loads a directory with all its variants. Needs no decryption key: without one, only the plaintext parts of a file are
- * read.
+ * Loads a directory with all its variants. A decryption key is optional: without the key, only the plaintext parts of an
+ * encrypted file are read.
  */
 export async function loadVariants(settings: Settings, io: OperationIo): Promise<Variants> {
   const locked = new Set<string>();
@@ -56,14 +57,14 @@ export async function loadVariants(settings: Settings, io: OperationIo): Promise
   return { snapshot, packages, variants };
 }
 
-/** The files of a package that the overrides of a variant name. */
+/** The files of package `name` that a variant's overrides refer to. */
 export function filesNamedBy({ overrides }: Pick<Variant, "overrides">, name: string): readonly string[] {
   return overrides
     .filter((each) => each.kind === "Addon" && each.name === name)
     .flatMap(({ patch }) => filesIn(patch.spec));
 }
 
-/** The paths in a descriptor's `spec`, or in a part of one. */
+/** The file paths that a descriptor's `spec` refers to. `spec` may be partial, as in an override. */
 export function filesIn(spec: unknown): readonly string[] {
   const patches = [fieldOf(spec, "patches")].flat().map((patch) => fieldOf(patch, "path"));
   return [...["chart", "manifests", "valuesFiles"].map((field) => fieldOf(spec, field)), patches]

@@ -13,7 +13,7 @@ export interface ImagesReport {
   readonly problems: readonly ProblemReport[];
 }
 
-/** The images that objects and hooks name, after rendering and overrides. Needs no cluster. */
+/** The container images that the objects and hooks use, after rendering and overrides. Needs no cluster. */
 export async function images(settings: Settings, io: OperationIo): Promise<ImagesReport> {
   const { snapshot, packages } = await loadOffline(settings, io);
   const users = new Map<string, Set<string>>();

@@ -16,7 +16,7 @@ import { comparePlaces } from "./compare-places.ts";
 import { filesIn, filesNamedBy, loadVariants, type Variants } from "./environment-files.ts";
 import { loadEachOffline, type OfflinePackage, offlineRules } from "./render-packages.ts";
 
-/** Checks each environment of the directory, or the one that the settings name. Needs no cluster. */
+/** Checks every environment of the directory, or only the environment selected in `settings`. Needs no cluster. */
 export async function lint(settings: Settings, io: OperationIo): Promise<LintReport> {
   const locked = new Set<string>();
   const loaded = await loadEachOffline(settings, { ...io, onPlaceholders: (file) => locked.add(file) });
@@ -106,7 +106,7 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
       ...(manifest.package && { package: manifest.package.name }),
     });
     for (const { line, message } of warnings) problems.push(problemOf(manifest, message, line));
-    // A package's files are used unmodified, so a skipped hook in one is not an error.
+    // Do not report a skipped hook in a package as an error, because users add a package's files without editing them.
     const isPackageHook = manifest.package !== undefined && manifest.hooks !== undefined;
     if (treatment.kind === "omitted" && treatment.hint !== undefined && !isPackageHook)
       problems.push(problemOf(manifest, treatment.hint));
@@ -135,8 +135,8 @@ function problemOf({ kind, name, origin }: ManifestObject, message: string, line
 }
 
 /**
- * Objects that are declared more than once, as far as that can be seen without knowing their scope and the default
- * namespace.
+ * Finds objects that are declared more than once. It may miss some, because the scope of each kind and the default
+ * namespace are unknown without a cluster.
  */
 function duplicatesIn({ objects }: ManifestSnapshot): readonly ProblemReport[] {
   const declarations = new Map<string, (Declaration & { readonly manifest: ManifestObject })[]>();

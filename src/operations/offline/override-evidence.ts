@@ -27,13 +27,13 @@ const POLL_MS = 250;
 /** The inputs of `keelson override`. */
 export interface Evidence {
   readonly ref: ObjectRef;
-  /** In the API version of the manifest. */
+  /** The live object, read in the manifest's API version. */
   readonly live: KubeObject;
   /** The set's field manager for this object. */
   readonly manager: string;
   /** The manifest that was last applied, or why it is unknown. */
   readonly declared: RevisionObject | KeelsonError;
-  /** The last drift that was reverted to that manifest. */
+  /** The last manual change that Keelson reverted while `declared` was the applied manifest. */
   readonly reverted: RevertedDrift | undefined;
   readonly isPaused: boolean;
 }
@@ -96,8 +96,9 @@ async function revertedAfter(ports: HistoryPorts, appliedTime: string | undefine
 }
 
 /**
- * Searches the revisions for the manifest that was last applied. The newest revision may have a later manifest that a pause
- * kept from being applied, and its differences must not be mistaken for manual changes.
+ * Searches the revisions for the manifest that was last applied. The newest revision is not enough: it may have a newer
+ * manifest that was never applied because of a pause. Comparing with that manifest would report its changes as manual
+ * changes.
  */
 async function appliedManifest(
   ports: HistoryPorts,

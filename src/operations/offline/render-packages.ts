@@ -35,7 +35,7 @@ export interface OfflinePackage extends PackageContent {
   readonly chart?: ChartVersion | undefined;
   /** Notes about behaviour that may surprise users but is not an error. */
   readonly advice?: readonly string[];
-  /** Its values files and chart archives that the descriptor does not name. */
+  /** The package's values files and chart archives that its descriptor does not refer to. */
   readonly unread?: readonly string[];
   /** The package that was rendered. */
   readonly found?: FoundPackage;
@@ -50,7 +50,7 @@ export interface OfflineDirectory {
 interface OfflineOptions extends RenderSettings {
   readonly isPartial: boolean;
   readonly defaultNamespace?: string | undefined;
-  /** Earlier results, by folder and input. */
+  /** A cache of renders, by package folder and input. */
   readonly renders?: Map<string, Promise<OfflinePackage>>;
 }
 
@@ -68,7 +68,10 @@ export async function loadOffline(settings: Settings, io: OfflineIo): Promise<Of
   return loaded;
 }
 
-/** As {@link loadOffline}, once for each environment unless the settings name one. Equal inputs are rendered once. */
+/**
+ * Runs {@link loadOffline} once for each environment, unless `settings` selects one. Identical inputs are rendered only
+ * once.
+ */
 export async function loadEachOffline(settings: Settings, io: OfflineIo): Promise<readonly OfflineDirectory[]> {
   const source = commandSource(settings, io);
   const options = { ...offlineOptions(settings, io), renders: new Map() };
@@ -176,7 +179,7 @@ export async function renderPackage(
     snapshot,
     packages: [rendered],
   } = await renderOffline(await loadEnvironment(source, selected, signal), { ...settings, isPartial: true }, signal);
-  // The snapshot also has the package's Namespace, which is not part of the render.
+  // Drop the Namespace that the snapshot adds for the package, unless the render itself contains that Namespace.
   const hasNamespace = (name: string): boolean =>
     rendered?.objects.some((each) => each.kind === "Namespace" && each.name === name) === true;
   const objects = snapshot.objects.filter(({ kind, name }) => kind !== "Namespace" || hasNamespace(name));
@@ -222,7 +225,7 @@ async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortS
   }
 }
 
-/** The dependencies and rollback times of a directory. */
+/** The dependencies and automatic rollback time limits that a directory declares. */
 export function offlineRules({ snapshot, packages }: OfflineDirectory): UpgradeRules {
   return upgradeRules(
     snapshot,

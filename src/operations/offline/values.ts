@@ -14,7 +14,7 @@ export interface ValuesReport {
   /** The kubeconfig's context, and the API server's address. Absent without a cluster. */
   readonly clusterName?: string;
   readonly environment: readonly string[];
-  /** Masked, and without the chart's own defaults. */
+  /** The values, with secrets masked. The chart's own defaults are not included. */
   readonly values: readonly ShownValue[];
 }
 
@@ -30,7 +30,7 @@ export function values(settings: Settings, text: string, io: OperationIo): Promi
   });
 }
 
-/** The values without a cluster, and so without those of `valuesFrom`. */
+/** A chart's values, computed without a cluster. Values from `valuesFrom` are therefore missing. */
 export async function valuesOffline(settings: Settings, text: string, io: OperationIo): Promise<ValuesReport> {
   const directory = await loadOffline(settings, io);
   const addon = requirePackage(text, directory);

@@ -10,7 +10,7 @@ const UPSTREAM = "sriov-network-operator";
 const DEPLOYMENTS = defineResource("apps/v1", "Deployment", "deployments");
 export const SECRETS: ApiResource = defineResource("v1", "Secret", "secrets");
 
-/** The SR-IOV operator's namespace, for commands. */
+/** The namespace in which commands look for the SR-IOV operator. */
 export function sriovNamespace({ kubectl }: Settings, { environment }: OperationIo): string {
   return kubectl.namespace ?? (environment.NAMESPACE || UPSTREAM);
 }
@@ -24,7 +24,7 @@ export interface Installation {
   readonly daemonSets: readonly KubeObject[];
 }
 
-/** Finds both operators by their Pod labels, so that the names of their Helm releases do not matter. */
+/** Finds the upstream and Keelson operators by their Pod labels, so that the names of their Helm releases do not matter. */
 export async function readInstallation(cluster: InspectOptions): Promise<Installation> {
   const { namespace } = cluster.config;
   const [deployments, daemonSets] = await Promise.all([
@@ -51,7 +51,7 @@ export function isRunning(deployment: KubeObject | undefined): boolean {
   return deployment !== undefined && fieldOf(deployment.spec, "replicas") !== 0;
 }
 
-/** The objects of a namespace, or of all if it is undefined. */
+/** Lists a resource in one namespace, or in all namespaces if `namespace` is undefined. */
 export async function listAll(
   { client, signal }: InspectOptions,
   resource: ApiResource,

@@ -30,7 +30,7 @@ export interface Migration {
   readonly namespace: string;
   /** Name of the upstream Deployment. */
   readonly deployment: string;
-  /** Its Helm release, if it has one. */
+  /** The Helm release of the upstream operator, if it has one. */
   readonly release: string | undefined;
   readonly warnings: readonly string[];
   /** The Helm values or the kustomization. */
@@ -124,7 +124,7 @@ function helmValues({ image, env, envFrom, pod }: Carried): JsonObject {
   // variables go into `extraEnv`.
   const isPlain = (variable: JsonObject): boolean =>
     variable.valueFrom === undefined && !/\{\{|\$\(/.test(textOf(variable, "value"));
-  // Null removes a default of the chart: a variable that upstream did not set stays unset.
+  // Set these variables to null to remove the chart's defaults, so that a variable that upstream did not set stays unset.
   const unset = OPERATOR_VARIABLES.filter(({ name }) => name !== "NAMESPACE");
   return {
     originalImage: image,

@@ -132,7 +132,10 @@ function isHeld({ action }: { readonly action: string }): boolean {
   return action === "confirm";
 }
 
-/** The held changes, nodes first, and their digest. The digest includes the config's uid, so it matches no other cluster. */
+/**
+ * The held changes, nodes first, and their digest. The digest includes the SriovOperatorConfig's uid, so it is valid only
+ * in this cluster.
+ */
 function heldIn(
   { config }: SriovCluster,
   nodes: SriovPlanReport["nodes"],
@@ -144,7 +147,7 @@ function heldIn(
   return { changes, digest: digestOf([config.uid, ...changes.map((change) => stringifyJson(change)).sort()]) };
 }
 
-/** `name` is a node, `KIND/NAME` or `KIND/NAMESPACE/NAME`. */
+/** Finds the held change that a user named. `name` is a node name, `KIND/NAME` or `KIND/NAMESPACE/NAME`. */
 function findHeld(name: string, held: readonly string[]): string {
   const spellings = (each: string): readonly string[] => [each, each.replace(" ", "/"), each.replace(/ .*\//, "/")];
   const wanted = name.toLowerCase().replace(/^(ds|daemonsets?)(\.apps)?\//, "daemonset/");
@@ -191,7 +194,7 @@ interface Inputs {
   readonly installation: Installation;
   readonly variables: Environment;
   readonly manifests: string | undefined;
-  /** The user gave variables or templates to compare with. */
+  /** True if the user provided environment variables or templates to compare with. */
   readonly isExplicit: boolean;
 }
 
@@ -224,8 +227,8 @@ async function comparedObjects(
 }
 
 /**
- * Plans the operands. After Keelson has taken over, the controller publishes its held changes. Until then, the operands
- * are rendered here.
+ * Plans the operands. If Keelson's controller has taken over, this reads the held changes that the controller publishes.
+ * Otherwise it renders the operands locally.
  */
 async function planOperands(
   cluster: SriovCluster,
@@ -252,7 +255,7 @@ async function previewOthers(
   { installation, variables }: Inputs,
 ): Promise<readonly Preview[]> {
   const { namespace } = config;
-  // If the operator runs outside the cluster, its operands show how it is configured.
+  // Infer missing settings from the deployed DaemonSets, because the operator may run outside the cluster.
   const specs = stringifyJson(installation.daemonSets.map(({ spec }) => spec));
   const deployedPrefix = /--resource-prefix=([^"]+)/.exec(specs)?.[1];
   const resourcePrefix = variables.RESOURCE_PREFIX ?? deployedPrefix ?? "openshift.io";

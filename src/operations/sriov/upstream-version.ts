@@ -11,7 +11,10 @@ import type { InspectOptions } from "../../controllers/sriov/config/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import { containerOf, type Installation, podOf, readInstallation, resolveVariables } from "./installation.ts";
 
-/** The evidence that the upstream operator is newer than 1.6, if it is. Image tags alone often do not show that. */
+/**
+ * Describes the evidence that the upstream operator is newer than 1.6; undefined if there is none. The image tag alone
+ * often does not show the version.
+ */
 export function describeNewerUpstream(
   { upstream, daemonSets }: Installation,
   variables: Environment,
@@ -37,9 +40,9 @@ export function describeOlderUpstream({ upstream }: Installation): string | unde
 }
 
 /**
- * Whether Keelson behaves like upstream versions after 1.6. This is read from the caller's own environment, then from
- * Keelson's Deployment, and otherwise derived as `migrate` would set it. A caller who cannot read the Deployments gets the
- * default.
+ * Whether Keelson behaves like upstream versions after 1.6. Checks the caller's environment variables first, then Keelson's
+ * Deployment. If neither decides, returns the value that `migrate` would set. A caller who cannot read the Deployments gets
+ * the default.
  */
 export async function isPost16(cluster: InspectOptions, own: Environment): Promise<boolean> {
   if (own[COMPATIBILITY]) return readEnvironment(own).isPost16;

@@ -3,7 +3,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import type { Revision } from "../../history/index.ts";
 import { addonOf, versionOfObjects } from "../../manifest/index.ts";
 
-/** The number of add-ons that an error lists. */
+/** The maximum number of add-on names in an error message. */
 const LISTED = 20;
 
 /**
@@ -19,7 +19,7 @@ export function findAddon(text: string, names: Iterable<string>): string | undef
   });
 }
 
-/** Like {@link findAddon}, but throws `NotFound` if nothing matches. The error lists the add-ons in `place`. */
+/** Like {@link findAddon}, but throws `NotFound` if nothing matches. `place` tells the user where we searched. */
 export function requireAddon(text: string, names: readonly string[], place: string): string {
   const found = findAddon(text, names);
   if (found !== undefined) return found;
@@ -28,7 +28,7 @@ export function requireAddon(text: string, names: readonly string[], place: stri
   throw new KeelsonError("NotFound", `${place} has no add-on "${text}"; it has ${listed}`, { disposition: "user" });
 }
 
-/** A revision with only the objects of one add-on; all of them if `addon` is undefined. */
+/** Reduces a revision to the objects of one add-on. Returns the whole revision if `addon` is undefined. */
 export function revisionOfAddon(revision: Revision, addon: string | undefined): Revision {
   if (addon === undefined) return revision;
   return { ...revision, contents: revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) };

@@ -11,7 +11,7 @@ import { addonOfFile } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";
 import { findAddon, requireAddon } from "./addon-name.ts";
 
-/** The add-on of an entry of a status. Older releases wrote only the file. */
+/** The add-on that a status entry belongs to. For older releases, which wrote only the file, it is derived from the file. */
 export function addonOfItem({ addon, file }: { readonly addon?: string; readonly file?: string }): string | undefined {
   return addon ?? (file === undefined || file === "" ? undefined : addonOfFile(file));
 }
@@ -43,13 +43,14 @@ export function heldOfAddon(held: HeldReport, addon: string): HeldReport {
   };
   const listed = addons?.find(isOwn);
   if (listed !== undefined) return withFullDigest({ ...own, digest: listed.digest, addons: [listed] });
-  // Earlier releases stored only the digest of the whole list, and a plan may not know the add-on of a removed file.
+  // The add-on has no digest of its own, so use the whole list's digest if that covers only this add-on. Earlier releases
+  // stored no per-add-on digests, and a plan may not know the add-on of a removed file.
   const covered = objects.filter(({ confirmable, foreign }) => confirmable && foreign !== true);
   const isSame = covered.length > 0 && covered.every((each) => isOwn(each) && !isData(each));
   return withFullDigest({ ...own, ...(digest !== undefined && leftOut === undefined && isSame && { digest }) });
 }
 
-/** A status as if the set had only this add-on. Throws `NotFound` if it has no such add-on. Pure. */
+/** Reduces a status to one add-on. Throws `NotFound` if the status does not have that add-on. Pure. */
 export function statusOfAddon(report: StatusReport, text: string): StatusReport {
   const name = requireAddon(listedName(report, text), addonsIn(report), "the status");
   const { lastChange: _, lastDrift: __, reverted: _reverted, ...rest } = report;
@@ -57,7 +58,7 @@ export function statusOfAddon(report: StatusReport, text: string): StatusReport 
   const files = (report.files ?? []).filter(isOwn);
   const objects = report.objects.filter(isOwn);
   const keys = new Set(objects.map(({ object }) => refKey(object)));
-  // Earlier releases did not name the add-on of a change.
+  // Match a held change by its object if it has no add-on name, as in the status of an earlier release.
   const changes = report.held.changes?.filter(({ addon, object }) =>
     addon === undefined ? keys.has(refKey(object)) : addon === name,
   );

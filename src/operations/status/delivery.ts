@@ -24,8 +24,8 @@ type Scope = Parameters<typeof digestOfVolume>[1];
  * Checks that the daemon has read the delivered files. Each mounted volume is compared with its ConfigMaps. If `directory`
  * is set, the add-ons are compared with that local directory instead.
  *
- * @throws KeelsonError `Unreadable` if the directory cannot be read, also if there is no status yet; `Forbidden` if the
- * ConfigMaps may not be read, because the status may then be that of the old version
+ * @throws KeelsonError `Unreadable` if the directory cannot be read, even if there is no status yet; `Forbidden` if the
+ * user may not read the ConfigMaps, because we then cannot tell whether the status describes the old files
  */
 export async function delivery(
   settings: Settings,

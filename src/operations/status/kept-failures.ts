@@ -42,7 +42,7 @@ export async function readKeptFailures(
   });
 }
 
-/** Adds {@link readKeptFailures} to a status, or a warning if they cannot be read. */
+/** Adds the result of {@link readKeptFailures} to a status. If the failures cannot be read, adds a warning instead. */
 export async function withKeptFailures<T extends StatusReport>(
   client: KubeClient,
   report: T,

@@ -25,7 +25,7 @@ import { explainUnready } from "./why-unready.ts";
 
 /** If a status is less than this old, its daemon is assumed to be running. */
 const FRESH_MS = 2_000;
-/** Keelson renews its own Lease every two seconds. */
+/** How long to wait for a Lease renewal. Keelson renews its own Lease every two seconds. */
 const RENEWED_WITHIN_MS = 5_000;
 
 /** The status that the daemon stored in the cluster, and whether the daemon is still running. */
@@ -50,7 +50,7 @@ async function explain(client: KubeClient, report: StatusReport, signal: AbortSi
   return explainUnready(client, await withKeptFailures(client, report, signal), signal);
 }
 
-/** Only the stored status. Throws `NotFound` if there is none. */
+/** Reads the stored status, without checking whether the daemon runs. Throws `NotFound` if there is no status. */
 export async function readStatus(
   client: KubeClient,
   { set }: Settings,
@@ -88,7 +88,7 @@ export async function watchStatus(
         { client, clock: systemClock, names },
         (own) => {
           const text = own?.data[STATUS_KEY];
-          // An older daemon may be upgraded while it is watched.
+          // Switch to the current ConfigMap once it has a status: an older daemon may be upgraded during the watch.
           if (names === current && text !== undefined) shown = current;
           try {
             if (names === shown && onStatus(text === undefined ? undefined : selected(parseStatus(text, names), addon)))
@@ -138,7 +138,10 @@ async function daemonReport(client: KubeClient, { names, report, signal }: Asked
     : { state: "stopped", message: `no daemon responds: this is the last status from ${instance} and may be outdated` };
 }
 
-/** Waits to see a renewal instead of comparing timestamps, because the clocks of two machines may differ. */
+/**
+ * Checks whether the daemon is running by waiting for a renewal of its Lease. Comparing the renewal time with the local
+ * clock would be unreliable, because the clocks of two machines may differ.
+ */
 async function leaseReport(
   client: KubeClient,
   of: { readonly name: string; readonly instance: string; readonly clock: Clock; readonly signal: AbortSignal },

@@ -23,8 +23,8 @@ export interface StoredStatus {
 }
 
 /**
- * Reads a set's status. The copy in kube-system is used only until a current release has run, because many users can
- * write there.
+ * Reads a set's status. Falls back to the copy in kube-system only if no current release has written a status. That copy is
+ * less trustworthy, because many users can write to kube-system.
  */
 export async function findStatus({ client, set, signal }: SetPorts): Promise<StoredStatus> {
   const names = namesOf(set);
