@@ -58,8 +58,8 @@ export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
 }
 
 /**
- * The add-ons with live objects that an invalid or empty file hides. Their remaining objects cannot show that they are
- * healthy.
+ * The add-ons that have live objects whose manifests are hidden by an invalid or empty file. Such an add-on cannot be
+ * judged healthy from its remaining objects.
  */
 export function partlyHiddenAddons(
   engine: Pick<Engine, "plan">,
@@ -78,15 +78,16 @@ export function partlyHiddenAddons(
       hidden ??= new Set(
         engine.plan().kept.flatMap((each) => (each.isHidden && each.live.hasApplyEntry ? [each.addon] : [])),
       );
-      // The add-on of a plain object is not known if its file broke while no daemon ran.
+      // Assume that a hidden object with an unknown add-on belongs to this add-on. The add-on of a plain object is unknown
+      // if its file became invalid while no daemon was running.
       return hidden.has(addon) || hidden.has(undefined);
     },
   };
 }
 
 /**
- * Whether the engine has synced with the cluster and the newest files, and the files have stopped changing. A release
- * may arrive file by file.
+ * Whether the engine has synced with the cluster and the newest files, and the files have stopped changing. The last
+ * condition matters because an upgrade may arrive one file at a time.
  */
 export function isSettled({ engine, pipeline, evidence, clock }: Omit<SetView, "enforced">): boolean {
   const { isSynced, isReachable } = engine.health;
@@ -104,7 +105,7 @@ export interface SetView {
   readonly clock: Clock;
 }
 
-/** Whether a row is that of a desired object. */
+/** Whether a row belongs to a desired object. */
 export function isDesired(row: ObjectRow): row is DesiredRow {
   return row.desired !== undefined;
 }
@@ -123,7 +124,8 @@ function unreadyObject(row: DesiredRow, countsAsReady: (row: DesiredRow) => bool
   });
   if (failure?.isQuick === false) return because(`cannot be applied: ${failureText(ref, failure.error)}`, false);
   if (decision.kind === "blocked") return because(`is not applied: ${decision.detail}`, true);
-  // After a restart, only an apply may show that an object is in sync.
+  // Do not report a paused object as out of sync if it is only `unverified`: after a restart, it may take an apply to find
+  // out whether it is in sync.
   if (decision.kind === "paused" && decision.step.reason.kind !== "unverified")
     return because("is paused and out of sync", false);
   if (decision.kind !== "converged" && live?.applied !== digest) return because("is not applied yet", false);

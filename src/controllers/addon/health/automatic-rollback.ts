@@ -25,7 +25,7 @@ export interface AutomaticRollbackPorts
     Pick<CrashWatchPorts, "health"> {
   readonly names: SetNames;
   readonly log: Logger;
-  /** The revision that has a desired set, once it is stored. */
+  /** The number of the revision that records a desired set; undefined until that revision is stored. */
   readonly revisionOf: (desired: DesiredSet) => number | undefined;
   /** Set if this process must not roll anything back, with the reason. */
   readonly refusal?: string | undefined;
@@ -36,11 +36,11 @@ export interface AutomaticRollbackPorts
   /** Called with the workloads whose Pod templates are about to be rolled back. */
   readonly onReject: (rows: readonly DesiredRow[]) => void;
   readonly onRollback: (addon: string, note: string) => void;
-  /** The reports or the healthy versions have changed. */
+  /** Called when the reports or the healthy versions have changed. */
   readonly onChange: () => void;
 }
 
-/** An add-on whose version is not the healthy one. */
+/** An add-on whose current version differs from its last healthy version. */
 interface Upgrade {
   readonly addon: string;
   readonly timer: HealthTimer;
@@ -49,14 +49,15 @@ interface Upgrade {
   readonly rows: readonly DesiredRow[];
 }
 
-/** While an upgrade is unhealthy, nodes are checked at this fraction of its time limit, and at least this often. */
+/** While an upgrade is unhealthy, nodes are polled every `CHECK_SHARE` times its time limit, at least once per `CHECK_MS`. */
 const CHECK_SHARE = 0.2;
 const CHECK_MS = 15_000;
 const MAX_CAUSE = 600;
 
 /**
- * Pins an add-on to its last healthy revision if an upgrade stays unhealthy, or soon crashes in a loop. Only the healthy versions are
- * stored: a new leader cannot know whether there was an outage, so it starts every timer again.
+ * Pins an add-on to its last healthy revision if an upgrade stays unhealthy, or enters a crash loop soon after becoming
+ * healthy. The healthy versions are stored, but the timers are not: a new leader cannot know whether there was an outage,
+ * so it restarts every timer.
  */
 export class AutomaticRollback {
   readonly facts: UpgradeFacts;
@@ -276,8 +277,8 @@ export class AutomaticRollback {
   }
 
   /**
-   * Returns the healthy version with its times updated: records when an upgrade replaced it, and drops an expired
-   * previous version.
+   * Updates and returns an add-on's healthy version: sets `leftAt` if an upgrade has replaced it, and drops `previous` once
+   * that has expired.
    */
   #dated(addon: string): HealthyVersion | undefined {
     const { healthy, clock } = this.#ports;
@@ -348,7 +349,8 @@ export class AutomaticRollback {
     const isDue = (): boolean => {
       const isSuspended = this.#suspensionOf(addon, rows) !== undefined;
       if (isSuspended) timer.restart(clock.monotonic());
-      // Store the state first: a new leader that still found the crashed version marked healthy would remove the pin.
+      // Do not roll back until the saved state is up to date. If it still listed the crashed version as healthy, a new
+      // leader would remove the pin.
       return !isSuspended && !this.#isUnstored(addon) && timer.isExpired(limit, clock.monotonic());
     };
     if (!isDue()) return;
@@ -357,7 +359,7 @@ export class AutomaticRollback {
       this.#outages.check(term),
       pods.read(this.facts.suspectsIn(addon, rows), 0),
     ]);
-    // The files or the cluster may have changed during these requests.
+    // Check everything again, because the files or the cluster may have changed during these requests.
     const isSame =
       this.#observe().some((each) => each.timer === timer) &&
       engine.desired.snapshot === pipeline.current?.snapshot.sequence;

@@ -10,13 +10,16 @@ import { crashingPod } from "./pod-rules.ts";
 export interface CrashWatchPorts extends Pick<SetView, "pipeline" | "clock"> {
   readonly pods: PodReader;
   readonly healthy: ReadonlyMap<string, HealthyVersion>;
-  /** When a request last got no response. This reveals an outage that began and ended between two updates. */
+  /**
+   * `unansweredAt` is the last time at which a request got no response. It reveals an outage that began and ended between
+   * two updates.
+   */
   readonly health?: { readonly unansweredAt?: number | undefined } | undefined;
 }
 
 /**
- * A Pod's state can change while its workload's status does not, so unready Pods are polled. The interval is `share` of
- * the rollback time, at most `maxMs`.
+ * The polling interval for unready Pods: `share` times the rollback time, at most `maxMs`. Polling is needed because a
+ * Pod's state can change while its workload's status does not.
  */
 const READ = { share: 0.1, maxMs: 5_000 } as const;
 const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
@@ -77,7 +80,7 @@ export class CrashWatch {
       await pods.read(suspects, maxAgeMs);
       for (const row of suspects) {
         const facts = pods.last(row);
-        // After an outage, a Service needs a moment to route to the recovered Pods.
+        // Extend the outage by the stabilization time, because a Service needs a moment to route to the recovered Pods.
         const pod = facts && crashingPod(facts, outageAt && outageAt + stableMsOf(limitMs));
         if (pod === undefined) continue;
         found.set(addon, `${describeRef(row.desired.ref)}: Pod ${pod.name}: CrashLoopBackOff: ${pod.crash?.message}`);

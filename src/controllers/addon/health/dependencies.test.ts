@@ -9,7 +9,7 @@ import { Dependencies, type DependenciesPorts } from "./dependencies.ts";
 
 interface Row {
   readonly name: string;
-  /** The row of the only object of the dependency `a.yaml`. */
+  /** The engine's row for the only object in `a.yaml`, which is the dependency. */
   readonly row?: object;
   readonly decision?: Partial<Decision>;
   readonly files?: Record<string, string>;

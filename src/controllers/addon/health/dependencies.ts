@@ -19,7 +19,7 @@ export interface DependenciesPorts extends SetView, ObjectGatePorts {
   readonly memory: DependencyMemory;
   readonly pods: PodReader;
   readonly log: Logger;
-  /** A wait began, ended or has another reason. */
+  /** Called when a wait begins or ends, or its reason changes. */
   readonly onChange: () => void;
 }
 
@@ -61,7 +61,7 @@ export class Dependencies {
   readonly #released: Map<string, Digest> = new Map();
   #since: ReadonlyMap<string, number> = new Map();
   #waits: readonly Wait[] = [];
-  /** A plan shows the result after all waits. */
+  /** If true, nothing waits. Set for a plan, which shows the final result after all waits. */
   isIgnored = false;
 
   constructor(ports: DependenciesPorts, state: DependenciesState | undefined) {
@@ -70,7 +70,7 @@ export class Dependencies {
     this.#restore(state);
   }
 
-  /** Whether the directory has dependencies, or had some whose objects are not pruned yet. */
+  /** Whether the directory declares dependencies, or a removed add-on with dependencies still has objects to prune. */
   get isUsed(): boolean {
     return !this.#ports.memory.isEmpty || this.#since.size > 0;
   }
@@ -172,7 +172,7 @@ export class Dependencies {
     const delayed = new Map(
       [...(this.#ports.engine.desired.delayed?.values() ?? [])].map((object) => [object.digest, object]),
     );
-    // A package that is removed and added again waits again.
+    // Forget the go-ahead for inputs that no longer exist, so that a package that is removed and added again waits again.
     for (const [name, input] of this.#released)
       if (!packages.some((each) => each.input === input)) this.#released.delete(name);
     return rules.dependencies.flatMap((dependency): readonly Waiter[] => {

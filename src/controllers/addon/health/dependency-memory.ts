@@ -36,8 +36,8 @@ export class DependencyMemory implements RemovalOrder {
   }
 
   /**
-   * Updates the memory from a directory's dependencies and objects. `remaining` has the add-on of each removed object
-   * that still exists, by key. If it is undefined, that is not known yet, and nothing is forgotten.
+   * Updates the memory from a directory's dependencies and objects. `remaining` maps the key of each removed object that
+   * still exists to its add-on. Pass undefined if those objects are not known yet; nothing is forgotten then.
    */
   take(directory: AddonSnapshot, desired: DesiredSet, remaining?: ReadonlyMap<string, string | undefined>): void {
     const { snapshot, packages, rules } = directory;
@@ -49,8 +49,8 @@ export class DependencyMemory implements RemovalOrder {
     for (const { addon, after } of this.#addons.values())
       if (after.length > 0 && (unfinished?.has(addon) ?? true))
         edges.set(addon, [...after, ...(edges.get(addon) ?? [])]);
-    // The keys are kept only for the saved state. Without them, the next process could not find the add-on of an object
-    // that is removed while no process runs.
+    // Collect each add-on's object keys for the saved state. The next process needs them to find the add-on of an object
+    // that was removed while no process was running.
     const owners = new Map<string, string>();
     for (const { addon, keys } of this.#addons.values())
       for (const key of keys) if (remaining?.has(key) ?? true) owners.set(key, addon);

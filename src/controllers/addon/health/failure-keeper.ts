@@ -40,7 +40,7 @@ interface FailingPod {
 }
 
 const LIMIT = { workloads: 10, pods: 3, lines: 20, characters: 4_000 } as const;
-/** Timeout for collecting and storing failures, because they delay a rollback. */
+/** Timeout for collecting and storing failures. It is short because the rollback waits for this work. */
 const WITHIN_MS = 3_000;
 /** The kubelet responds with this text, and status 200, if the container was removed. */
 const NO_LOG = /^unable to retrieve container logs for \S+\s*$/;
@@ -120,7 +120,8 @@ export class FailureKeeper {
         if (!hasFailed) return last;
         seen = "";
         keep((await ifAllowed(listPods(term, selection))) ?? []);
-        // If no exit was seen, save an empty list. That drops an earlier attempt's failure, but keeps this attempt's.
+        // If no exit was seen, save an empty list. This clears a failure from an earlier attempt, but keeps any failure
+        // that is already stored for this attempt.
         return (await last) ?? (await this.#keep(attempt, [], term))[0];
       },
     };
@@ -195,7 +196,8 @@ async function outputOf(
   signal: AbortSignal,
 ): Promise<string> {
   if (container === undefined) return "";
-  // The container may have been restarted, or have ended again, since its status was written.
+  // If the container has ended, try the logs of both the current and the previous run: it may have restarted, or ended
+  // again, since its status was written.
   for (const isPrevious of container.hasEnded ? [container.isPrevious, !container.isPrevious] : [false]) {
     const text = await ifAllowed(
       readLogEnd(client, { pod, container: container.name, isPrevious, lines: LIMIT.lines, signal }),

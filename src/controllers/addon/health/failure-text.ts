@@ -24,15 +24,16 @@ function remedyFor(ref: ObjectRef, { code }: KeelsonError): string | undefined {
       ? `undo the change, or let Keelson delete and recreate the object: ${RECREATE_ANNOTATION}: allowed`
       : `undo the change: Keelson never recreates a ${ref.kind}`;
   }
-  // The API server's error does not name the verb (escalate or bind) that allows granting permissions that the client
-  // lacks.
+  // Name the RBAC verb (escalate or bind) that a client needs to grant permissions that it lacks. The API server's error
+  // does not mention it.
   const verb = ref.group === "rbac.authorization.k8s.io" ? GRANTING[ref.kind] : undefined;
   if (code !== "Forbidden" || verb === undefined) return undefined;
   return `writing a ${ref.kind} also requires ${verb}, or every permission that it grants`;
 }
 
 /**
- * Removes the object's name and the verb, which both the client and the API server add and the reader already knows.
+ * Removes the object's name and the verb from an error message. The client and the API server both add them, but the user
+ * already knows them.
  */
 function withoutSubject(ref: ObjectRef, message: string): string {
   const subject = `${describeRef(ref)}: `;

@@ -2,8 +2,8 @@ import type { Digest } from "../../../object/index.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 
 /**
- * A container without a readiness probe is ready until it crashes, so an add-on must stay healthy for a while: this
- * fraction of the limit, up to `STABLE_MS`.
+ * An add-on must stay ready for `STABLE_SHARE` times its time limit, at most `STABLE_MS`, to count as healthy. A brief
+ * ready state proves little: a container without a readiness probe is ready until it crashes.
  */
 const STABLE_SHARE = 0.2;
 const STABLE_MS = 10_000;
@@ -54,7 +54,7 @@ export class HealthTimer {
     this.#progressAt = now;
   }
 
-  /** When the last of its objects was applied. */
+  /** The time at which the last of this version's objects was applied. */
   get appliedAt(): number {
     return this.#appliedAt;
   }

@@ -37,7 +37,10 @@ export class ObjectGate {
     this.#ports = ports;
   }
 
-  /** A read failed, so an object was skipped although it could be applied. The next desired set reads it again. */
+  /**
+   * True if an object that could have been applied was skipped because a read failed. The next desired set retries the
+   * read.
+   */
   get isIncomplete(): boolean {
     return this.#isIncomplete;
   }
@@ -138,8 +141,8 @@ export class ObjectGate {
 }
 
 /**
- * The objects that may have to wait for a dependency. Only versions from the source wait: a rollback does not, nor does the
- * revision that replaces a lagging directory.
+ * The objects that may have to wait for a dependency. Only objects from the source wait. Objects from a revision do not,
+ * whether the revision is active because of a rollback or because this node is lagging.
  */
 function gatedIn({ objects, isHeld, snapshot, policies }: DesiredSet): readonly DesiredObject[] {
   if (isHeld || snapshot === undefined) return [];

@@ -7,9 +7,9 @@ import { clusterOutage } from "./rollback-requests.ts";
 export interface OutageCheckPorts {
   readonly clock: Clock;
   readonly log: Logger;
-  /** A check has found an outage. */
+  /** Called when a check finds an outage. */
   readonly onOutage: () => void;
-  /** The outage that the previous check found may have lasted until this monotonic time. */
+  /** Called if the previous check found an outage. `until` is the monotonic time until which that outage may have lasted. */
   readonly onLasted: (until: number) => void;
 }
 

@@ -27,7 +27,7 @@ export interface PodReaderPorts {
 interface Reading {
   /** The workload's resourceVersion when the read began. */
   readonly resourceVersion: string | undefined;
-  /** Monotonic. */
+  /** The time of the read, in monotonic milliseconds. */
   readonly at: number;
   readonly notBefore: number;
   readonly pods?: WorkloadPods | undefined;
@@ -86,7 +86,7 @@ export class PodReader {
     return this.#readings.get(key)?.error;
   }
 
-  /** The unreachable nodes that alone keep a workload from being ready; see {@link ignoredNodes}. */
+  /** The unreachable nodes, if they are the only reason why a workload is not ready; see {@link ignoredNodes}. */
   ignoredNodes(row: DesiredRow, lostBy: number = Number.POSITIVE_INFINITY): readonly string[] {
     const pods = mayOnlyLackNodes(row) ? this.current(row) : undefined;
     return pods === undefined ? [] : ignoredNodes(pods, lostBy);
@@ -113,7 +113,7 @@ export class PodReader {
 /**
  * Reads a workload's Pods, and the nodes of those that are unready. Undefined while the workload's status is outdated.
  *
- * @param before the lost nodes of an earlier read. Each keeps the earliest time known for its loss.
+ * @param before the lost nodes from an earlier read, so that each node keeps the earliest known time of its loss
  */
 async function readWorkloadPods(
   client: KubeClient,
@@ -137,7 +137,10 @@ async function readWorkloadPods(
   return { ...facts, lost, cordoned };
 }
 
-/** Reads the nodes, at least those of unready or terminating Pods. Without the permission, no node counts as lost. */
+/**
+ * Reads the nodes of unready or terminating Pods, or all nodes if there are many such nodes. Yields nothing if reading
+ * nodes is forbidden, so that no node counts as lost.
+ */
 async function* nodesOf(client: KubeClient, pods: readonly PodFacts[], signal: AbortSignal): AsyncIterable<KubeObject> {
   const suspects = pods.filter(({ isReady, deletedAt, node }) => node !== "" && (!isReady || deletedAt !== undefined));
   const names = [...new Set(suspects.map(({ node }) => node))];
@@ -151,7 +154,7 @@ async function* nodesOf(client: KubeClient, pods: readonly PodFacts[], signal: A
   }
 }
 
-/** {@link PodReader.ignoredNodes} for a command, which has no engine. Empty if `client` cannot read enough. */
+/** Like {@link PodReader.ignoredNodes}, for CLI commands, which have no engine. Empty if `client` lacks permissions. */
 export async function readIgnoredNodes(
   client: KubeClient,
   ref: ObjectRef,

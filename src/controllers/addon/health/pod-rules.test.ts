@@ -12,8 +12,9 @@ import {
 const [UPGRADE, NOW] = [100_000, 200_000];
 
 /**
- * A workload at the revision `new`, with one word for each Pod, by ordinal: its revision, and then `+` if it is ready, `-` if not, `!` if it
- * is in a crash loop, `~` if it is terminating, `~~` if that is overdue. `@before` and `@after` say when its node was lost. `_` is no Pod.
+ * Builds a workload whose update revision is `new`. `words` has one word per Pod, in ordinal order: the Pod's revision,
+ * followed by `+` (ready), `-` (not ready), `!` (crash loop), `~` (terminating) or `~~` (terminating and overdue). The
+ * suffix `@before` or `@after` means that its node was lost before or after the upgrade. `_` is a missing Pod.
  */
 function workload(kind: string, words: string, more: Partial<WorkloadPods> = {}): WorkloadPods {
   const lost = new Map<string, number>();

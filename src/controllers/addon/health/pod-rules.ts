@@ -10,7 +10,9 @@ export interface WorkloadPods extends WorkloadFacts {
 
 /** A reason why a rollout cannot finish that is not the new version's fault. */
 export type RolloutBlocker =
-  /** Unready Pods of another revision. `isPassing`: they are terminating, and not overdue. */
+  /**
+   * The rollout waits for an unready Pod of another revision. `isPassing` is true if all such Pods are terminating on time.
+   */
   | { readonly kind: "other-revision"; readonly pod: PodFacts; readonly isPassing: boolean }
   /** Pods on lost nodes count as unavailable, so the controller replaces no further Pod. */
   | { readonly kind: "lost-nodes"; readonly nodes: readonly string[] };
@@ -18,7 +20,7 @@ export type RolloutBlocker =
 /** Which revisions of a StatefulSet are known to be healthy or failed. No revision is in both lists. */
 export interface RevisionHealth {
   readonly healthy: readonly string[];
-  /** Revisions that were rejected, or that were watched from their start and have not become healthy. */
+  /** Revisions that were rejected, or that have been observed since their creation and never became healthy. */
   readonly failed: readonly string[];
 }
 
@@ -28,8 +30,8 @@ const OVERDUE_MS = 30_000;
 const FIRST_POD_MS = 30_000;
 
 /**
- * The lost nodes that alone keep the workload from being ready; empty if there is another reason. Only nodes that were
- * lost by the time `lostBy` count.
+ * Returns the lost nodes if they are the only reason why the workload is not ready, and otherwise an empty list. Nodes that
+ * were lost after the time `lostBy` do not count.
  */
 export function ignoredNodes(workload: WorkloadPods, lostBy: number): readonly string[] {
   const { living, nodes } = withoutLost(workload, lostBy);
@@ -44,7 +46,7 @@ export function ignoredNodes(workload: WorkloadPods, lostBy: number): readonly s
  * cause is found.
  */
 export function rolloutBlockerOf(workload: WorkloadPods, lostBy: number, now: number): RolloutBlocker | undefined {
-  // A Deployment starts its new Pods regardless of the old ones.
+  // Old Pods never block a Deployment: it starts its new Pods regardless.
   if (workload.kind === "Deployment") return undefined;
   const { living, nodes } = withoutLost(workload, lostBy);
   const unready = living.filter((pod) => !isServing(pod));
@@ -96,8 +98,8 @@ export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
 export function hasFailedRevision(workload: WorkloadFacts, pod: PodFacts, known: RevisionHealth | undefined): boolean {
   if (known?.healthy.includes(pod.revision)) return false;
   if (known?.failed.includes(pod.revision)) return true;
-  // The first revision is `currentRevision` from the start. A later one becomes current only when all its Pods are
-  // ready.
+  // Infer the answer from `currentRevision`: a revision becomes current only when all its Pods are ready. The exception is
+  // the first revision, which is current from the start, so also check for an initial Pod that was never ready.
   const isFirst = pod.wasNeverReady && pod.createdAt - workload.createdAt <= FIRST_POD_MS;
   return pod.revision !== workload.currentRevision || isFirst;
 }
@@ -107,7 +109,7 @@ function withoutLost(
   { kind, pods, lost }: WorkloadPods,
   lostBy: number,
 ): { readonly living: readonly PodFacts[]; readonly nodes: readonly string[] } {
-  // A Deployment has replaced its terminating Pods already.
+  // Ignore a Deployment's terminating Pods, because it has already replaced them.
   const counted = kind === "Deployment" ? pods.filter(({ deletedAt }) => deletedAt === undefined) : pods;
   const isLost = ({ node }: PodFacts): boolean => (lost.get(node) ?? Number.NaN) <= lostBy;
   return {

@@ -1,5 +1,5 @@
-// Carries an add-on's healthy version over a rename, even one that is part of an upgrade. An add-on of plain files is
-// named by its path.
+// Keeps an add-on's healthy version when the add-on is renamed, even during an upgrade. An add-on of plain files is named
+// after its path, so moving the files renames it.
 import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { addonOfEntry, type Members, type RevisionStore } from "../../../history/index.ts";
@@ -12,7 +12,7 @@ export interface RenamesPorts {
   readonly engine: Pick<Engine, "objects" | "desired">;
   readonly store: Pick<RevisionStore, "members">;
   readonly healthy: Map<string, HealthyVersion>;
-  /** The revision that has a desired set, once it is stored. */
+  /** The number of the revision that records a desired set; undefined until that revision is stored. */
   readonly revisionOf: (desired: DesiredSet) => number | undefined;
 }
 
@@ -66,7 +66,10 @@ function renamed(name: string, version: HealthyVersion): HealthyVersion {
   return { ...version, previous: undefined, formerNames };
 }
 
-/** Whether an add-on is not in a revision, and has more than half of the objects that `former` has there. */
+/**
+ * Whether `addon` replaces `former`: it is not in the revision `members`, and now has more than half of the objects that
+ * `former` had in that revision.
+ */
 function succeeds(addon: string, rows: readonly DesiredRow[], members: Members, former: string): boolean {
   const owners = [...members.values()].map(addonOfEntry);
   const taken = rows.flatMap(({ key }) => members.get(key) ?? []).filter((entry) => addonOfEntry(entry) === former);

@@ -5,7 +5,10 @@ import { RevisionMemory } from "./revision-memory.ts";
 
 const HOUR = 3_600_000;
 
-/** One word for each second: `UPDATE/CURRENT` revision, then `+` if it is ready, and `!` if it is rejected. */
+/**
+ * Feeds a StatefulSet's states to a RevisionMemory, one word per second. Each word is `UPDATE/CURRENT` (the two revisions),
+ * followed by `+` if the StatefulSet is ready and `!` if the revision is rejected.
+ */
 function play(words: string, { ageMs = HOUR, isWatching = true } = {}): { memory: RevisionMemory; row: DesiredRow } {
   const memory = new RevisionMemory(isWatching, undefined);
   const rows = words.split(" ").map((word, second) => {

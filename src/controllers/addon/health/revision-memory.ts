@@ -5,7 +5,7 @@ import type { RevisionHealth } from "./pod-rules.ts";
 
 /** How many healthy and how many failed revisions are remembered for each StatefulSet. */
 const REMEMBERED = 5;
-/** A StatefulSet that is first seen this soon after its creation has been watched from its start. */
+/** A StatefulSet that is first seen within this time of its creation is treated as observed since its creation. */
 const NEW_MS = 30_000;
 
 /**
@@ -56,8 +56,8 @@ export class RevisionMemory {
     if (this.#isWatching && isNew && !hasFailed()) this.#mark(row, revision, "failed");
     if (live?.readiness !== "Current") return;
     const since = ready?.revision === revision ? ready.since : clock.monotonic();
-    // Only a revision that was watched from its start must stay ready for `stableMs`. For others, it is unknown how
-    // long they have been ready.
+    // Require `stableMs` of readiness only for a revision that has been observed since its creation. Mark any other
+    // revision healthy at once, because it is unknown how long it has been ready.
     if (!hasFailed() || clock.monotonic() - since >= stableMs) this.#mark(row, revision, "healthy");
     else this.#ready.set(key, { revision, since });
   }

@@ -12,7 +12,7 @@ import { NODES } from "./workload-pods.ts";
 const NODES_PER_PAGE = 10;
 const WITHIN_MS = 10_000;
 
-/** Why an upgrade cannot be judged now; undefined if the API server responds and a node is ready. */
+/** Describes the cluster outage that prevents judging an upgrade. Undefined if the API server responds and a node is ready. */
 export async function clusterOutage({ client, signal }: Term): Promise<string | undefined> {
   try {
     for await (const { objects } of client.list(NODES, {
@@ -30,8 +30,8 @@ export async function clusterOutage({ client, signal }: Term): Promise<string | 
   }
 }
 
-/** Why the Pods of a workload do not start, if that can be read. The rollback is about to replace them. */
+/** Reads why a workload's Pods do not start, before the rollback replaces them. Undefined if the cause cannot be read. */
 export async function podError({ client, signal }: Term, ref: ObjectRef | undefined): Promise<string | undefined> {
-  // The result goes into the status, whose readers may not be allowed to read container logs.
+  // Skip Events and logs: the result goes into the status, whose readers may not be allowed to read container logs.
   return ref && readUnreadyCause(client, ref, { signal: withTimeout(signal, WITHIN_MS), readsEventsAndLogs: false });
 }

@@ -4,7 +4,10 @@ import type { DesiredRow } from "./addon-rows.ts";
 import { hasUnreadyPods, type PodReader } from "./pod-reader.ts";
 import { type RolloutBlocker, rolloutBlockerOf } from "./pod-rules.ts";
 
-/** Why an unhealthy version is not at fault. `isPassing`: the cause occurs in every rollout, so it is not reported. */
+/**
+ * An external cause that keeps a version unhealthy. `isPassing` marks a brief cause that occurs in every rollout and is not
+ * reported.
+ */
 export interface OtherCause {
   readonly reason: string;
   readonly isPassing: boolean;
@@ -13,9 +16,10 @@ export interface OtherCause {
 const SHOWN_NODES = 3;
 
 /**
- * Why an unhealthy version is not at fault. A workload that waits for another version's Pod excuses the whole add-on,
- * because the other workloads may be unready as a result. A workload that waits for lost nodes still serves, so it excuses
- * only itself. `isOnlyUnready` returns whether the add-on is healthy apart from the rows passed to it.
+ * Finds an external cause that keeps a version unhealthy. If a workload waits for a Pod of another version, that explains
+ * the whole add-on, because other workloads may be unready as a result. If a workload waits for lost nodes, it still serves
+ * requests, so the rest of the add-on must be healthy. `isOnlyUnready` returns whether the add-on is healthy apart from the
+ * rows passed to it.
  */
 export function otherCauseOf(
   rows: readonly DesiredRow[],
@@ -33,7 +37,7 @@ export function otherCauseOf(
 ): OtherCause | undefined {
   const hindered = rows.filter(hasUnreadyPods).flatMap((row) => {
     const facts = pods.last(row);
-    // The last read may be from before the template changed.
+    // Use the Pods only if they were read at the current generation: the template may have changed since the last read.
     const isOwn = facts !== undefined && facts.generation === row.live?.pods?.generation;
     const hindrance = isOwn ? rolloutBlockerOf(facts, lostBy, now) : undefined;
     return hindrance === undefined ? [] : [{ row, hindrance }];

@@ -18,7 +18,7 @@ import { PODS } from "./workload-pods.ts";
 export interface StuckPodsPorts extends Pick<SetView, "engine" | "enforced" | "clock"> {
   readonly pods: PodReader;
   readonly log: Logger;
-  /** Only a daemon sees whether a revision ever becomes healthy. */
+  /** Only a daemon runs long enough to see whether a revision becomes healthy. */
   readonly isDaemon: boolean;
   /** For how long the workloads of an add-on must be ready to count as healthy; undefined without automatic rollback. */
   readonly stableMsOf: (addon: string) => number | undefined;
@@ -32,8 +32,8 @@ const WITHIN_MS = 10_000;
 const RETRY_MS = 30_000;
 
 /**
- * Deletes the unready Pods of a StatefulSet's failed revision once its template has changed. The StatefulSet controller
- * would wait forever for them to become ready: https://github.com/kubernetes/kubernetes/issues/67250
+ * Deletes the unready Pods of a StatefulSet's failed revision once the StatefulSet's template has changed. Otherwise the
+ * StatefulSet controller would wait forever for them to become ready: https://github.com/kubernetes/kubernetes/issues/67250
  */
 export class StuckPods {
   readonly #ports: StuckPodsPorts;
@@ -137,8 +137,8 @@ export class StuckPods {
   }
 
   /**
-   * The Pod that may be deleted now. Drift must be reverted first, because another client may have written the live
-   * template.
+   * The stuck Pod that may be deleted now. Undefined until the StatefulSet is in sync, because another client may have
+   * changed its live template.
    */
   #deletable(row: DesiredRow): PodFacts | undefined {
     const { engine, pods, clock } = this.#ports;

@@ -7,7 +7,7 @@ import { eventsAbout, podsOf, readLogEnd, workloadResource } from "./workload-po
 
 const LOG_LINES = 5;
 
-/** Why a workload's Pods do not start, as far as `client` has permission to find out. Undefined for other kinds. */
+/** Why a workload's Pods do not start, as far as `client` has permission to find out. Undefined if `ref` is not a workload. */
 export async function readUnreadyCause(
   client: KubeClient,
   ref: ObjectRef,

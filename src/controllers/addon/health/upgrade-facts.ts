@@ -38,7 +38,8 @@ export class UpgradeFacts {
       defaultMs,
     } = this.#ports;
     const written = current?.rules.rollbackAfter.get(addon);
-    // The annotation may be in a file that is invalid now, or in the folder that a pinned add-on was renamed to.
+    // If no annotation is found, use the limit that was stored with the healthy version in two cases: the annotation's file
+    // may be invalid now, or a pinned add-on's folder may have been renamed.
     const isUnknown =
       written === undefined && current !== undefined && (this.isPinned(addon) || hasInvalidFiles(addon, current));
     return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
@@ -63,7 +64,8 @@ export class UpgradeFacts {
   }
 
   /**
-   * The key of the add-on's active input. If a revision is active, returns the key of `same`, the matching healthy version.
+   * The key that identifies the add-on's active input. If the add-on runs a stored revision, the key is taken from `same`,
+   * the healthy version that matches that revision.
    */
   keyOf(addon: string, same?: HealthyVersion): Pick<HealthyVersion, "key"> {
     const { directory, decisions } = this.#ports.enforced() ?? {};
@@ -93,8 +95,8 @@ export class UpgradeFacts {
   }
 
   /**
-   * The time by which a node must have been lost to be ignored: the start of the upgrade. Later losses count, because a
-   * broken network plugin can take nodes down.
+   * The cutoff time for ignoring lost nodes: the start of the upgrade. A node that is lost later counts against the
+   * upgrade, because a broken network plugin can take nodes down.
    */
   lostBy(addon: string): number {
     const { healthy, clock } = this.#ports;
@@ -136,7 +138,7 @@ export class UpgradeFacts {
     return podWarnings(rows, pods, this.lostBy(addon));
   }
 
-  /** For how long a version of an add-on must be ready to be healthy; undefined if it is not rolled back. */
+  /** How long a version of an add-on must stay ready to count as healthy; undefined if automatic rollback is off for it. */
   stableMsOf(addon: string): number | undefined {
     return stableMsOf(this.limitOf(addon)) || undefined;
   }
@@ -149,8 +151,8 @@ export interface UpgradeReport {
   readonly revision: number;
   /** A duration: `5m`. */
   readonly rollbackAfter: string;
-  /** Why it is not healthy; absent if it has only just become healthy. */
+  /** Why the upgrade is not healthy; absent if it has only just become healthy. */
   readonly reason?: string;
-  /** Why its timer is suspended. */
+  /** Why the rollback timer is suspended. */
   readonly suspended?: string;
 }

@@ -121,8 +121,8 @@ async function selected(
 }
 
 /**
- * Checks the owner, because the selectors of two workloads can overlap. A Deployment's Pods are matched by the name of
- * their ReplicaSet: the Deployment's name plus the template's hash.
+ * Whether the workload controls an object. Labels are not enough, because the selectors of two workloads can overlap. A
+ * Deployment's Pods are matched by their ReplicaSet's name, which is the Deployment's name plus the template hash.
  */
 function isControlledBy({ metadata }: KubeObject, workload: KubeObject): boolean {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);

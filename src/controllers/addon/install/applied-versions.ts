@@ -36,7 +36,7 @@ export async function isContradicted(
   if (active === undefined) return false;
   const rendered = [...active.objects, ...(next?.objects ?? [])];
   const objects = context.overridden(rendered);
-  // An override may be newer than the live objects.
+  // Also accept the objects without overrides: an override may have been added after the live objects were applied.
   const known = new Set(
     [...rendered, ...objects, ...(running?.contents.map(({ manifest }) => manifest) ?? [])].map(({ digest }) => digest),
   );

@@ -5,7 +5,7 @@ import { contentDigest } from "../../../manifest/index.ts";
 import { equalJson, fieldOf, type GroupVersionKind, groupVersionKindOf, parseJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 
-/** The version is polled, because no event reports an API server upgrade that leaves discovery unchanged. */
+/** How often the API server's version is polled. No event reports an upgrade that leaves discovery unchanged. */
 const VERSION_EVERY_MS = 10 * 60_000;
 
 /**
@@ -47,12 +47,15 @@ export class CapabilityReader {
     this.#clock = clock;
   }
 
-  /** The capabilities, or undefined if they changed since the last {@link poll}. CRDs arrive in bursts, so more may follow. */
+  /**
+   * The capabilities, once they have not changed since the last {@link poll}. Undefined until then, because CRDs arrive in
+   * bursts and more may follow.
+   */
   get settled(): Capabilities | undefined {
     return equalJson(this.#polled, this.#last?.value) ? this.#polled : undefined;
   }
 
-  /** Checks for a change. */
+  /** Reads the capabilities again, and keeps the previous value for {@link settled} to compare. */
   async poll(term: Term): Promise<void> {
     const before = this.#last?.value;
     await this.read(term);
@@ -65,7 +68,7 @@ export class CapabilityReader {
     return [...new Set(this.#last?.resources.filter((each) => !known.has(hashOf(each))).map(({ group }) => group))];
   }
 
-  /** Whether discovery was complete at the last {@link read}, and had no version of an object's kind. */
+  /** Whether the last {@link read} found no version of an object's kind. False if discovery was incomplete. */
   lacks(object: { readonly apiVersion: string; readonly kind: string }): boolean {
     const { group, kind } = groupVersionKindOf(object);
     const last = this.#last;

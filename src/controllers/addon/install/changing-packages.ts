@@ -6,7 +6,7 @@ interface Seen {
   /** Changes when any of the package's files changes. */
   readonly content: string;
   readonly files: number;
-  /** When it has been unchanged for long enough, on the monotonic clock. */
+  /** The monotonic time at which the package will have been unchanged for `settleMs`. */
   readonly settlesAt: number;
   /** The package has not changed since the process started. */
   readonly isInitial: boolean;
@@ -42,7 +42,7 @@ export class ChangingPackages {
     const seen = this.#seen?.get(found.name ?? "");
     if (seen === undefined || found.kind === "invalid" || found.tree === undefined) return false;
     if (render?.input === found.input || this.#clock.monotonic() >= seen.settlesAt) return false;
-    // At startup, only missing files show that a copy is under way.
+    // At startup no change has been observed, so wait only if the package has fewer files than its last render had.
     return !seen.isInitial || seen.files < (render?.files ?? 0);
   }
 

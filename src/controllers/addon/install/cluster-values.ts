@@ -27,7 +27,7 @@ interface Followed {
 
 interface Resolved {
   readonly last: unknown;
-  /** The digests of the objects that the set itself declares. */
+  /** The digests of the `valuesFrom` objects that the set itself declares. */
   readonly declared: string;
   readonly result: FoundPackage;
 }
@@ -41,7 +41,7 @@ const READ_WITHIN_MS = 10_000;
 export class ClusterValues {
   readonly #ports: ClusterValuesPorts;
   readonly #followed: Map<string, Followed> = new Map();
-  /** Cached until an object changes, because packages are resolved far more often. */
+  /** Cached results of `resolve`, which is called far more often than a watched object changes. */
   #resolved: WeakMap<FoundPackage, Resolved> = new WeakMap();
 
   constructor(ports: ClusterValuesPorts) {

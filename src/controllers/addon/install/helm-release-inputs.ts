@@ -16,14 +16,17 @@ interface Inputs {
   readonly values: JsonObject;
 }
 
-/** Files that a release stores in another form or not at all, and files that tools rewrite without changing the chart. */
+/**
+ * Files to skip: those that Helm stores in another form or not at all, and those that tools rewrite without changing the
+ * chart.
+ */
 const NOT_COMPARED =
   /^(?:charts\/|(?:Chart|requirements)\.(?:yaml|lock)$|values\.(?:yaml|schema\.json)$|\.helmignore$|[^/]+\.md$)/;
 
 /** Lists the differences by name, without showing values: `value image.tag`, `file templates/web.yaml`. */
 export function inputDifferences(revision: HelmRevision, inputs: Inputs): readonly string[] {
   const [before, after] = [revision.chart.metadata, inputs.chart];
-  // Flux appends the revision of its source as build metadata.
+  // Compare versions without build metadata, because Flux appends its source's revision there.
   const [was, is] = [before, after].map(({ name, version }) => `${name} ${version.replace(/\+.*/, "")}`);
   if (was !== is) return [`the package's chart is ${after.name} ${after.version}`];
   return [
@@ -37,16 +40,17 @@ export function inputDifferences(revision: HelmRevision, inputs: Inputs): readon
 /** Compares the merged values that templates see, so repeating a default is not a difference. */
 function changedValues({ chart, config }: HelmRevision, { files, values }: Inputs): readonly string[] {
   const own = mappingOf(files.get("values.yaml"));
-  // Helm has merged the defaults of the enabled subcharts into the chart's stored defaults.
+  // If the chart has subcharts, start from the release's stored defaults, into which Helm has merged the subcharts'
+  // defaults.
   const defaults = chart.metadata.dependencies.length === 0 ? own : merged(chart.values, withoutNulls(own));
-  // Helm keeps every number as a float.
+  // Round-trip through JSON, because Helm stores every number as a float.
   const wanted: unknown = JSON.parse(stringifyJson(merged(defaults, values)));
   return changedPaths(merged(chart.values, config), wanted, []);
 }
 
 function changedFiles({ chart }: HelmRevision, files: Files): readonly string[] {
   const stored = new Map([...chart.templates, ...chart.files].map(({ name, data }) => [name, data]));
-  // Helm drops a byte order mark, and Git may convert line ends.
+  // Ignore a byte order mark, which Helm drops, and CRLF line endings, which Git may convert.
   const textOf = (bytes: Uint8Array): string =>
     Buffer.from(bytes)
       .toString("latin1")

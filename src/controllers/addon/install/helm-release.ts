@@ -74,20 +74,20 @@ interface StoredFile {
 export interface StoredRelease {
   /** The uid of the newest revision's Secret. */
   readonly uid: string;
-  /** The namespace of its Secrets. Flux stores them in the HelmRelease's namespace. */
+  /** The namespace of the release's Secrets. Flux stores them in the HelmRelease's namespace. */
   readonly storage: string;
-  /** Their metadata, oldest first. */
+  /** The metadata of the release's Secrets, oldest first. */
   readonly secrets: readonly KubeObject[];
   readonly newest: HelmRevision;
 }
 
-/** A release, as a take-over needs it. */
+/** A Helm release with the details that a take-over needs. */
 export interface HelmRelease extends StoredRelease {
   /** The last revision that Helm deployed; undefined if there is none, or it was uninstalled. */
   readonly deployed: HelmRevision | undefined;
-  /** The field managers that wrote its Secrets. They also wrote its objects. */
+  /** The field managers that wrote the release's Secrets, and therefore also its objects. */
   readonly writers: readonly string[];
-  /** The controller that manages it; undefined for Helm's command line. */
+  /** The controller that manages the release; undefined for the Helm CLI. */
   readonly controller: string | undefined;
 }
 
@@ -105,7 +105,7 @@ export async function findReleases({ name, namespace }: ReleaseName, term: Term)
   });
   const releases: StoredRelease[] = [];
   for (const [storage, last] of new Map(all.map((each) => [targetOf(each).namespace, each]))) {
-    // A Secret in an unrelated namespace must not keep a package from being installed.
+    // Skip an unreadable release Secret in another namespace, so that it cannot block the package's installation.
     const newest = await readRevision(last, term).catch((error: unknown) => {
       if (storage === namespace || !isKeelsonError(error, "Unreadable", "Forbidden", "NotFound")) throw error;
       return undefined;
@@ -161,7 +161,7 @@ async function moveRelease(
 ): Promise<void> {
   const secrets = (await findReleases({ name, namespace }, term)).flatMap((release) => release.secrets);
   const writers = secrets.flatMap(writersOf);
-  // Helm does not own the CRDs of `crds/`: another release may have created them.
+  // Skip the CRDs from `crds/`: Helm does not own them, and another release may have created them.
   await absorb(
     objects.filter((object) => !isFromCrds(object)),
     writers,
@@ -230,7 +230,7 @@ function writersOf({ metadata }: KubeObject): readonly string[] {
     .map(({ manager = "" }) => manager);
 }
 
-/** k3s runs Helm's command line, so it can be detected only by its HelmChart object. */
+/** The k3s HelmChart that manages a release, if any. k3s runs the Helm CLI, so the field manager does not identify it. */
 async function k3sController({ name, namespace }: ReleaseName, { client, signal }: Term): Promise<string | undefined> {
   const resource = await client.discovery.preferred({ group: "helm.cattle.io", kind: "HelmChart" }, signal);
   if (resource === undefined) return undefined;

@@ -16,14 +16,17 @@ import type { Term } from "../../../runtime/index.ts";
 import type { ExitWatch } from "../health/failure-keeper.ts";
 import { type HookOutcome, hasSucceeded, type Place, untilOutcome } from "./hook-progress.ts";
 
-/** Names the attempt that created a hook object, so that a new leader recognises it. */
+/** Identifies the attempt that created a hook object, so that a new leader can resume that attempt. */
 const ATTEMPT_ANNOTATION = HOOK_ATTEMPT_ANNOTATION;
-/** Keeps a Job with a TTL until its result is stored. */
+/** Prevents a Job's TTL from deleting it before its result is stored. */
 const FINALIZER = "keelson.dev/hook-result";
 /** No set uses this field manager, so hook objects are neither reconciled nor pruned. */
 const FIELD_MANAGER = HOOK_MANAGER;
 const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
-/** Hook objects of these kinds are never deleted: that needs a confirmation, and there is none for hooks. */
+/**
+ * Hook objects of these kinds are never deleted. Deleting them would need a user's confirmation, which hooks do not
+ * support.
+ */
 const DATA_KINDS = ["CustomResourceDefinition", "Namespace", "PersistentVolume", "PersistentVolumeClaim"];
 
 /** The dependencies for writing hook objects. */
@@ -140,14 +143,14 @@ export async function leaveHooks(
   };
   for (const ref of refs.toReversed())
     await leave(ref).catch((error: unknown) => {
-      // The permissions for a package's hooks may have been removed with it.
+      // Ignore Forbidden: the RBAC permissions for the hooks may have been removed together with the package.
       if (!isKeelsonError(error, "Forbidden")) throw error;
     });
 }
 
 /**
- * Like Helm, applies a hook over an existing object if no delete policy removes it. A Job or Pod that would not run
- * that way is replaced.
+ * Creates a hook's object. Like Helm, applies it over an existing object unless a delete policy removes that object first.
+ * Replaces an existing Job or Pod if applying over it would not run the hook.
  */
 async function start(hook: ManifestObject, found: Found, context: HookContext): Promise<KubeObject> {
   const { live } = found;
@@ -199,7 +202,7 @@ function attemptOf(live: KubeObject | undefined): string | undefined {
 
 async function find(hook: ManifestObject, { client, clock, signal, namespace }: HookContext): Promise<Found> {
   let resource = await client.discovery.find(groupVersionKindOf(hook), signal);
-  // Its CRD may have been created a moment ago.
+  // Retry discovery for a few seconds, because the hook's CRD may have been created a moment ago.
   for (let delayMs = 100; resource === undefined; delayMs *= 2) {
     if (delayMs > 2_000)
       throw new KeelsonError("NoMatch", `the cluster does not serve ${hook.apiVersion} ${hook.kind}`);

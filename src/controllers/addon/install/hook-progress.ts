@@ -6,9 +6,9 @@ import { fieldOf, type KubeObject, maskedValuesOf, maskText } from "../../../obj
 import type { Term } from "../../../runtime/index.ts";
 
 const PODS = defineResource("v1", "Pod", "pods");
-/** How often a wait checks whether its hook is still wanted. That costs no request. */
+/** How often to check whether a running hook is still wanted. The check sends no request. */
 const CHECK_MS = 500;
-/** The pauses between two reads of a Job's Pods, until one has started. */
+/** The first and the longest interval for polling a Job's Pods. Polling ends when a Pod has started. */
 const PODS_MS = { first: 2_000, last: 30_000 } as const;
 
 /** How a hook ended, or the new state of its Pod. */
@@ -17,7 +17,7 @@ export type HookOutcome =
   | { readonly kind: "failed"; readonly why: string; readonly isKept?: boolean }
   | { readonly kind: "pod"; readonly pod: HookRun["pod"] };
 
-/** The object of a hook. */
+/** Identifies a hook's object in the API. */
 export interface Place {
   readonly resource: ApiResource;
   readonly target: Target;
@@ -27,7 +27,7 @@ type Progress = HookOutcome | { readonly kind: "pending" | "ready" };
 
 interface WaitContext extends Term {
   readonly clock: Clock;
-  /** The Pod's state in the record. */
+  /** The Pod's state as stored in the package's record. */
   readonly pod: HookRun["pod"];
   readonly isSuperseded: () => boolean;
 }

@@ -1,4 +1,4 @@
-// One step of a package's hooks. An outcome is stored before its object is deleted.
+// Runs one step of a package's hooks. A hook's outcome is stored before the hook's object is deleted.
 
 import type { Clock } from "../../../async/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
@@ -90,8 +90,8 @@ export async function advanceHooks(record: PackageRecord, run: HookRun, step: Ho
 }
 
 /**
- * Deletes the record of a removed package with its hook objects, or the record of an `Unmanaged` one. The render is
- * kept as long as the passwords of its volumes exist.
+ * Deletes the record of a removed or `Unmanaged` package. For a removed package, also deletes the hook objects, and keeps
+ * the record's render as long as the generated passwords for its volumes exist.
  */
 export async function forget(record: PackageRecord, step: HookStep): Promise<void> {
   const { situation, live, isSharedHook, save } = step;
@@ -112,12 +112,15 @@ export async function forget(record: PackageRecord, step: HookStep): Promise<voi
   return save({ ...record, ...ended, active: render, isUninstalled: true });
 }
 
-/** Whether the package has moved to another set, so that its objects are orphaned here. Checks a sample of them. */
+/**
+ * Whether the package has moved to another set, in which case this set orphans its objects. Checks only a sample of the
+ * objects.
+ */
 async function runsInAnotherSet(render: Render | undefined, step: HookStep): Promise<boolean> {
   const objects = (render?.objects ?? []).filter((object) => !holdsData(groupVersionKindOf(object)));
   const rank = ({ kind }: ManifestObject): number => Number(!NEEDS_SETTINGS.includes(kind));
   for (const object of objects.sort((a, b) => rank(a) - rank(b)).slice(0, SAMPLED_OBJECTS)) {
-    // The permissions for a package's objects may have been removed with it.
+    // Ignore Forbidden: the RBAC permissions for the objects may have been removed together with the package.
     const found = await locate(object, step).catch((error: unknown): undefined => {
       if (!isKeelsonError(error, "Forbidden")) throw error;
     });

@@ -27,7 +27,7 @@ import { type AliasedPackage, detailsOf, keepingAlias, needsMasking, synced } fr
 import { isRemoval, latestOf, newRun, withRender } from "./records.ts";
 import type { TakeOverContext } from "./take-over.ts";
 
-/** An adoption is valid for as long as a prune confirmation. */
+/** How long a `keelson adopt` request stays valid. The same as for a prune confirmation. */
 const ADOPTION_VALID_MS = 3_600_000;
 
 /** The dependencies of an {@link Installer}. */
@@ -41,7 +41,7 @@ export interface InstallerPorts extends HookPorts {
   readonly programs: () => Promise<ProgramRenders>;
   /** Stores a record, or deletes the package's record. */
   readonly save: (record: PackageRecord | undefined, term: Term) => Promise<void>;
-  /** A step has ended. */
+  /** Called when a step has ended. */
   readonly onChange: () => void;
 }
 
@@ -66,7 +66,10 @@ export class Installer {
 
   /** A save is in progress. It is not aborted, because an aborted write may still reach the server. */
   #isSaving = false;
-  /** A plan has previewed this package. If the preview's render is discarded, the next render must still match the plan. */
+  /**
+   * True once a plan has previewed this package. Later renders then also run in plan mode, so that they match the plan even
+   * if the preview is discarded.
+   */
   #isPlanned = false;
 
   constructor(record: PackageRecord, ports: InstallerPorts) {
@@ -76,8 +79,8 @@ export class Installer {
 
   get state(): PackageState {
     const situation = this.#ports.situation();
-    // Hide a render error while the package is pinned: nothing is rendered then, so the next leader would not report it
-    // either.
+    // Hide a render error while the package is pinned. Nothing is rendered during a pin, so a new leader would not report
+    // the error either.
     const failure = this.#failure?.kind === "render" && !situation.isFollowing ? undefined : this.#valid(this.#failure);
     const [error, warning] =
       failure?.kind === "rerender" ? [undefined, failure.message] : [failure?.message, undefined];
@@ -115,7 +118,7 @@ export class Installer {
     this.#isPlanned = true;
     try {
       if (this.#record.isRestored === true) this.#record = await this.#verified(term);
-      // A plan also shows the changes that a pause delays.
+      // Stop at any obstacle except a pause: a plan also shows the changes that a pause delays.
       if ((obstacleOf(this.#record, situation) ?? "pause") !== "pause") return;
       if (needsRender(this.#record, situation))
         this.#preview = { inputs, record: await this.#render(found, term, true) };
@@ -126,7 +129,7 @@ export class Installer {
     }
   }
 
-  /** Whether the chart is rendered again if one of these API groups appears. */
+  /** Whether the chart may test for one of these API groups, and so has to be rendered again if that group appears. */
   async mayAskFor(groups: readonly string[], signal: AbortSignal): Promise<boolean> {
     const { found, isFollowing } = this.#ports.situation();
     if (found?.kind !== "valid" || !isFollowing || latestOf(this.previewed)?.capabilities === undefined) return false;
@@ -238,8 +241,8 @@ export class Installer {
   }
 
   /**
-   * The new record if the files match a stored version that is active or partly installed. That does not count as an
-   * upgrade.
+   * If the files have returned to a stored version that is running or partly installed, returns a record that continues
+   * with that version instead of upgrading. Otherwise returns undefined.
    */
   async #returned(found: AliasedPackage, term: Term): Promise<PackageRecord | undefined> {
     const [record, situation, { store, programs, overridden }] = [this.#record, this.#ports.situation(), this.#ports];
@@ -260,7 +263,8 @@ export class Installer {
         ? continuingWith(record, kept, randomUUID())
         : undefined;
     const render = kept ?? (await (await programs()).fromRevision(running, found, context));
-    // After an uninstall, a rollback restores the objects but not the effects of their install hooks.
+    // If the package was uninstalled, run its install hooks again: the rollback restored its objects, but not what those
+    // hooks had set up.
     return render && (record.isInstalled ? continuingWith : withRender)(record, render, randomUUID());
   }
 
@@ -307,7 +311,7 @@ export class Installer {
     const { refresh = this.#record.refreshed } = situation.requests;
     const { name, active, owesHooks } = this.#record;
     const { namespace } = found.descriptor.metadata;
-    // If the record is lost, the live objects show that the install hooks have run.
+    // If the record was lost, treat the package as installed when it has live objects: its install hooks have already run.
     const wasInstalled =
       this.#record.isInstalled || owesHooks === true || (latestOf(this.#record) === undefined && live.isRunning(name));
     const record = { ...this.#record, next: undefined, run: undefined, refreshed: refresh, isInstalled: wasInstalled };
@@ -320,7 +324,8 @@ export class Installer {
     // Install again instead of upgrading, because an upgrade would skip the failed post-install hook.
     const isUnfinished = active?.input === found.input && owesHooks === true && active.isUpgrade !== true;
     if (!isMoved && !isUnfinished && !hasLostNamespace(record, situation)) return change(record);
-    // Render as an installation. The active render still counts as installed, in case the change is reverted.
+    // Render as a fresh installation, but then restore `isInstalled`: the active render is still installed, and the change
+    // may be reverted.
     const changed = await change({ ...record, isInstalled: false });
     return changed.next === undefined || changed.isMigrating === true
       ? changed
@@ -357,7 +362,8 @@ export class Installer {
     const backoff = before?.backoff ?? new Backoff(retry, clock);
     const message =
       step.kind === "hook" ? `${describeHook(this.#record, step.run)}: ${messageOf(error)}` : messageOf(error);
-    // The error of a package in the directory is logged as a problem of its descriptor.
+    // Log the error only for a removed package. For a package in the directory, it is logged as a problem of the
+    // descriptor.
     if (situation().found === undefined && before?.message !== message) this.#log("error", message);
     this.#failure = {
       inputs,

@@ -7,7 +7,7 @@ import { isRemoval, newRun } from "./records.ts";
 const MAX_EARLIER = 4;
 const MAX_ATTEMPTS = 5;
 
-/** The further inputs of {@link withHistory}. */
+/** The remaining inputs of {@link withHistory}. */
 export interface HistoryContext {
   /** The id of the render that an active revision uses in place of the record's active render. */
   readonly runningId: string | undefined;
@@ -67,8 +67,8 @@ export function continuingNext(record: PackageRecord): PackageRecord | undefined
 }
 
 /**
- * The new record if the files match a render that was applied. That is not an upgrade, but its post hooks must still
- * succeed.
+ * The new record after the files have returned to a render that was applied before. This is not an upgrade, but the
+ * render's unfinished post hooks still run.
  */
 export function continuingWith(record: PackageRecord, render: Render, runId: string): PackageRecord {
   // Earlier Keelson releases stored no hook progress, so fall back to `owesHooks`.

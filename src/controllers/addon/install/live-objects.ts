@@ -18,7 +18,7 @@ import type { Decided } from "../versions/desired.ts";
 export interface LiveObjects {
   /** Whether the package has a live object of a kind that an uninstall would delete. */
   isRunning(name: string): boolean;
-  /** The kinds of its objects that exist and are not being deleted. */
+  /** The kinds of the package's objects that exist and are not being deleted. */
   remainingKinds(name: string): readonly string[];
   /** Whether an object exists, still belongs to the package, and is not being deleted. */
   exists(name: string, key: string): boolean;
@@ -27,13 +27,16 @@ export interface LiveObjects {
   /** The desired version of an object, unless a pause keeps it from being applied. */
   desired(key: string): DesiredObject | undefined;
   /**
-   * Whether the objects that must precede a run's hooks are applied. They need not be ready, because that may depend on
-   * the hooks.
+   * Whether the objects that must exist before a run's hooks are applied. They need not be ready, because they may become
+   * ready only after the hooks have run.
    */
   isReadyFor(name: string, run: HookRun): boolean;
   /** Whether a user has confirmed the removal of a package that has delete hooks. */
   isRemovalConfirmed(name: string): boolean;
-  /** Whether only permanent objects remain of a package: leftovers, and protected or EnsureExists objects. */
+  /**
+   * Whether the package's only remaining objects are those that are never deleted: leftovers, protected objects and
+   * EnsureExists objects.
+   */
   isUninstalled(name: string): boolean;
   /**
    * Like `isUninstalled`, but objects may still be terminating, because a post-delete hook may be needed to remove
@@ -107,7 +110,8 @@ function isDone({ key, desired, live, decision, failure }: ObjectRow, { event }:
   if (desired === undefined || decision.kind === "converged" || live?.applied === desired.digest) return true;
   // A custom resource whose kind is not served does not block the hooks.
   if (engine.desired.remarks.some((remark) => remark.key === key && remark.code === "NoMatch")) return true;
-  // An error of the previous render must not block the upgrade that fixes it.
+  // Do not make pre hooks wait for a failed, blocked or paused object, except one from `crds/`. An error in the previous
+  // render must not block the upgrade that fixes it.
   const isStuck = failure !== undefined || decision.kind === "blocked" || decision.kind === "paused";
   return isStuck && event.startsWith("pre-") && !isFromCrds(desired.manifest);
 }

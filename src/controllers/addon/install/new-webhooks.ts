@@ -18,7 +18,7 @@ interface Progress {
  */
 export class NewWebhooks {
   readonly #clock: Clock;
-  /** By package. */
+  /** The withheld webhook configurations, by package name. */
   readonly #withheld: Map<string, ReadonlySet<string>> = new Map();
   /** When (monotonic) any package last finished a render or a hook. Renders are queued, so progress in any package counts. */
   #progressAt = 0;
@@ -27,7 +27,7 @@ export class NewWebhooks {
     this.#clock = clock;
   }
 
-  /** A record was stored. */
+  /** Called after a package's record was stored. */
   onSaved({ name, active, next, run }: PackageRecord, before: PackageRecord): void {
     const hasProgressed =
       active?.objects !== before.active?.objects ||
@@ -41,7 +41,7 @@ export class NewWebhooks {
     if (added.length > 0) this.#withheld.set(name, new Set(added));
   }
 
-  /** A view without the webhook configurations that still wait. */
+  /** Returns a package's view without the webhook configurations that are still withheld. */
   filter(view: PackageView, all: () => readonly Progress[]): PackageView {
     const withheld = this.#withheld.get(view.name);
     if (withheld === undefined) return view;

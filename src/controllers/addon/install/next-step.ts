@@ -21,21 +21,21 @@ export interface Situation {
   readonly isRemoved?: boolean;
   /** The dependencies that have to be ready before new files are rendered. */
   readonly awaited?: string | undefined;
-  /** It is not pinned, and this node does not lag behind the cluster. */
+  /** True if the package is not pinned, and this node does not lag behind the cluster. */
   readonly isFollowing: boolean;
   /** The revision that is active instead of the package's render. Set from a rollback until the source's version is ready. */
   readonly running?: Revision | undefined;
-  /** A user chose that revision. */
+  /** True if a user chose the `running` revision. */
   readonly isReviewed?: boolean;
   /** The inputs that were rolled back automatically, and that no user has resumed since. */
   readonly barred: readonly Digest[];
   readonly isPaused: boolean;
-  /** The status ConfigMap names its folder. */
+  /** True if the status ConfigMap lists the package with its current folder. */
   readonly isListed: boolean;
   readonly requests: PackageRequests;
   /** The uid of the package's Namespace, if the engine knows it. */
   readonly namespaceUid?: string | undefined;
-  /** Undefined until they are known. */
+  /** The cluster's version and APIs; undefined until they have been read. */
   readonly capabilities: Capabilities | undefined;
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -61,20 +61,21 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
   if (found === undefined) return removalStep(record, situation, live);
   if (record.isRestored === true) return { kind: "verify" };
   if (record.isMigrating === true) return situation.isPaused ? undefined : { kind: "migrate" };
-  // A superseded run of hooks is ended by a separate step, which waits for any running hook.
+  // Run the hook step for a superseded run too: that step waits for any running hook, and then ends the run.
   if (run !== undefined && (isSuperseded(record, situation) || isDue(record, situation, live)))
     return { kind: "hook", run };
   return found.kind === "valid" ? renderStep(record, found, situation) : undefined;
 }
 
 /**
- * The next step of a pinned package. A restored render is still checked, because it shows which objects have moved into
- * the package.
+ * The next step of a pinned package. A restored render is verified even during a pin, because it shows which objects have
+ * moved into the package.
  */
 function pinnedStep(record: PackageRecord, { found, running, isListed }: Situation): PackageStep | undefined {
   if (running === undefined) return undefined;
   if (record.isRestored === true) return { kind: "verify" };
-  // If its descriptor becomes unreadable, only the stored folder shows which package that is.
+  // Store a moved package's new folder even during a pin. If the descriptor becomes unreadable, only the stored folder
+  // identifies the package.
   const isMoved = !isListed && record.isMigrating !== true && latestOf(record) !== undefined;
   return isMoved && found?.kind === "valid" && !isUnmanaged(found) ? { kind: "sync", found } : undefined;
 }
@@ -122,7 +123,7 @@ function hasSetupHooks({ active }: PackageRecord): boolean {
   return hasHooks(active, "pre-install") || hasHooks(active, "post-install");
 }
 
-/** Whether the files, or `keelson refresh`, ask for another version than the newest. */
+/** Whether the files or `keelson refresh` require a version other than the record's newest render. */
 export function needsRender(record: PackageRecord, situation: Situation): boolean {
   const { found } = situation;
   if (found?.kind !== "valid") return false;
@@ -136,7 +137,7 @@ export function isRefreshed({ refreshed }: PackageRecord, { requests: { refresh 
   return refresh !== undefined && refresh !== refreshed;
 }
 
-/** The earlier render that is active through a revision, if the files match its input again. */
+/** The earlier render that a rollback has made active, if the files now match that render's input again. */
 export function returnedTo(record: PackageRecord, { found, running }: Situation): EarlierRender | undefined {
   const id = running?.renders?.[record.name];
   return record.earlier?.findLast((each) => each.id === id && each.input === found?.input);

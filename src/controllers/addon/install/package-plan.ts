@@ -6,16 +6,16 @@ import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueL
 import { identityOf, type PackageState } from "./package-view.ts";
 import { hooksOf, isSkipped, latestOf, postEventOf } from "./records.ts";
 
-/** The actions of a pass on a chart, other than writing its objects. */
+/** What a pass would do for a chart, apart from writing its objects. */
 export interface PackagePlan {
   readonly name: string;
   /** `migrate`: a take-over, of a Helm release or of objects without one. */
   readonly action: "install" | "upgrade" | "migrate";
   readonly chart: ChartVersion;
   readonly from?: ChartVersion;
-  /** The keys whose values change. Absent if none does, or if an older release has stored the active render. */
+  /** The keys whose values change. Absent if no value changes, or if an older Keelson release stored the active render. */
   readonly values?: readonly ValueChange[];
-  /** The chart, patches and images are the same. */
+  /** Set if the chart, patches and images are unchanged, so that only values can differ. */
   readonly isOnlyValues?: true;
   /** The hooks that would run, in order: `pre-upgrade Job migrate`. */
   readonly hooks: readonly string[];
@@ -23,13 +23,13 @@ export interface PackagePlan {
   readonly generated: readonly string[];
   /** The fields in `generated` whose current value is replaced. Absent if there are none. */
   readonly replaced?: readonly string[];
-  /** Its render or a hook has failed: the plan lacks the changes that would follow. */
+  /** Set if the render or a hook has failed. The plan then lacks the changes that would follow. */
   readonly failed?: true;
   /** Set if the add-on is paused: the plan runs only after the pause ends. */
   readonly paused?: true;
 }
 
-/** Undefined if the package is not a chart, or has nothing to do. Pure. */
+/** The plan for one package. Undefined if the package is not a chart, or has nothing to do. Pure. */
 export function planOf({ record, situation, error }: PackageState, previewed: PackageRecord): PackagePlan | undefined {
   const { name, run, next, isMigrating } = previewed;
   const render = latestOf(previewed);

@@ -11,8 +11,8 @@ const STORE_RETRY_MS = 5_000;
 const IDLE_MS = 3_600_000;
 
 /**
- * A function that starts the steps of packages that are due, and retries storing the overrides. It returns the milliseconds
- * after which it has to be called again even if nothing changes.
+ * Returns a function that starts the due package steps, and retries storing the overrides. That function returns the delay
+ * in milliseconds after which it must be called again even if nothing changes.
  */
 export function packageSteps(
   { pipeline, packages }: { readonly pipeline: Pipeline; readonly packages: Packages },
@@ -31,7 +31,7 @@ export function packageSteps(
     void packages.collect(term);
     if (pipeline.hasStoreError) {
       if (clock.monotonic() >= retryAt) {
-        // One attempt at a time, however long it takes.
+        // Block further retries until this attempt has ended, however long it takes.
         retryAt = Number.POSITIVE_INFINITY;
         const later = (): void => {
           retryAt = clock.monotonic() + STORE_RETRY_MS;

@@ -50,7 +50,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
   const { record, situation } = state;
   const { name } = record;
   const { folder, input } = found;
-  // Nothing is applied before a take-over, or the check of a restored record, has ended.
+  // Declare no objects while a take-over is in progress, or while a restored record is being verified.
   const isTakingOver = record.isMigrating === true || record.isRestored === true;
   const hasObjects = !isTakingOver && record.isUninstalled !== true;
   const { active, run }: Partial<PackageRecord> = hasObjects ? record : {};
@@ -135,8 +135,8 @@ function startedHook(record: PackageRecord): ObjectRef | undefined {
 }
 
 /**
- * The time until which drift is not reverted, because a pre hook may scale a workload down or delete it. There is a limit
- * if the hook's Pod has not started, because the Pod may need an object that is missing.
+ * The time until which drift is not reverted, because a pre hook may scale a workload down or delete it. If the hook's Pod
+ * has not started, this time is limited to `SLOW_HOOK_MS`, because the Pod may be waiting for a missing object.
  */
 function yieldsUntil({ record: { run }, situation: { now, isFollowing }, error }: PackageState): number | undefined {
   if (run?.startedAt === undefined || !run.event.startsWith("pre-") || error !== undefined) return undefined;
@@ -175,7 +175,7 @@ export function holdOf({ record, situation: { found, isFollowing }, error }: Pac
       };
 }
 
-/** `the pre-upgrade hook Job migrate` */
+/** Describes a run's current hook, for example `the pre-upgrade hook Job migrate`. */
 export function describeHook(record: PackageRecord, { event, done }: HookRun): string {
   const hook = hooksOf(latestOf(record), event)[done];
   return hook === undefined ? `the ${event} hooks` : `the ${event} hook ${hook.kind} ${hook.name}`;
@@ -222,8 +222,8 @@ function problemsOf(found: FoundPackage, { record, situation, error }: PackageSt
   const message = error ?? (needsRender(record, situation) ? undefined : record.run?.failure?.message);
   if (message === undefined) return [];
   const problem = packageProblem(found.folder, { message });
-  // The files are readable, so the failure affects only this package. After a hook failure its objects are known too, so
-  // the problem holds no prune.
+  // Limit the problem to this package, because the files themselves are readable. After a hook failure the package's
+  // objects are also known, so the problem does not hold any prune.
   return [
     { ...problem, ...(record.run !== undefined && { holds: false }), named: { kind: "Addon", name: record.name } },
   ];

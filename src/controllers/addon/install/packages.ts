@@ -87,7 +87,7 @@ export class Packages {
     this.#ports = ports;
     this.#webhooks = new NewWebhooks(ports.clock);
     this.#values = new ClusterValues(ports);
-    // A single pass reads the directory once.
+    // Use no settle time in a single pass, which reads the directory only once.
     this.#changing = new ChangingPackages(ports.clock, ports.isSinglePass ? 0 : ports.settleMs);
     this.capabilities = new CapabilityReader(ports.clock);
   }
@@ -103,7 +103,7 @@ export class Packages {
     return new Map([...this.#folders].map(([name, folder]) => [folder, name]));
   }
 
-  /** Called with the directory's files, and with its packages if overrides have changed them. */
+  /** Takes the directory's files. `found` is set if overrides have changed the directory's packages. */
   async take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
     const packages = found ?? findPackages(snapshot, this.known);
     await this.#values.add(packages, signal);
@@ -111,8 +111,8 @@ export class Packages {
     this.#found = packages;
     this.#changing.take(packages);
     this.#values.keepOnly(packages);
-    // A follower records the digest of its directory, so it needs the aliases that the leader has stored in the
-    // meantime.
+    // On a follower, reload the records if a render is missing or from an earlier Keelson release. The leader may have
+    // stored input aliases since, and the follower needs them to record its directory's digest.
     const isFollower = !this.#ports.isSinglePass && this.#term?.aborted !== false;
     if (isFollower && this.#active.some(({ record }) => latestOf(record) === undefined || hasLegacyRender(record)))
       this.#isLoaded = false;
@@ -250,7 +250,7 @@ export class Packages {
     if (!this.#hasGarbage) return;
     this.#hasGarbage = false;
     await this.#ports.store.collect(signal).catch((error: unknown) => {
-      // The next upgrade tries again.
+      // Only log the error: the next upgrade retries the deletion.
       if (!isAborted(error)) this.#ports.log.warn("cannot delete old renders: {error}", { error: messageOf(error) });
     });
   }

@@ -1,5 +1,5 @@
-// A volume outlives its package's uninstall, and its data is useless without the generated password, so the password is
-// kept too. Pure.
+// Finds the Secrets with generated passwords that an uninstall must keep. Volumes survive an uninstall, and their data is
+// useless without the password. Pure.
 import type { PackageRecord, Render } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
 import { fieldOf, parseJson, refKey } from "../../../object/index.ts";

@@ -68,8 +68,8 @@ export class ProgramRenders {
   }
 
   /**
-   * Rebuilds the render of a running revision, if the files match its input and the record no longer has it. It is a new
-   * render with the revision's generated values.
+   * Rebuilds the render of the running revision, if the files match that revision's input but the record no longer has its
+   * render. Renders the chart again, and copies the generated values from the revision.
    */
   async fromRevision(revision: Revision, found: AliasedPackage, context: DryRunContext): Promise<Render | undefined> {
     if (!hasInput(revision, found)) return undefined;
@@ -85,7 +85,7 @@ export class ProgramRenders {
       });
       return { ...render, objects, expiry: firstExpiry(objects), secrets: undefined };
     };
-    // The revision does not say whether an installation or an upgrade rendered it.
+    // Try both an upgrade and an installation, and keep the closer render: the revision does not record which one it was.
     const distance = ({ objects }: Render): number => differences(stored, context.overridden(objects)).length;
     const upgrade = await rebuilt(true);
     const install = distance(upgrade) === 0 ? upgrade : await rebuilt(false);
@@ -95,8 +95,8 @@ export class ProgramRenders {
   /** A render in which the fields that depend on the package's secret values are masked. Nothing else changes. */
   async masked(render: Render, found: AliasedPackage, { client, signal }: Term): Promise<Render> {
     const { secrets, objects, hooks, isUpgrade = false } = render;
-    // If an earlier Keelson release masked this render, only search for the values: upgrading Keelson must not run Helm or
-    // kustomize.
+    // If an earlier Keelson release masked this render, only search it for the secret values instead of rendering again.
+    // Upgrading Keelson must not run Helm or kustomize.
     const isSearchOnly = secrets === undefined && [...objects, ...hooks].some(isMasked);
     const masked = await this.#renderer.masked(render, found, { client, isUpgrade, isSearchOnly, signal });
     return { ...masked, secrets: found.secrets };
@@ -107,13 +107,14 @@ export class ProgramRenders {
     return this.#renderer.mayAskFor(found, groups, signal);
   }
 
-  /** The active render after a change of the cluster's version or APIs. No generated value changes. */
+  /** Updates the active render after the cluster's version or APIs have changed. Keeps all generated values. */
   async automatic(active: Render, found: AliasedPackage, term: Term): Promise<Render> {
     const [before, capabilities] = [active.capabilities, await this.#capabilities.read(term)];
     if (before?.version === capabilities.version && !hasLostApis(before, capabilities)) {
       const groups = this.#capabilities.groupsAddedSince(before);
       const unavailable = before.unavailable.filter((group) => capabilities.unavailable.includes(group));
-      // A group that is available again may have been listed from a cache before, so it may not appear as new.
+      // Also check the API groups that have become available again. Discovery may have listed them from its cache, so
+      // `groups` may lack them.
       const recovered = before.unavailable
         .filter((group) => !unavailable.includes(group))
         .map((each) => each.replace(/\/.*/, ""));
@@ -133,8 +134,8 @@ export class ProgramRenders {
     const needsTwin = looksUp ? added.length > 0 : changed.length > 0;
     const twin = needsTwin ? await this.#again(found, isUpgrade, context) : render;
     const generated = differences(render.objects, twin.objects);
-    // Earlier Keelson releases dropped nulls in overrides, and applied `targetPath` in list order. The resulting value
-    // changes must not reach the objects before the package's next upgrade.
+    // Do not switch to the new render if an earlier Keelson release computed other values: those releases dropped nulls in
+    // overrides, and applied `targetPath` in list order. The corrected values must wait for the package's next upgrade.
     const hasOtherValues =
       (found.aliasOf !== undefined && found.descriptor.unsetValues !== undefined) || found.dueMerged !== undefined;
     if (changed.length > 0 && !looksUp && generated.length === 0 && !hasOtherValues) {
@@ -143,7 +144,8 @@ export class ProgramRenders {
     }
     const isAddable = added.every((each) => twin.objects.some(({ digest }) => digest === each.digest));
     const objects = isAddable ? [...kept, ...added] : kept;
-    // With `lookup`, a difference may only mean that the chart now finds its own objects.
+    // Collect the changes that are not applied. Skip this if the chart calls `lookup`: a difference may then only mean that
+    // the chart now finds its own objects.
     const ignored = looksUp ? [] : differences(objects, render.objects).filter((field) => !generated.includes(field));
     const isSame = objects.length === active.objects.length && objects.every((each, at) => each === active.objects[at]);
     return {
@@ -151,7 +153,7 @@ export class ProgramRenders {
       objects: isSame ? active.objects : objects,
       capabilities: render.capabilities,
       needsRefresh: !isAddable || ignored.length > 0,
-      // Objects that were omitted because of incomplete discovery are still missing from the active render.
+      // Also hold removals if the active render may still lack objects that were omitted because discovery was incomplete.
       holdsRemovals: active.holdsRemovals === true || (!isAddable && before?.unavailable.length !== 0),
     };
   }
@@ -195,7 +197,7 @@ export class ProgramRenders {
 
   async #render(found: AliasedPackage, isUpgrade: boolean, term: RenderContext): Promise<Attempt> {
     const { client, signal, previous } = term;
-    // Read first: an API that appears during the render then counts as new.
+    // Read the capabilities before rendering, so that an API that appears during the render later counts as new.
     const before = found.descriptor.spec.chart === undefined ? undefined : await this.#capabilities.read(term);
     const { traits, ...rendered } = await this.#renderer.render(found, { client, isUpgrade, previous }, signal);
     const after = traits?.readsCluster === true ? await this.#capabilities.read(term) : undefined;

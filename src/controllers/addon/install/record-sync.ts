@@ -1,5 +1,4 @@
-// Updates a record with the changes of its package that need no render, because the input digest does not cover them.
-// Pure.
+// Updates a package's record for changes that the input digest does not cover, and that therefore need no render. Pure.
 
 import type { PackageRecord, Render, RenderDetails } from "../../../history/index.ts";
 import { inPackage, type ManifestObject, type PackageRef } from "../../../manifest/index.ts";
@@ -18,7 +17,7 @@ const MAX_ALIASES = 20;
 
 /** A package with the digests that its record compares. `input` may be an alias. */
 export interface AliasedPackage extends PackageWithValues, Pick<RenderDetails, "merged" | "secrets"> {
-  /** The input digest that the alias stands for. */
+  /** If `input` is an alias, the package's real input digest. */
   readonly aliasOf?: Digest;
   /**
    * The merged input for the package's next upgrade. Set if an earlier Keelson release rendered these files with other
@@ -45,9 +44,10 @@ export function mergedOf({ merged, input }: Pick<RenderDetails, "merged" | "inpu
 }
 
 /**
- * Gives a package the input digest that its record uses. If a stored render has the same merged input, that render's digest
- * is used. If a stored render comes from an earlier Keelson release, the legacy digest is used, because that release's pins
- * and revisions refer to it. The next write stores the alias, which earlier releases understand too.
+ * Sets a package's input digest to the digest that its record uses for the same files. If a stored render has the same
+ * merged input, uses that render's digest. If an earlier Keelson release stored the render, uses the legacy digest, which
+ * that release's pins and revisions refer to. The next write stores this alias in a form that earlier releases can read
+ * too.
  */
 export function withAlias(found: AliasedPackage, record: PackageRecord): AliasedPackage {
   const { aliases, earlier = [], active, next } = record;
@@ -64,7 +64,7 @@ export function hasLegacyRender({ active, next }: PackageRecord): boolean {
   return [active, next].some((render) => render !== undefined && render.legacyInput === undefined);
 }
 
-/** A record that remembers the alias of a package's input digest. */
+/** Returns the record with the package's input alias added, if it has one. */
 export function keepingAlias(record: PackageRecord, { input, aliasOf }: AliasedPackage): PackageRecord {
   if (aliasOf === undefined) return record;
   const others = Object.entries(record.aliases ?? {}).filter(([digest]) => digest !== aliasOf);
@@ -95,7 +95,10 @@ export function detailsOf(found: AliasedPackage): RenderDetails {
   };
 }
 
-/** Whether {@link synced} would change a render that was made from these inputs. The legacy digest covers the whole descriptor. */
+/**
+ * Whether {@link synced} would change a render whose input matches the package. Comparing legacy digests detects any change
+ * to the descriptor.
+ */
 export function isBehind(render: Render | undefined, found: AliasedPackage): boolean {
   if (render?.input !== found.input) return false;
   return (
@@ -106,7 +109,7 @@ export function isBehind(render: Render | undefined, found: AliasedPackage): boo
   );
 }
 
-/** Whether values of a render's input have become secret since: they were encrypted, or moved into a Secret. */
+/** Whether some of a render's values have become secret since it was rendered, by being encrypted or moved into a Secret. */
 export function needsMasking(render: Render | undefined, { input, secrets }: AliasedPackage): boolean {
   return render?.input === input && secrets !== undefined && render.secrets !== secrets;
 }

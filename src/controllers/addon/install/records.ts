@@ -1,4 +1,4 @@
-// How a package's record changes: `crds/`, pre hooks, objects, post hooks. Pure.
+// The state transitions of a package's record. The phases are `crds/`, pre hooks, objects and post hooks. Pure.
 
 import type { HookEvent, HookFailure, HookRef, HookRun, PackageRecord, Render } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
@@ -22,7 +22,10 @@ export function hasHooks(render: Render | undefined, event: HookEvent): boolean 
   return !isSkipped(render, event) && render?.hooks.some(({ hooks }) => hooks?.includes(event)) === true;
 }
 
-/** Whether the hooks of an event do not run. The objects of an EnsureExists package are never upgraded. */
+/**
+ * Whether an event's hooks are skipped. An EnsureExists package skips its upgrade hooks, because its objects are never
+ * upgraded.
+ */
 export function isSkipped(render: Render | undefined, event: HookEvent): boolean {
   return render?.skipsHooks === true || (render?.isEnsureExists === true && event.endsWith("-upgrade"));
 }
@@ -56,7 +59,8 @@ export function isRemoval(run: HookRun | undefined): boolean {
 }
 
 /**
- * Begins the installation of a render, or the upgrade to it. A migrated release is applied once before it is upgraded.
+ * Begins installing a render, or upgrading to it. During a take-over, the existing Helm release is applied once before the
+ * upgrade.
  */
 export function withRender(record: PackageRecord, next: Render, id: string): PackageRecord {
   const run = newRun(id, record.isInstalled ? "pre-upgrade" : "pre-install");
@@ -64,7 +68,10 @@ export function withRender(record: PackageRecord, next: Render, id: string): Pac
   return hasHooks(next, run.event) || record.isMigrating === true ? begun : afterHooks(begun, run);
 }
 
-/** The record before the first hook of a run is created, or a failed one is retried at the time `now`. */
+/**
+ * Marks a run as started at the time `now`, and records its hook objects. Call before creating its first hook, or retrying
+ * a failed hook.
+ */
 export function withStart(record: PackageRecord, run: HookRun, now: number): PackageRecord {
   const render = latestOf(record);
   const all = [...(record.hookObjects ?? []), ...hookRefs(render, hooksOf(render, run.event))];
@@ -89,7 +96,7 @@ export function afterHooks(record: PackageRecord, { id, event }: HookRun): Packa
   return hasHooks(record.next, run.event) ? activated : afterHooks(activated, run);
 }
 
-/** The post hooks of the same installation or upgrade. */
+/** The post hook event that follows a pre-install or pre-upgrade event. */
 export function postEventOf(event: HookEvent): HookEvent {
   return event.endsWith("-install") ? "post-install" : "post-upgrade";
 }
@@ -105,8 +112,8 @@ export function afterFailure(
 }
 
 /**
- * The objects that a package's hooks may have left. Includes the renders' hooks, because earlier Keelson releases stored no
- * list.
+ * The objects that a package's hooks may have left in the cluster. Includes all hooks of the active and next render,
+ * because earlier Keelson releases did not store `hookObjects`.
  */
 export function hookObjectsOf({ hookObjects = [], active, next }: PackageRecord): readonly HookRef[] {
   const all = [...hookObjects, ...hookRefs(active), ...hookRefs(next)];

@@ -5,9 +5,11 @@ import type { DryRun, DryRunContext } from "./take-over-dry-run.ts";
 /** The renders of one package's current input. */
 export interface Renders {
   readonly renderer: Renderer;
-  /** Runs the program at most once for each value of `isUpgrade`. In a plan, objects have their `generated` fields. */
+  /**
+   * Runs Helm or kustomize at most once for each value of `isUpgrade`. In a plan, each object lists its `generated` fields.
+   */
   first(isUpgrade: boolean): Promise<Render>;
-  /** Runs the program again, in a later clock second than the last run, so that timestamps are detected as generated. */
+  /** Renders again, in a later clock second than the last render, so that timestamps are detected as generated values. */
   again(isUpgrade: boolean): Promise<Render>;
 }
 
@@ -26,8 +28,8 @@ export interface Candidate {
   /** The candidate's description in messages. */
   readonly subject: string;
   /**
-   * The reasons why it needs `keelson adopt`, other than the changes in its dry runs. Each continues the sentence that
-   * `subject` starts.
+   * The reasons why the take-over needs `keelson adopt`, other than changes found by the dry runs. Each reason is worded to
+   * follow `subject` in a sentence.
    */
   readonly obstacles: readonly string[];
   /** The chart was installed successfully before. */

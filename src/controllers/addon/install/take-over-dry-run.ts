@@ -36,7 +36,10 @@ const MARKS: readonly string[] = [
   LAST_APPLIED_ANNOTATION,
   "app.kubernetes.io/managed-by",
 ];
-/** Argo CD and Flux add these to a chart's objects. They are removed together with their field manager. */
+/**
+ * Tracking labels and annotations that Argo CD and Flux add to a chart's objects. Replacing their field manager removes
+ * them.
+ */
 const TRACKING = /^(?:app\.kubernetes\.io\/instance$|argocd\.argoproj\.io\/|helm\.toolkit\.fluxcd\.io\/)/;
 
 /** The dependencies of a dry run. */
@@ -51,13 +54,16 @@ export interface DryRun extends Located {
   readonly changes: readonly string[];
   /** The fields that Keelson would own or remove; undefined if the object would stay as it is. */
   readonly fields: FieldSet | undefined;
-  /** It is a Job that is gone, and counts as succeeded. */
+  /** Set if the object is a Job that no longer exists, and is assumed to have succeeded. */
   readonly hasSucceeded?: true;
-  /** A transient error. */
+  /** Set if the dry run failed with a transient error. */
   readonly failure?: KeelsonError;
 }
 
-/** Dry-runs objects as if Keelson already owned their installer's fields. `writers` are the field managers of their release. */
+/**
+ * Dry-runs an apply of each object as if Keelson already owned the fields of the tool that installed it. `writers` are the
+ * Helm release's field managers.
+ */
 export function dryRun(
   objects: readonly ManifestObject[],
   writers: readonly string[],
@@ -68,7 +74,7 @@ export function dryRun(
     const options = { manifest: applied.get(identityOf(object)), writers };
     const first = await dryRunOf(await locate(object, context), options, context);
     if (first.changes.length === 0 || first.live === undefined) return first;
-    // A controller may have written the object between the read and the dry run.
+    // Repeat the dry run if the object has changed: a controller may have written it between the read and the dry run.
     const again = await locate(object, context);
     const isSame = again.live?.metadata.resourceVersion === first.live.metadata.resourceVersion;
     return isSame ? first : dryRunOf(again, options, context);
@@ -87,7 +93,7 @@ export function withSucceededJobs(runs: readonly DryRun[]): readonly DryRun[] {
   });
 }
 
-/** `manifest` is the object after its overrides. */
+/** Dry-runs one object. `manifest` is the object with its overrides applied, or undefined if an override disables it. */
 async function dryRunOf(
   located: Located,
   { manifest, writers }: { readonly manifest: ManifestObject | undefined; readonly writers: readonly string[] },
@@ -124,15 +130,15 @@ async function dryRunOf(
     return changing(paths, unionFields(owned, entryOf(result, IDENTITY.manager, "Apply")?.fieldsV1 ?? {}));
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;
-    // The API server's message may quote a value.
+    // For a Secret, report only the error code, because the API server's message may quote a value.
     const why = kind === "Secret" ? error.code : error.message.slice(0, MAX_REJECTION);
     return { ...changing([`rejected (${why})`]), ...(error.disposition === "transient" && { failure: error }) };
   }
 }
 
 /**
- * An object without its status, Keelson's and Helm's labels and annotations, and the tracking metadata that `result` no
- * longer has.
+ * Strips an object for comparison. Removes its status, Keelson's and Helm's labels and annotations, and any tracking
+ * metadata that the dry run's `result` no longer has.
  */
 function contentOf({ status: _, ...object }: KubeObject, result: KubeObject): KubeObject {
   const [labels, annotations] = (["labels", "annotations"] as const).map((field) => {

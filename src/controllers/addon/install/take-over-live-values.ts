@@ -18,7 +18,7 @@ import {
   subtree,
 } from "../../../object/index.ts";
 
-/** Annotations that describe an apply, and are in no manifest. */
+/** Annotations that are added when an object is applied, and never appear in a manifest. */
 const NOTES: readonly string[] = [APPLIED_ANNOTATION, ADOPTED_ANNOTATION, LAST_APPLIED_ANNOTATION];
 
 /**
@@ -48,7 +48,7 @@ export function asLive(object: ManifestObject, live: KubeObject, fields: FieldSe
 
 function fromLive(value: unknown, [a, b]: readonly [unknown, unknown], live: unknown): unknown {
   if (live === undefined || equalJson(a, b)) return value;
-  // Keys can be generated too, such as the name of a signing key.
+  // Recurse into a map only if both renders have the same keys. Keys can be generated too, such as a signing key's name.
   if (isJsonObject(value) && isJsonObject(a) && isJsonObject(b) && equalJson(Object.keys(a), Object.keys(b)))
     return Object.fromEntries(
       Object.entries(value).map(([key, part]) => [

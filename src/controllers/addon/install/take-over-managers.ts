@@ -53,8 +53,8 @@ export function keelsonEntries(live: KubeObject): readonly ManagedFieldsEntry[] 
 }
 
 /**
- * The managedFields entries of the tool that installed an object. `writers` are the field managers of its release. If Helm
- * or Keelson installed the object, kubectl's entries are a user's edits, and are left out.
+ * The managedFields entries of the tool that installed an object. `writers` are the field managers of the object's Helm
+ * release. If Helm or Keelson installed the object, kubectl's entries are treated as a user's edits and omitted.
  */
 export function installerEntries(live: KubeObject, writers: readonly string[]): readonly ManagedFieldsEntry[] {
   const entries = entriesOf(live);

@@ -37,11 +37,13 @@ export async function fromObjects(
   const events = isInstalled ? (["pre-upgrade", "post-upgrade"] as const) : (["pre-install", "post-install"] as const);
   const isGenerating = twins.some(([a, b]) => differences(a, b).length > 0);
   const isHarmless = !isGenerating && !events.some((event) => hasHooks(render, event));
-  // If Keelson installed the objects, compare them anyway: they would be rendered as an upgrade, which may differ.
+  // If a first installation is harmless, skip the comparison. If Keelson installed the objects before, compare them anyway:
+  // the chart would be rendered as an upgrade, which may produce different objects.
   if (isHarmless && !isInstalled) return undefined;
 
   const first = await compared(render, twins, context);
-  // The objects do not show whether an installation or an upgrade rendered them.
+  // If there are changes, also try the opposite value of `isUpgrade`. The live objects do not show whether they were
+  // rendered for an installation or an upgrade.
   const other = changesOf(first) === 0 ? undefined : await renders.first(!isInstalled).catch(unlessAborted);
   const second = other && (await compared(other, await twinsOf(!isInstalled), context));
   const closest = second !== undefined && changesOf(second) < changesOf(first) ? second : first;
@@ -77,8 +79,8 @@ async function existingObjects(
   const mayRemain = (each: Located): boolean =>
     isOfOtherAddon(each) || each.object.labels[MODE_LABEL] === "EnsureExists";
   if (existing.length === all.length || !existing.every(mayRemain)) return existing;
-  // These objects may be left over from a removal, or belong to another add-on. If this chart declares the same
-  // content, they are shared.
+  // The only existing objects are EnsureExists leftovers, or belong to another add-on. Count only those that differ from
+  // this chart's manifests; identical objects are simply shared.
   const runs = await dryRun(
     existing.map(({ object }) => object),
     [],
@@ -88,8 +90,8 @@ async function existingObjects(
 }
 
 /**
- * Renders twice without `lookup`, to detect generated fields. A value that `lookup` finds now was generated at
- * installation, and so were its checksums.
+ * Renders twice with `lookup` disabled, to detect generated fields. With `lookup`, the chart would reuse the values that it
+ * generated at installation, so neither they nor their checksums would differ between renders.
  */
 async function twinsWithoutLookup(found: ValidPackage, context: TakeOverContext): Promise<readonly Twins[]> {
   const { renderer } = context.renders;
@@ -118,8 +120,8 @@ async function compared(
     return differing.reduce((each, pair) => withLiveGenerated(each, pair, live), object);
   });
   const runs = await dryRun(objects, [], context);
-  // Assume that missing Jobs have run only after Helm or Keelson, which create all objects together. `kubectl apply` may
-  // have applied only a part of the chart, without its Jobs.
+  // Assume that missing Jobs have already run only if Helm or Keelson installed the chart, because both create all objects
+  // together. `kubectl apply` may have applied only a part of the chart, without its Jobs.
   const wasReleased = runs.some(({ live }) => live?.metadata.annotations?.["meta.helm.sh/release-name"] !== undefined);
   return { render: { ...render, objects }, runs: wasReleased ? withSucceededJobs(runs) : runs };
 }

@@ -1,4 +1,5 @@
-// A take-over must restart no Pod, change no Secret and run no hook. If it would, it waits for `keelson adopt`.
+// Takes over a chart that is already installed. If that would restart a Pod, change a Secret or run a hook, the take-over
+// waits for `keelson adopt`.
 
 import { randomUUID } from "node:crypto";
 import { KeelsonError } from "../../../errors/index.ts";
@@ -36,7 +37,7 @@ export async function takeOver(
   const candidate = await (release ? fromRelease(release, found, context) : fromObjects(record, found, context));
   if (candidate === undefined) return undefined;
   const { render, runs, isInstalled } = candidate;
-  // A transient error must not turn a take-over into an upgrade.
+  // Do not count a dry run that failed with a transient error as a change: that would turn the take-over into an upgrade.
   const failure = runs.find((run) => run.failure !== undefined)?.failure;
   const changes = runs.flatMap((run) => run.changes);
   const isUpgrade = candidate.isUpgrade || changes.length > runs.filter((run) => run.failure).length;
@@ -55,7 +56,10 @@ export async function takeOver(
   return withRender({ ...migrating, active }, next, randomUUID());
 }
 
-/** Compares a package with the last deployed revision of its release, whose manifest is the first render. */
+/**
+ * Compares a package with the last deployed revision of its Helm release. That revision's manifest becomes the package's
+ * first render.
+ */
 async function fromRelease(release: HelmRelease, found: ValidPackage, context: TakeOverContext): Promise<Candidate> {
   const { renders, signal } = context;
   const { deployed, newest, storage, controller, writers } = release;
@@ -83,7 +87,8 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
     signal,
   });
   const objects = withOrigins(released.objects, rendered);
-  // Hooks are not checked by a dry run, so never take them from a release in a namespace that the package does not name.
+  // If the release is stored in a namespace other than the package's, use the package's own hooks. No dry run checks hooks,
+  // so the release's hooks cannot be trusted.
   const { hooks } = isElsewhere ? rendered : released;
   const chart = isUpgrade ? { name, version, ...(appVersion && { appVersion }) } : rendered.chart;
   return {
@@ -121,9 +126,9 @@ async function leftOver(
 }
 
 /**
- * The manifest that is reconciled for an object until the pre hooks of an accepted upgrade have run. It uses the live
- * content, because a failed Helm revision may have rolled that content out, and the last deployed revision may no longer
- * work with the stored data.
+ * The manifest to reconcile for an object until the pre hooks of an accepted upgrade have run. It is built from the live
+ * object, not from the last deployed Helm revision: a failed revision may have been rolled out since, and the older one may
+ * no longer work with the stored data.
  */
 function asItRuns({ object, live, fields }: DryRun): readonly ManifestObject[] {
   if (isFromCrds(object)) return [object];
