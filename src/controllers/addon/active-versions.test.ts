@@ -24,7 +24,7 @@ const controlOf = (entries: Record<string, unknown>) =>
 const pinned = (revision: unknown, at = "2030-01-01T00:00:00Z") =>
   controlOf({ "hold.json": { revision, by: "alice", at, reason: "why" } });
 
-/** A fixture with an engine that accepts everything, and a store whose revisions have ConfigMaps with these names. */
+/** A fixture whose engine accepts every input. `stored` maps each stored revision to the names of its ConfigMaps. */
 function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: LagCheckPorts["nodes"]) {
   const [inputs, changes, clock] = [[] as DesiredInput[], [] as string[], new ManualClock()];
   const revisions = Object.entries(stored).map(

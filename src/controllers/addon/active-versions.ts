@@ -45,7 +45,7 @@ export interface ActiveVersionsPorts {
   readonly isRecorded?: () => boolean;
   readonly onPinChange: (change: PinChange) => void;
   readonly onDeclared: () => void;
-  /** The daemon retries later; a single pass rethrows. */
+  /** Called if a desired set cannot be declared. The daemon retries later; a single pass rethrows the error. */
   readonly onError: (error: unknown) => void;
 }
 
@@ -63,7 +63,7 @@ export class ActiveVersions {
   /** True if the active revisions were read again after the last decisions were made. */
   #isStale = false;
   #cause: string | undefined;
-  /** The objects of the last decisions. */
+  /** The objects that are running as a result of the last decisions. */
   #running: Objects["running"] = [];
   #moves: { readonly inputs: readonly unknown[]; readonly moves: Moves } | undefined;
 
@@ -93,15 +93,16 @@ export class ActiveVersions {
   isFollowing(addon: string): boolean {
     const { records, lag } = this.#ports;
     const isKnown = this.#stored !== undefined && lag.isKnown && this.#directory !== undefined;
-    // Wait until the engine has the source's objects. Before that, a chart would be rendered with a revision's values.
+    // Return false while the engine still applies a revision to the whole set. A chart that was rendered now would get that
+    // revision's values instead of the source's.
     const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of().stage ?? "");
     return isKnown && !isOverruled && overrule(records.recordOf(addon, true), lag) === undefined;
   }
 
   /** Called with a new state of the source. Resolves when the result is declared. */
   async onDirectory(directory: AddonSnapshot): Promise<void> {
-    // A pin also changes the package views, which calls this method. Keep the pin as the cause until a revision has
-    // recorded it.
+    // Clear the cause only if a revision has recorded it, or if the files have changed. A new pin also triggers this
+    // method, through the package views, and must remain the cause of the next revision.
     const isRecorded = this.#enforced?.cause === this.#cause && this.#ports.isRecorded?.() !== false;
     if (isRecorded || directory.filesSequence !== this.#directory?.filesSequence) this.#cause = undefined;
     this.#directory = directory.isBlocked ? undefined : directory;
@@ -111,8 +112,8 @@ export class ActiveVersions {
   }
 
   /**
-   * Called with the control ConfigMap, and with the stored active revisions if they were read again. Resolves when the
-   * result is declared. `valid` are the stored active revisions that are still valid.
+   * Takes the content of the control ConfigMap, and resolves when the result is declared. `stored` is set if the active
+   * revisions were read again; `valid` is the subset of `stored` that is still valid.
    */
   async onControl(control: Control, stored?: readonly ActiveRevision[], valid: typeof stored = stored): Promise<void> {
     const { records, log, onPinChange } = this.#ports;
@@ -131,7 +132,10 @@ export class ActiveVersions {
     await this.declare();
   }
 
-  /** Decides again, and declares the result if it differs. Nothing is declared before the records and the lag are known. */
+  /**
+   * Chooses the active versions again, and passes them to the engine if anything has changed. Does nothing until the
+   * records are loaded and it is known whether this node is lagging.
+   */
   async declare(): Promise<void> {
     const { records, lag, guards, evidence, pauses } = this.#ports;
     const [directory, last] = [this.#directory, this.#latest];
@@ -149,7 +153,8 @@ export class ActiveVersions {
     const cause = setPin === undefined ? this.#cause : describeRollback(setPin);
     const decided = { directory, decisions, moves, cause };
     const input = { ...desiredInput(decided, objects, guards), cause: stage === "lagging" ? reason : cause };
-    // While a package's restored render is being checked, the package declares no objects, but they are still running.
+    // Keep counting the objects of packages without an active render as running. A package declares no objects while its
+    // restored render is being checked, but they are still in the cluster.
     const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
     const stillRunning = objects.running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
     this.#running = stillRunning.length === 0 ? input.declared : [...new Set([...stillRunning, ...input.declared])];
@@ -204,8 +209,8 @@ export class ActiveVersions {
   }
 
   /**
-   * The objects to apply. On a lagging node they come from the newest revision, except for add-ons that have changed
-   * since.
+   * The objects to apply. A lagging node takes them from the newest revision, and omits the add-ons that have changed since
+   * that revision.
    */
   #objectsOf(directory: AddonSnapshot): Objects {
     const { records, lag, defaultNamespace } = this.#ports;
@@ -230,7 +235,8 @@ export class ActiveVersions {
       ...(lag.lag?.unrecorded ?? []),
     ]);
     const all = [...names].map((addon) => [addon, records.recordOf(addon, packages.has(addon))] as const);
-    // A rollback of the whole set already covers every object.
+    // Collect the add-ons that are rolled back individually. Skip a rollback of the whole set, which already covers every
+    // object.
     const rolledBack = all.flatMap(([addon, { pin, active }]) => {
       // Drop a pin's object list when the pin ends, even if its revision stays active for a while.
       const version =
@@ -247,7 +253,7 @@ export class ActiveVersions {
     return { decisions: new Decisions(decided), moves };
   }
 
-  /** Caches the moves, because every pass of the loop decides again, usually with the same objects and rollbacks. */
+  /** `movesOf` with a cache. Every pass of the loop calls this, usually with the same objects and rollbacks. */
   #movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects: Objects): Moves {
     const rollbacks = [...versions].flatMap(([addon, { revision, covers }]) => [addon, revision, covers]);
     const [inputs, last] = [[objects.source, objects.running, ...rollbacks], this.#moves];
@@ -263,7 +269,7 @@ export class ActiveVersions {
       await engine.declare(input);
     } catch (error) {
       if (isAborted(error)) return;
-      // Discovery may have failed: the next call tries again.
+      // Forget these decisions, so that the next call declares them again. The error may be a temporary discovery failure.
       if (this.#latest?.decisions === decisions) this.#latest = undefined;
       onError(error);
       const fields = { error: messageOf(error) };
@@ -271,7 +277,7 @@ export class ActiveVersions {
       return;
     }
     changeLog.clear("declare");
-    // A suspension ends only after the version that replaces it has taken effect.
+    // Update the suspension only now: writes to an add-on must not resume until its readable version has taken effect.
     if (this.#latest?.decisions === decisions) pauses.suspend("versions", suspendedByUnknownVersions(decisions));
     onDeclared();
   }

@@ -11,7 +11,7 @@ import type { PendingChange } from "./status/addon-details.ts";
 /**
  * The values of the source's version; undefined if the add-on is not a valid package with a chart.
  *
- * @param canReadFiles the user can read the files anyway, so values are not masked merely for lack of a render
+ * @param canReadFiles true if the user can read the files anyway. Values are then shown even if the files are not rendered yet.
  */
 export function valuesOfAddon(
   { packages, pipeline }: SetParts,
@@ -21,26 +21,29 @@ export function valuesOfAddon(
   const state = packages.states.find(({ record }) => record.name === addon);
   const [found, render] = [state?.situation.found, state && latestOf(state.record)];
   if (found?.kind !== "valid" || found.descriptor.spec.chart === undefined) return undefined;
-  // A plan does not store its render, so those objects are only in the package's view.
+  // Include the objects in the package's view: a plan does not store its render, so they are not in the record.
   const previewed = pipeline.current?.packages.find(({ name }) => name === addon)?.objects ?? [];
   const rendered = [...previewed, ...(render?.objects ?? []), ...(render?.hooks ?? [])];
   try {
     return shownValues(found, canReadFiles || render?.input === found.input ? rendered : undefined);
   } catch (error) {
-    // Ignore the error here. The render hits the same one, and reports it.
+    // Ignore the error here. Rendering the chart fails with the same error, and reports it.
     if (isKeelsonError(error)) return undefined;
     throw error;
   }
 }
 
-/** How the source's version differs from the one that is reconciled, as far as it is rendered. Values are masked. */
+/**
+ * The differences between an add-on's active version and its version in the source, as far as the source is already
+ * rendered. Values are masked.
+ */
 export function pendingChanges({ packages, pipeline, engine }: SetParts, addon: string): readonly PendingChange[] {
   const next = packages.states.find(({ record }) => record.name === addon)?.record.next;
   const byKey = (manifests: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> =>
     new Map(manifests.filter((each) => addonOf(each) === addon).map((each) => [refKey(refOf(each)), each]));
   const declared = byKey(pipeline.current?.addons.input.declared.map(({ manifest }) => manifest) ?? []);
   const active = byKey([...engine.desired.objects.values()].map(({ manifest }) => manifest));
-  // A package's Namespace is not part of its render.
+  // Add the package's Namespace separately, because it is not part of the render.
   const namespaces = [...declared.values()].filter(
     ({ kind, name }) => kind === "Namespace" && name === next?.namespace,
   );

@@ -12,7 +12,7 @@ interface Stored {
   metadata: { name: string; annotations: Record<string, string>; resourceVersion: string };
 }
 
-/** The server as a test sees it. */
+/** A test's handle on the fake server. */
 export interface ConfigMapServer {
   readonly client: KubeClient;
   /** Method and name of every request, in order. */

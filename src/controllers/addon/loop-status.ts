@@ -13,7 +13,7 @@ import { overridesReport } from "./status/status-overrides.ts";
 import type { HeldChangeReport, LeaderReport, StatusReport } from "./status/status-reports.ts";
 import { sourceReports } from "./status/status-sources.ts";
 
-/** The inputs of a status other than the set's parts. */
+/** The inputs of a status report that do not come from `SetParts`. */
 export interface LoopStatusContext
   extends Pick<SetOptions, "set" | "instance" | "path" | "prune" | "rollbackAfterMs">,
     Pick<StatusInput, "engine" | "isUrgentOnly" | "isComplete"> {

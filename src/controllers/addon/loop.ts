@@ -34,9 +34,9 @@ export interface LoopListener {
   onDirectory?(directory: AddonSnapshot): void;
   onDeclared?(remarks: readonly SetRemark[]): void;
   onRollback?(addon: string, cause: string): void;
-  /** The engine's status, whenever a report is computed from it. */
+  /** Called with the engine's status whenever a report is computed from it. */
   onEngineStatus?(status: EngineStatus): void;
-  /** A report is about to be written. */
+  /** Called just before a report is written. */
   onReport?(report: StatusReport): void;
 }
 
@@ -44,7 +44,7 @@ export interface LoopListener {
 export interface LoopOptions extends SetOptions, Pick<EngineOptions, "admit"> {
   readonly mode: LoopMode;
   readonly listener: LoopListener;
-  /** The loop executes a saved plan, which allows only the plan's own renders. */
+  /** True if the loop executes a saved plan. Only the renders in that plan are allowed then. */
   readonly isBound?: boolean;
   /** How a daemon was elected, for the status. */
   readonly leader?: LeaderReport | undefined;
@@ -57,7 +57,7 @@ export interface LoopOptions extends SetOptions, Pick<EngineOptions, "admit"> {
 const SELF_CHECK_MS = 5 * 60_000;
 /** Debounce times, because changes come in bursts. Health checks iterate over all objects, so they wait longer. */
 const TOGETHER_MS = { packages: 20, health: 100 } as const;
-/** How soon a step is repeated while it waits for time to pass. */
+/** The delay before repeating a step that is waiting for a timer. */
 const AGAIN_MS = 500;
 const RETRY_MS = 2_000;
 const RENDER_WITHIN_MS = 4_000;
@@ -145,11 +145,11 @@ export class AddonLoop {
     const active = stored === undefined ? undefined : activeRevisionsOf(stored ?? undefined);
     await versions.onControl(control, active, wereIgnored(stored ?? undefined) ? [] : active);
     await this.parts.pipeline.onEnvironment(control.environment, this.#signal);
-    // Whether a package follows the source may have changed.
+    // Update the packages, because the new pins may change whether a package follows the source.
     await this.parts.pipeline.update();
     if (isNewImport) {
       const suspended = await suspendedByImport(control, this.#options.former?.store ?? store, this.#signal);
-      // A suspension ends only after the version that replaces it has taken effect.
+      // Wait for the engine first: the suspension must not end before the new active version has taken effect.
       await engine.whenIdle();
       if (isSamePin(control.suspended, this.#imported)) pauses.suspend("import", suspended);
     }
@@ -157,8 +157,8 @@ export class AddonLoop {
   }
 
   /**
-   * Ends the preview that compared a saved plan with the state after all hooks and waits. Its renders are stored, and
-   * dependencies apply again.
+   * Ends the preview, which checked a saved plan against the state after all hooks and dependency waits. Stores the
+   * previewed renders, and enforces dependencies again.
    */
   async endPreview(term: Term): Promise<void> {
     const { dependencies, packages, pipeline, versions, records, engine } = this.parts;
@@ -228,7 +228,7 @@ export class AddonLoop {
     }
   }
 
-  /** The last writes of a term. The next leader relies on the newest revision. */
+  /** Makes the last writes of a term: the newest revision, which the next leader relies on, and the status. */
   async end(term: Term): Promise<void> {
     const failing =
       (what: string) =>
@@ -246,8 +246,8 @@ export class AddonLoop {
   }
 
   /**
-   * Call this when anything in the status may have changed. A daemon's loop wakes only if the set needs it, for example for
-   * packages, dependencies or pins.
+   * Call this when anything in the status may have changed. In a daemon, this wakes the loop only if the set uses a feature
+   * that needs the loop, such as packages, dependencies or pins.
    */
   changed(): void {
     const { revisions, applySet, packages, pipeline, dependencies, rollback, versions, records } = this.parts;
@@ -288,7 +288,7 @@ export class AddonLoop {
     this.#ports.journal?.append(artifact === undefined ? entry : { ...entry, artifact });
   }
 
-  /** The state of the set and of each add-on. It first carries out pending confirmations. */
+  /** Carries out pending confirmations, then returns the status of the set and of each add-on. */
   status(options?: Pick<StatusInput, "isUrgentOnly" | "isComplete">): StatusReport {
     this.parts.confirmations.follow();
     const engine = this.parts.engine.status();
@@ -304,8 +304,8 @@ export class AddonLoop {
   }
 
   /**
-   * Decides, and starts the due steps. Resolves to the milliseconds after which it must run again even if nothing
-   * changes.
+   * Chooses the active versions, and starts the due steps. Resolves to the delay in milliseconds after which it must run
+   * again even if nothing changes.
    */
   async #step(term: Term): Promise<number | undefined> {
     const { versions, records, dependencies, rollback, stuckPods } = this.parts;

@@ -16,8 +16,8 @@ const TOGETHER_MS = 500;
 const RETRY = { baseMs: 1_000, maxMs: 2_000 } as const;
 
 /**
- * A placeholder in pins whose revision was lost and is not stored again yet. No revision has this number, so a new
- * leader leaves those add-ons unchanged.
+ * A placeholder revision number for pins whose revision was deleted and is not stored again yet. No revision has this
+ * number, so a new leader leaves the pinned add-ons unchanged.
  */
 const NO_REVISION = 0;
 
@@ -52,7 +52,7 @@ export class LostState {
     });
   }
 
-  /** A term begins. */
+  /** Called when a leadership term begins. */
   begin(term: Term, claim: SetClaim): void {
     this.#leading = { term, claim, isWatching: false };
     this.#loss = undefined;
@@ -68,7 +68,7 @@ export class LostState {
     renders.watchDeletions(this.#clock, () => this.onDeleted("secret"), leading.term.signal).catch(() => {});
   }
 
-  /** The status ConfigMap or a Secret of the set was deleted. */
+  /** Called when the status ConfigMap or one of the set's Secrets was deleted. */
   onDeleted(what: "status" | "secret"): void {
     this.#loss ??= { newest: this.#loop.parts.revisions?.newestSummary, isStatusLost: false };
     this.#loss.isStatusLost ||= what === "status";
@@ -76,14 +76,14 @@ export class LostState {
   }
 
   /**
-   * Resolves to whether the control ConfigMap was deleted with its namespace. If so, it is restored, because no user
-   * has ended its pins and pauses.
+   * Resolves to whether the control ConfigMap was deleted together with its namespace. If so, schedules its restoration,
+   * because no user intended to end its pins and pauses.
    */
   async keepsControl(control: OwnConfigMap): Promise<boolean> {
     const term = this.#leading?.term;
     if (term === undefined || term.signal.aborted) return false;
     const isGone = await isNamespaceGone(term, this.#loop.parts.names.controlConfigMap);
-    // Also check for a lost status, because any write of this leader may have recreated the namespace already.
+    // Also treat a lost status as a deleted namespace: any write by this leader may already have recreated the namespace.
     if (!isGone && this.#loss?.isStatusLost !== true) return false;
     this.onDeleted("status");
     if (this.#loss !== undefined) this.#loss.control = control;
@@ -110,7 +110,10 @@ export class LostState {
     this.#loss = undefined;
   }
 
-  /** If the revisions were lost too, their numbers start over. Returns the new revision that has the active versions. */
+  /**
+   * If the revisions were lost too, stores the active versions as a new revision and returns its number. Numbering starts
+   * over.
+   */
   async #renumbered({ newest }: Loss, { signal }: Term): Promise<number | undefined> {
     const { store, revisions, engine, healthy } = this.#loop.parts;
     if (newest === undefined || revisions === undefined) return undefined;
@@ -144,13 +147,16 @@ export class LostState {
   }
 }
 
-/** Undefined if the entry names no revision. Unlike `parseControl`, it accepts {@link NO_REVISION}. */
+/** Parses a pin entry; undefined if it names no revision. Unlike `parseControl`, accepts {@link NO_REVISION}. */
 function parsedPin(text: string): { readonly revision: number } | undefined {
   const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), v.looseObject({ revision: v.number() })), text);
   return parsed.success ? parsed.output : undefined;
 }
 
-/** Checks with a dry-run create, which needs no permission for Namespaces. */
+/**
+ * Whether Keelson's namespace is deleted or terminating. Uses a dry-run create, which needs no permission to read
+ * Namespaces.
+ */
 async function isNamespaceGone({ client, signal }: Term, name: string): Promise<boolean> {
   const target = { namespace: SYSTEM_NAMESPACE, name };
   const body = JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata: target });

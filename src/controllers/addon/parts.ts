@@ -1,4 +1,4 @@
-// The wiring of one set. Nothing here makes a request.
+// Constructs and connects the components of one set. Nothing here makes a request.
 import { resolve } from "node:path";
 import { withTimeout } from "../../async/index.ts";
 import {
@@ -233,7 +233,7 @@ export class SetParts {
     const [{ client, clock, watchdog }, { prune, intervalMs }, context] = [this.#ports, this.#options, this.#context];
     const options: EngineOptions = {
       ...context.engine,
-      // The engine needs no settle time, because the evidence enforces it.
+      // Disable the engine's own settle time, because `DirectoryEvidence` already enforces it.
       prune: { ...prune, settleMs: 0, order: this.#order },
       source: this.evidence,
       inventory: this.evidence.inventory,
@@ -246,7 +246,8 @@ export class SetParts {
         await this.applySet?.declaring(desired);
         const before = this.versions.enforced;
         if (input !== undefined) this.versions.onEnforced(input);
-        // Resume reverting drift only once the engine has the new objects. Earlier, it would restore the old ones.
+        // Resume reverting drift only now that the engine has the new objects. Any earlier, it would restore the old
+        // objects.
         this.pauses.suspend("hooks", suspendedByHooks(before, this.versions.enforced));
       },
       isSearching: true,
@@ -275,14 +276,14 @@ export class SetParts {
         isFollowing: prune.isPartial !== true && this.versions.isFollowing(name),
       }),
       overridden: (objects) => this.pipeline.overridden(objects),
-      // No settle time: a single pass has already waited for its files to be written.
+      // Only the daemon checks the settle time: a single pass has already waited for its files to be written.
       isRemoved: (name) =>
         this.evidence.isRemoved(name) &&
         (this.#context.mode !== "daemon" || this.evidence.settlesAt() <= this.#ports.clock.monotonic()) &&
         !prune.isOff,
       awaitedBy: (found) => this.dependencies.awaitedBy(found),
       onChange: () => {
-        // Held objects may be deletable now, although the desired set is unchanged.
+        // Run an engine pass even if the desired set is unchanged, because held objects may be deletable now.
         this.pipeline
           .update()
           .then(() => this.engine.pass())
@@ -354,10 +355,11 @@ export class SetParts {
         holdOf: (name) => this.packages.holdOf(name),
         passwordsOf: (name) => this.packages.passwordsOf(name),
         isOrphaned: (name) => this.packages.isOrphaned(name),
-        // A plan shows the result after all waits.
+        // In a plan, no prune waits for an upgrade: a plan shows the final result after all waits.
         waitOf: (addon) => (this.dependencies.isIgnored ? undefined : this.rollback.waitOf(addon)),
       },
-      // No settle time: a single pass has already waited for its files to be written. A single file is never a whole release.
+      // Applying a single file never counts as settled, because it may be only part of a change. Only the daemon checks the
+      // settle time: a single pass has already waited for its files to be written.
       isSettled: () =>
         this.#options.prune.isPartial !== true && (mode !== "daemon" || this.evidence.settlesAt() <= clock.monotonic()),
       isRecorded: () => this.revisions === undefined || this.revisions.revisionOf(this.engine.desired) !== undefined,

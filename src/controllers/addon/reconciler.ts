@@ -70,7 +70,7 @@ export interface AddonOptions extends SetOptions {
 const ACCOUNTS = { ...CONFIG_MAPS, kind: "ServiceAccount", resource: "serviceaccounts" };
 const DEFAULT_ACCOUNT = { namespace: "kube-system", name: "default" };
 
-/** The daemon: it binds the loop to the source's watch and to leadership terms. */
+/** The add-on daemon. Connects the loop to the source's watch and to leader election. */
 export class AddonController {
   readonly #ports: Omit<AddonPorts, "client"> & { readonly client: KubeReader };
   readonly #clients: TermClients;
@@ -84,7 +84,7 @@ export class AddonController {
 
   /** This instance's claim on the set, during a term in which it may write. */
   #claim: SetClaim | undefined;
-  /** Whether this instance is the active leader, and so answers liveness checks. */
+  /** Whether this instance is the active leader, and therefore responds to other instances' liveness checks. */
   #isLeading = false;
 
   constructor(ports: AddonPorts, options: AddonOptions) {
@@ -240,9 +240,9 @@ export class AddonController {
     if (this.#running === undefined) return;
     const { loop, lost } = this.#running;
     this.#clients.begin(term);
-    // If another instance takes the set over, this term ends as if leadership was lost. The abort link is kept after a
-    // graceful stop returns from this function, because the term's signal fires later and must stop the writers that
-    // were started here.
+    // `writing` aborts if another instance takes over the set, which ends this term like a loss of leadership. Never unlink
+    // it: after a graceful stop, the term's signal fires only after this function has returned, and must still stop the
+    // writers that were started here.
     const { controller: writing } = linkedController(term.signal);
     const ours = { ...term, signal: writing.signal, stopping: AbortSignal.any([term.stopping, writing.signal]) };
     try {

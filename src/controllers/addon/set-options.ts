@@ -23,7 +23,10 @@ export interface SetOptions {
   readonly environment?: readonly string[] | undefined;
   /** The node whose local directory is the source; omitted for a ConfigMap or a checkout. */
   readonly node?: string | undefined;
-  /** All nodes pull the same source: none lags behind, but a node's copy is only as new as its last check. */
+  /**
+   * True if all nodes pull the same remote source. No node lags behind then, but each node's copy is only as new as its
+   * last poll.
+   */
   readonly isRemote?: boolean;
   /** Unique to this process. */
   readonly instance: string;
@@ -36,11 +39,11 @@ export interface SetOptions {
   readonly render?: RenderSettings;
   /** The longest delay between retries of an API request; default: a minute. */
   readonly intervalMs?: number;
-  /** There is no leader election, so another running daemon is detected by a challenge: see `state/guard.ts`. */
+  /** True if leader election is off. Another running daemon is then detected by a challenge: see `state/guard.ts`. */
   readonly isUnelected: boolean;
   /** Whether the add-ons wait until every admission-control file has succeeded. */
   readonly admissionWait: boolean;
-  /** The namespace of revisions, and how many are kept; none are stored if it is omitted or 0. */
+  /** The namespace for revisions, and how many are kept. No revisions are stored if this is omitted or `limit` is 0. */
   readonly revisions?: { readonly namespace: string; readonly limit: number };
   /** `--rollback-after`. Default 0: only add-ons with the annotation are rolled back. */
   readonly rollbackAfterMs?: number;
@@ -52,7 +55,7 @@ export interface SetOptions {
 export interface SetPorts {
   /** The daemon's client is fenced: it writes only during a leadership term. */
   readonly client: KubeClient;
-  /** For the only write that followers make too: recording their directory's digest. Default: `client`. */
+  /** The client for recording a node's directory digest, which is the only write that followers make. Default: `client`. */
   readonly noteClient?: KubeClient;
   readonly clock: Clock;
   readonly log: Logger;
@@ -84,7 +87,7 @@ export interface PartsContext {
   readonly onDeclared: () => void;
   readonly onDeclareError: (error: unknown) => void;
   readonly onRollback: (addon: string, cause: string) => void;
-  /** Something that the status shows may have changed. */
+  /** Called when anything in the status may have changed. */
   readonly onChange: () => void;
   readonly signal: AbortSignal;
 }

@@ -1,4 +1,4 @@
-// Decides when `keelson apply` has finished: the loop has no work left, or only waits that will not end by themselves.
+// Decides when `keelson apply` has finished: when the loop has no work left, or all remaining waits need outside action.
 import { type Clock, formatDuration } from "../../async/index.ts";
 import type { DesiredSet } from "../../engine/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
@@ -11,7 +11,7 @@ import type { SetParts } from "./parts.ts";
 export interface IdleOptions {
   readonly clock: Clock;
   readonly changeLog: ChangeLog;
-  /** The limit for each hook, each dependency and the final readiness. */
+  /** The time limit for each hook, for each dependency, and for the final wait for readiness. */
   readonly limitMs: number;
   readonly awaitsReadiness: boolean;
   /** Whether a chart is rendered again for APIs that this pass has added. */
@@ -43,7 +43,7 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
       await engine.pass();
     }
     await engine.whenIdle();
-    // Some holds show only after the applies were tried.
+    // Check the confirmations now, because some holds appear only after the applies were attempted.
     confirmations.follow();
     await parts.pipeline.update();
     await engine.whenIdle();

@@ -39,8 +39,8 @@ function scaledMessage(manifest: ManifestObject, scaled: ReadonlyMap<string, str
 }
 
 /**
- * Advice for a conflict with a known controller, which will always set the field again. Undefined if the other field
- * manager may be a user.
+ * Advice for a field manager conflict with a known controller, which will always set the field again. Undefined for any
+ * other manager, which may be a user.
  */
 export function adviceForKnownManager(path: string, manager: string, subresource = ""): string | undefined {
   // Check the manager too, because `kubectl scale` also writes to this subresource.

@@ -24,7 +24,7 @@ export interface EvidencePorts extends SourceIdentity {
   readonly newestMembers?: (signal: AbortSignal) => Promise<ReadonlyMap<string, { readonly file: string }>>;
 }
 
-/** A file that keeps changing, so that nothing is deleted. */
+/** A file that keeps changing, which delays all deletions. */
 export interface ChangingFile {
   readonly file: string;
   readonly minutes: number;
@@ -42,9 +42,9 @@ export class DirectoryEvidence implements RemovalSource {
   /** The facts of the active snapshot and of newer ones, by sequence number. */
   readonly #facts: Map<number, SourceFacts> = new Map();
   #snapshot: ManifestSnapshot | undefined;
-  /** When an error that held prunes last ended without a file change; monotonic milliseconds. */
+  /** The last time at which an error that blocked prunes ended without a file change, in monotonic milliseconds. */
   #endedAt = Number.NEGATIVE_INFINITY;
-  /** When the current burst of changes began. In a burst, changes are less than the settle time apart. */
+  /** The time at which the current burst of changes began. A burst is a series of changes less than `pruneSettleMs` apart. */
   #changingSince = Number.NEGATIVE_INFINITY;
   /** Why all deletions are suspended, if they are. */
   #suspended: string | undefined;
@@ -147,7 +147,8 @@ export class DirectoryEvidence implements RemovalSource {
   changingFile(): ChangingFile | undefined {
     const now = this.#ports.clock.monotonic();
     const last = this.#snapshot?.lastChange;
-    // The end of an error also delays a prune, but it is not a file change.
+    // Check only the last file change, and ignore `#endedAt`: the end of an error also delays prunes, but no file is to
+    // blame.
     if (last === undefined || last.at + this.#ports.pruneSettleMs <= now) return undefined;
     if (now - this.#changingSince < REPORT_CHANGING_AFTER_MS) return undefined;
     return { file: last.file, minutes: Math.floor((now - this.#changingSince) / 60_000) };

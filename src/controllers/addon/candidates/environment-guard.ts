@@ -11,18 +11,18 @@ export interface EnvironmentPorts {
   readonly given: Environment | undefined;
   readonly source: Pick<Source, "select">;
   readonly write: (environment: Environment, signal: AbortSignal) => Promise<void>;
-  /** True for a plan, which shows what another environment would change, and reports the conflict instead of rejecting it. */
+  /** True for a plan. A plan accepts a conflicting `--environment`, shows what it would change, and reports the conflict. */
   readonly isPreview: boolean;
 }
 
 /** The files that may be used. */
 export interface Admitted {
   readonly files: ManifestSnapshot;
-  /** The source was rejected, and `files` is its replacement. */
+  /** True if the source's files were rejected. `files` is then the fallback that is used instead. */
   readonly isRefused: boolean;
 }
 
-/** Selects the environment in the source, and keeps a source with the wrong environment away from the cluster. */
+/** Selects the environment in the source, and prevents a source with the wrong environment from being applied. */
 export class EnvironmentGuard {
   readonly #ports: EnvironmentPorts;
   #status: OwnConfigMap | undefined;
@@ -62,7 +62,7 @@ export class EnvironmentGuard {
     this.#status = status;
   }
 
-  /** Called with the control ConfigMap's entry. Returns whether it has changed. */
+  /** Takes the environment that is stored in the control ConfigMap. Returns whether it has changed. */
   onStored(text: string | undefined): boolean {
     const before = this.#stored;
     this.#stored = parseEnvironment(text);

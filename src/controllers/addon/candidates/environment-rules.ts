@@ -28,8 +28,8 @@ const USAGE = v.pipe(
 );
 
 /**
- * Whether a set is in use: it has add-ons, its daemon is a release without environment support, or its status is
- * unreadable.
+ * Whether a set is in use. True if it has add-ons, if its daemon runs a Keelson release without environment support, or if
+ * its status is unreadable.
  */
 export function isInUse(status: OwnConfigMap | undefined): boolean {
   if (packageFoldersOf(status).size > 0) return true;
@@ -55,8 +55,8 @@ export function environmentConflict({ given, stored, isInUse: hasAddons }: Envir
 }
 
 /**
- * The error if a source does not match the selected environment, or needs an environment and none is selected. Undefined if
- * the source matches or cannot be read.
+ * Returns an error if the source does not match the selected environment, or if it requires an environment and none is
+ * selected. Returns undefined if the source matches or cannot be read.
  */
 export function environmentError(
   { state, environments }: ManifestSnapshot,

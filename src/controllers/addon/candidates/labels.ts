@@ -7,7 +7,7 @@ import { APPLYSET_PART_OF_LABEL } from "../state/identity.ts";
 /** How an object is treated according to kube-addon-manager's labels. Label values are case-sensitive. */
 export type Treatment =
   | { readonly kind: "declared"; readonly mode: Exclude<Mode, "Absent">; readonly isDeprecated: boolean }
-  /** No label selects it. `hint` is set if a label looks like a typo. */
+  /** No label selects the object. `hint` is set if a label looks like a typo. */
   | { readonly kind: "omitted"; readonly hint: string | undefined };
 
 /** Determines an object's treatment from its labels. Every combination of labels has a result. */
@@ -25,10 +25,10 @@ export function treatmentOf(labels: Readonly<Record<string, string>>): Treatment
 /** What to do about objects that no label selects. */
 export const UNLABELLED_ADVICE: string = `add the label ${MODE_LABEL}: Reconcile, or put the file in a folder with a keelson.yaml descriptor (keelson add NAME FILE)`;
 
-/** Helm runs these hooks at an installation or upgrade. The others can uninstall the add-on or destroy its data. */
+/** The hook events that Helm runs during an install or upgrade. Other hooks may uninstall the add-on or destroy its data. */
 const INSTALL_HOOK = /^(?:(?:pre|post)-(?:install|upgrade)|crd-install)$/;
 
-/** Whether an object is a Helm hook that no installation runs. */
+/** Whether an object is a Helm hook that runs in neither an install nor an upgrade. */
 export function isSkippedHook({ hooks }: ManifestObject): boolean {
   return hooks !== undefined && !hooks.some((event) => INSTALL_HOOK.test(event));
 }

@@ -6,46 +6,47 @@ import type { PackageContent } from "../../../source/index.ts";
 export interface PackageView extends PackageContent {
   /** The package's name. If that cannot be read, its folder with a trailing slash. */
   readonly name: string;
-  /** The input digest of its files. */
+  /** The input digest of the package's files. */
   readonly input: Digest;
   /**
    * A digest of the files alone, which every node can compute. Set if `input` also covers values from the cluster, or if
    * the render has failed (only the leader knows about that failure).
    */
   readonly filesInput?: Digest;
-  /** The other digests under which a release of Keelson may have stored these files. */
+  /** Alternative digests of the same files, which other Keelson releases may have stored. */
   readonly aliases?: readonly Digest[];
-  /** The input digest of the active render; undefined if there is none, so that its objects are unknown. */
+  /** The input digest of the active render. Undefined if there is no active render, so the package's objects are unknown. */
   readonly rendered: Digest | undefined;
-  /** The id of that render, if it is a chart's. */
+  /** The id of the active render. Set only for a chart. */
   readonly renderId?: Digest | undefined;
   /** See `RenderDetails.succeededJobs`. */
   readonly succeededJobs?: readonly string[] | undefined;
   /** The keys that an automatic rollback stores to reject an input: one for the active render, one for the current files. */
   readonly keys?: { readonly rendered: Digest | undefined; readonly files: Digest };
   /**
-   * - `current`: the active render matches its files.
-   * - `rendering`: its files have changed, and a new render follows shortly.
-   * - `progressing`: it waits for something that can take long: a hook, or the reason in `waitsFor`.
+   * - `current`: the active render matches the package's files.
+   * - `rendering`: the files have changed, and a new render follows shortly.
+   * - `progressing`: the package waits for something that can take long: a hook, or the reason in `waitsFor`.
    * - `failed`: the last good render stays active.
-   * - `unmanaged`: its objects are orphaned.
+   * - `unmanaged`: the package's objects are orphaned.
    */
   readonly state: "current" | "rendering" | "progressing" | "failed" | "unmanaged";
-  /** The error, or what it waits for. */
+  /** The error message, or a description of what the package is waiting for. */
   readonly message?: string | undefined;
   /** The pending version has new or unknown objects. They may have moved here from another add-on. */
   readonly isGrowing?: boolean;
   /**
-   * The reason why its files are not rendered. `rejected`: they were rolled back before, and wait until a user resumes.
+   * Why the package's files are not rendered yet. `rejected` means that this version was rolled back before, and waits
+   * until a user resumes the add-on.
    */
   readonly waitsFor?: "rejected" | "dependency" | "pause" | "orphaning" | undefined;
-  /** It is a chart, and a user has paused it. */
+  /** True if the package is a chart that a user has paused. */
   readonly isPaused?: boolean;
-  /** Its files match the render that a rollback runs, which is about to become its active render. */
+  /** True if the files match the render that a rollback restored. That render is about to become the active render. */
   readonly isReturning?: boolean | undefined;
-  /** It was uninstalled, so its remaining objects are leftovers. */
+  /** True if the package was uninstalled, so any remaining objects are leftovers. */
   readonly isUninstalled?: boolean | undefined;
-  /** Its objects exist, and still belong to another manager. */
+  /** True if the package's objects already exist in the cluster, and still belong to another manager. */
   readonly isTakingOver?: boolean | undefined;
   /** Identifies the hooks that start once these objects are applied. */
   readonly stage?: string | undefined;
@@ -56,6 +57,6 @@ export interface PackageView extends PackageContent {
   readonly chart?: ChartVersion | undefined;
   /** The chart of the render that waits for its pre hooks, or of files that are not rendered yet. */
   readonly nextChart?: ChartVersion | undefined;
-  /** When the first of its certificates expires, in milliseconds since the epoch. */
+  /** The earliest expiry time of the package's certificates, in milliseconds since the epoch. */
   readonly expiresAt?: number | undefined;
 }

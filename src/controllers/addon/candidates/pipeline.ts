@@ -28,7 +28,10 @@ export interface PipelinePorts {
   readonly packages: Renders;
   readonly overrides: Omit<OverrideStagePorts, "packages">;
   readonly environment: EnvironmentPorts;
-  /** A single pass relies on the status's digest of an environment's overrides, instead of reading their stored copy. */
+  /**
+   * True for a single pass, which takes the digest of an environment's overrides from the status instead of reading the
+   * stored overrides.
+   */
   readonly isSinglePass: boolean;
   readonly evidence: Pick<DirectoryEvidence, "seen">;
   /** Id of the ApplySet that members are marked with. */
@@ -40,7 +43,7 @@ export interface PipelinePorts {
 
 /** The desired state of a directory at one moment. Immutable. */
 export interface AddonSnapshot {
-  /** Its files, with the active render of each package in place of that package's files. */
+  /** The directory's files, with each package's files replaced by that package's active render. */
   readonly snapshot: ManifestSnapshot;
   /** Changes when the files change, but not when a render or hook finishes. */
   readonly filesSequence?: number;
@@ -55,17 +58,17 @@ export interface AddonSnapshot {
   /** The directories of overrides that take effect, environments included. */
   readonly overrideRoots?: readonly string[] | undefined;
   /**
-   * Identifies each package without rendering it, by its input and overrides. A package with invalid files or a failed
-   * hook has the digest of its active render.
+   * For each package, a digest of its input and overrides, which can be computed without rendering. A package with invalid
+   * files or a failed hook gets the digest of its active render instead.
    */
   readonly packageInputs: Readonly<Record<string, Digest>>;
-  /** The other digests that another Keelson release may have stored for those inputs. */
+  /** Alternative digests for `packageInputs`, which other Keelson releases may have stored. */
   readonly packageAliases?: Readonly<Record<string, readonly Digest[]>> | undefined;
 }
 
 /** Whether an add-on has an error in its files, or cannot be read at all. */
 export function hasInvalidFiles(addon: string, { snapshot, packages }: AddonSnapshot): boolean {
-  // A folder that cannot be listed is reported without the trailing slash that its add-on name has.
+  // The last comparison adds a slash: an unlistable folder is reported as `dns`, but its add-on is named `dns/`.
   return (
     snapshot.state.kind === "missing" ||
     packages.some(({ name, state }) => name === addon && state === "failed") ||
@@ -89,7 +92,7 @@ export function loadOverrides(): Promise<typeof import("../overrides/index.ts")>
   return import("../overrides/index.ts");
 }
 
-/** From files to desired objects: packages, overrides, then labels. The result is the candidate of each add-on. */
+/** Turns files into the candidate version of each add-on: renders packages, applies overrides, then reads the labels. */
 export class Pipeline {
   readonly #ports: PipelinePorts;
   readonly #environment: EnvironmentGuard;
@@ -97,7 +100,7 @@ export class Pipeline {
   #offered: ManifestSnapshot | undefined;
   #files: ManifestSnapshot | undefined;
   #overrides: OverrideStage | undefined;
-  /** The result may have changed, although files and renders have not. */
+  /** True if the result must be recomputed even though the files and renders are unchanged. */
   #isStale = false;
   /** The overrides that the set was last applied with. */
   #usedOverrides: v.InferOutput<typeof USED_OVERRIDES> | undefined;
@@ -129,7 +132,8 @@ export class Pipeline {
   /** Called with the directory's files. Resolves when their objects are declared. */
   take(files: ManifestSnapshot, signal: AbortSignal): Promise<void> {
     return this.#run(async () => {
-      // The watch and the last check before a deletion may deliver the same snapshot, in either order.
+      // Ignore a snapshot unless it is newer. Both the watch and the scan before a deletion deliver snapshots, in any
+      // order.
       if (this.#offered === undefined || files.sequence > this.#offered.sequence) await this.#take(files, signal);
     });
   }
@@ -160,8 +164,8 @@ export class Pipeline {
   }
 
   /**
-   * Stores the overrides; with `isLost`, even if they seem to be stored already. Never rejects: a failure becomes a
-   * problem of the snapshot.
+   * Stores the overrides in the cluster. With `isLost`, writes them even if they seem to be stored already. Never rejects:
+   * a failure is reported in the snapshot's problems.
    */
   async storeOverrides(signal: AbortSignal, isLost = false): Promise<void> {
     const overrides = this.#overrides;
@@ -200,7 +204,10 @@ export class Pipeline {
     return this.retryOverrides(signal);
   }
 
-  /** Declares the packages as they are now. With a signal, stored renders that could not be read are tried again first. */
+  /**
+   * Declares the current state of the packages. If `signal` is set, first retries loading the stored renders that could not
+   * be read.
+   */
   update(signal?: AbortSignal): Promise<void> {
     return this.#run(async (packages) => signal && packages.load(signal));
   }
@@ -246,7 +253,8 @@ export class Pipeline {
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");
     const addons = { ...labelled, input: { ...labelled.input, isEmptyMeant } };
     evidence.seen(snapshot, { ...addons, packages, written: files.objects });
-    // An error in a rule hides no object, so the evidence for prunes does not include it.
+    // Add rule errors to the snapshot only after `evidence.seen`. They cannot hide an object, so they must not block
+    // prunes.
     const rules = upgradeRules(snapshot, packages, this.#ports);
     this.#current = {
       snapshot: withRuleProblems(snapshot, rules),
@@ -267,7 +275,7 @@ export class Pipeline {
       ),
     };
     this.#declared = declare(this.#current);
-    // Callers that await it get the error.
+    // Prevent an unhandled rejection. Callers that await `#declared` still get the error.
     this.#declared.catch(() => {});
   }
 }

@@ -8,22 +8,22 @@ import type { PackageContent } from "../../../source/index.ts";
 import { addonAt, matchingAddons, shortAddonName } from "../state/addon.ts";
 import { treatmentOfObject } from "./labels.ts";
 
-/** One `keelson.dev/after`. */
+/** One parsed `keelson.dev/after` annotation. */
 export interface Dependency {
   readonly addon: string;
   /** The object that waits; undefined if a whole package does. */
   readonly manifest: ManifestObject | undefined;
   readonly origin: Origin;
-  /** The add-ons that it waits for. A name that matches no add-on is kept as written. */
+  /** The add-ons to wait for. A name that matches no add-on is kept as written. */
   readonly after: readonly string[];
-  /** Why the wait can never end. */
+  /** Set if the wait can never end, with the reason. */
   readonly error: string | undefined;
 }
 
 /** The rules of one directory. */
 export interface UpgradeRules {
   readonly dependencies: readonly Dependency[];
-  /** Milliseconds, by add-on; 0 switches automatic rollback off. */
+  /** Each add-on's `keelson.dev/rollback-after`, in milliseconds. 0 disables automatic rollback. */
   readonly rollbackAfter: ReadonlyMap<string, number>;
   readonly problems: readonly Problem[];
 }
@@ -35,10 +35,10 @@ export interface RuledPackage extends Pick<PackageContent, "folder" | "annotatio
 
 type Annotated = Pick<Dependency, "addon" | "manifest" | "origin"> & { readonly value: string };
 
-/** A directory without either annotation. */
+/** The rules of a directory that uses neither annotation. */
 export const NO_RULES: UpgradeRules = { dependencies: [], rollbackAfter: new Map(), problems: [] };
 
-/** Reads the rules of a snapshot in which packages are rendered. */
+/** Parses the rules of a snapshot. The snapshot's packages must already be rendered. */
 export function upgradeRules(
   snapshot: ManifestSnapshot,
   packages: readonly RuledPackage[],
@@ -70,7 +70,7 @@ export function upgradeRules(
   return { dependencies, rollbackAfter, problems };
 }
 
-/** The snapshot with the errors of its rules. */
+/** Returns the snapshot with the errors in its rules appended to `problems`. */
 export function withRuleProblems(snapshot: ManifestSnapshot, { problems }: UpgradeRules): ManifestSnapshot {
   return problems.length === 0 ? snapshot : { ...snapshot, problems: [...snapshot.problems, ...problems] };
 }

@@ -19,7 +19,7 @@ export interface LastDeclared {
 interface Seen {
   readonly desired: DesiredSet;
   readonly facts: SourceFacts;
-  /** The number of this set. */
+  /** The sequence number of `desired`. */
   readonly set: number;
   /** The conditions as of the previous set. */
   readonly before: Since;
@@ -48,7 +48,10 @@ interface Doubt {
   readonly reason: string;
 }
 
-/** Records a condition, and returns the set in which it began. By default an ongoing condition keeps its start. */
+/**
+ * Records a condition, and returns the number of the desired set in which it began. By default, an ongoing condition keeps
+ * its number.
+ */
 type Note = (what: string, began?: number) => number;
 
 /** Computes the doubts from a source's current and previous state. Pure. */
@@ -72,7 +75,7 @@ export function doubtsOf(seen: Seen): Doubts {
     invalidSince: (file) => byFile.get(file)?.since ?? since.get(`blank ${file}`),
     doubtOf({ files, set }, ignored) {
       if (latest <= set) return undefined;
-      // An error in the object's own file is more informative than an error elsewhere.
+      // Report an error in the object's own file first, because it is more informative than an error elsewhere.
       const own = [...files.map((file) => byFile.get(file)), ...at(files)];
       return firstAfter(set, files.length === 0 ? [...anywhere, ...own] : [...own, ...anywhere], ignored);
     },
@@ -94,7 +97,10 @@ function firstAfter(
   )?.reason;
 }
 
-/** Doubts that remain until a user confirms, because the current files cannot show what was there before. */
+/**
+ * The doubts that only a user's confirmation can clear, because the current files do not show what the source contained
+ * before.
+ */
 function lastingDoubts({ desired, facts, set, before, source }: Seen, note: Note): readonly Doubt[] {
   const doubts = [
     {

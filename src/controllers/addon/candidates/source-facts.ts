@@ -8,12 +8,12 @@ import type { PackageView } from "./package-view.ts";
 export interface Unresolved {
   readonly file: string;
   readonly line: number;
-  /** Undefined if it has no readable kind. */
+  /** Undefined if the document has no readable kind. */
   readonly kind: string | undefined;
-  /** The default namespace if the document has none; undefined if that is unknown. */
+  /** The document's namespace, or the default namespace if it has none. Undefined if the namespace is unknown. */
   readonly namespace: string | undefined;
   readonly name: string;
-  /** Why, as a phrase: `no label selects it`. */
+  /** Why the document yields no object, as a phrase such as `no label selects it`. */
   readonly why: string;
 }
 
@@ -23,7 +23,7 @@ export interface SourceFacts {
   readonly source: string;
   /** The problems that could hide any object: problem key to file. */
   readonly unreadable: ReadonlyMap<string, string>;
-  /** The whole directory cannot be read, which is then the cause of every problem. Default false. */
+  /** True if the whole directory is unreadable. Every problem then has that one cause. Default: false. */
   readonly isMissing?: boolean;
   /** Files that exist but declare nothing. */
   readonly blank: ReadonlySet<string>;
@@ -34,7 +34,7 @@ export interface SourceFacts {
   readonly packages?: ReadonlyMap<string, string>;
 }
 
-/** Identifies a source, together with the namespace for objects that have none. */
+/** Identifies a source by its name and its default namespace. */
 export interface SourceIdentity {
   readonly source: string;
   readonly defaultNamespace: string;

@@ -10,7 +10,7 @@ import { SourceMemory } from "./source-memory.ts";
 
 const LABELS = "labels: {addonmanager.kubernetes.io/mode: Reconcile}";
 
-/** A document. `without` is removed from its text. */
+/** A YAML manifest, with the substring `without` removed. */
 function manifest(kind: string, name: string, without = ""): string {
   const group = kind === "Deployment" ? "apps/v1" : "v1";
   return `apiVersion: ${group}\nkind: ${kind}\nmetadata: {name: ${name}, ${LABELS}}\n`.replace(without, "");
@@ -23,7 +23,7 @@ const ref = (kind: string, name: string, namespace = "default"): ObjectRef => ({
   name,
 });
 
-/** A directory's history, as successive processes remember it. */
+/** Simulates a directory that changes over time, and the SourceMemory that tracks it across restarts. */
 class Story {
   memory: SourceMemory;
   readonly #kinds: Set<string> = new Set(["ConfigMap", "Deployment", "Service"]);

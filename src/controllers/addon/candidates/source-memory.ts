@@ -22,8 +22,8 @@ export class SourceMemory {
   readonly #inventory: Inventory;
   #doubts: Doubts | undefined;
   /**
-   * The objects that are desired only because a revision is active. Each maps to the number of the last set before the
-   * revision became active.
+   * The objects that are desired only because a revision is active. Each key maps to the number of the last desired set
+   * before that revision became active.
    */
   #restored: ReadonlyMap<string, number> = new Map();
   #last: { readonly desired: DesiredSet; readonly facts: SourceFacts } | undefined;
@@ -66,9 +66,9 @@ export class SourceMemory {
   }
 
   /**
-   * A lagging leader applies a revision, which also contains the objects that an error hides on other nodes. The record of
-   * when they were last declared is lost meanwhile, so while suspended, the oldest known set number is assumed for objects
-   * without a record.
+   * Call with true while this leader is lagging. It then applies a revision, which includes objects that a source error
+   * hides on other nodes, and so loses the record of when those objects were last declared. To be safe, objects without a
+   * record get the oldest known set number.
    */
   suspend(isSuspended: boolean): void {
     this.#isSuspended = isSuspended;
@@ -105,7 +105,7 @@ export class SourceMemory {
     return this.#last !== undefined && this.#last.facts.packages?.has(name) !== true;
   }
 
-  /** Files that exist and may declare more than could be read from them. */
+  /** Files that exist but are unreadable, empty or partly invalid, so they may declare objects that are not known. */
   get invalidFiles(): ReadonlySet<string> {
     if (this.#last === undefined) return new Set();
     const { unreadable, blank, unresolved } = this.#last.facts;
@@ -176,8 +176,9 @@ export class SourceMemory {
   }
 
   /**
-   * The number of the last set that declared an object. Errors that arose during a pin may hide an object that only the
-   * pin kept. After a restart the pin's start is unknown, but an error in the object's own file still counts.
+   * The number of the last desired set that declared an object. If only a pin kept the object, returns the set before the
+   * pin, because an error that arose during the pin may hide the object. After a restart the pin's start is unknown, so the
+   * result is also capped at the set before the object's own file became invalid.
    */
   #lastSetOf(key: string, file: string): number {
     const restored = this.#restored.get(key);

@@ -7,7 +7,7 @@ import { confirmedBy, digestsIn, reasonsShownBy } from "../status/held.ts";
 /** The dependencies of {@link Confirmations}. */
 export interface ConfirmationsPorts {
   readonly engine: Pick<Engine, "status" | "confirm">;
-  /** The digest of the removal of all overrides, if that is held. */
+  /** Returns the confirmation digest for removing all overrides, if that removal is held. */
   readonly heldOverrides?: () => string | undefined;
   readonly removeOverrides?: () => void;
   /** Called when the deletion of a package's objects is confirmed. */
@@ -23,7 +23,10 @@ export interface ConfirmationsPorts {
 export class Confirmations {
   readonly #ports: ConfirmationsPorts;
   #control: Control | undefined;
-  /** Each confirmation is used once. An object that returns to the directory and is held again needs a new one. */
+  /**
+   * The last accepted confirmation, so that it is not used twice. An object that returns to the directory and is later held
+   * again needs a new confirmation.
+   */
   #accepted: Control["confirmation"];
   readonly #since: number;
 
@@ -38,7 +41,10 @@ export class Confirmations {
     this.follow();
   }
 
-  /** A confirmation applies only to the exact list that it names, and to the reasons that were stored with it. */
+  /**
+   * Carries out the confirmation in the control ConfigMap. It applies only to the exact list of objects that its digest
+   * identifies, and only to the hold reasons that were stored with it.
+   */
   follow(): void {
     const { engine, clock, log, changeLog, onConfirmed } = this.#ports;
     const control = this.#control;
@@ -51,7 +57,7 @@ export class Confirmations {
     const ofOverrides = digestsIn(digest).filter((each) => each === this.#ports.heldOverrides?.());
     const uids = [...ofOverrides, ...confirmedBy(digest, status)];
     if (uids.length === 0) {
-      // It predates this process, so it was already accepted or rejected.
+      // Do not warn about a confirmation from before this process started: it was already accepted or rejected.
       if (confirmation.at < this.#since) return;
       const message = "Prune confirmation {digest} is ignored: {reason}; check `keelson status` again";
       changeLog.report({

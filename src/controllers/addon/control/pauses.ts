@@ -82,8 +82,8 @@ export class Pauses {
       engine.setPauses(pausedUntil(stated, ...suspensions));
       return;
     }
-    // Resolve renamed targets lazily: the engine calls this while it takes a new set, before it writes under a new
-    // name.
+    // Resolve renamed targets inside the callback, once per desired set. The engine calls it while switching to a new set,
+    // so the pause applies before the first write under the new name.
     let last: { readonly desired: DesiredSet; readonly until: PausedUntil | undefined } | undefined;
     engine.setPauses((...object) => {
       const { desired } = engine;

@@ -1,4 +1,4 @@
-// A pause names a folder or file, and must keep applying after that is renamed. Pure.
+// Keeps a pause in effect after its folder or file is renamed. Pure.
 import { addonOf, type ManifestObject } from "../../../manifest/index.ts";
 import { type Pause, type PauseTarget, targetId } from "../state/control.ts";
 

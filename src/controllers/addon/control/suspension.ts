@@ -1,4 +1,4 @@
-// The cases in which writes are suspended without a valid pause.
+// Suspends writes for reasons other than a valid pause.
 import { type PausedUntil, UNTIL_RESUMED } from "../../../engine/index.ts";
 import type { RevisionStore } from "../../../history/index.ts";
 import { refKey } from "../../../object/index.ts";
@@ -23,7 +23,7 @@ export async function suspendedByImport(
     members !== undefined && members.get(refKey(ref))?.digest === of?.digest ? undefined : UNTIL_RESUMED;
 }
 
-/** A pause that has become invalid still pauses its target. */
+/** Suspends writes to the targets of invalid pause entries, so that a pause does not end just because it became invalid. */
 export function suspendedByInvalidPauses({ invalid }: Control): PausedUntil | undefined {
   const pauses = invalid.filter(({ kind }) => kind === "pause");
   if (pauses.length === 0) return undefined;
@@ -37,7 +37,7 @@ export function suspendedByInvalidPauses({ invalid }: Control): PausedUntil | un
   };
 }
 
-/** Nothing is written to an add-on whose active version cannot be read, nor to an object that may belong to it. */
+/** Suspends writes to each add-on whose active version cannot be read, and to objects whose add-on is unknown. */
 export function suspendedByUnknownVersions(decisions: Decisions): PausedUntil | undefined {
   if (!decisions.some(({ version }) => version.kind === "unknown")) return undefined;
   return (_ref, _file, of) =>
@@ -45,8 +45,9 @@ export function suspendedByUnknownVersions(decisions: Decisions): PausedUntil | 
 }
 
 /**
- * Suspends reverting drift while a package's pre hooks run, unless a user has pinned the package. Its `crds/` and
- * Namespace are still applied, because the hooks need them. The hooks may upgrade its other CRDs.
+ * Suspends reverting drift while a package's pre hooks run, unless a user has pinned the package. The package's `crds/`
+ * folder and Namespace are still applied, because the hooks need them. CRDs outside `crds/` are suspended too, because the
+ * hooks may upgrade them.
  */
 export function suspendedByHooks(...all: readonly (Decided | undefined)[]): PausedUntil | undefined {
   const ends = new Map<string | undefined, number>();

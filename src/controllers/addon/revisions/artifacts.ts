@@ -31,7 +31,8 @@ function rejections({ directory, moves }: Decided, pins: AddonRecords["pins"]): 
   const { artifact, failure } = directory.snapshot;
   const invalid = failure?.rejected === undefined ? [] : [{ digest: failure.rejected, reason: failure.message }];
   if (artifact === undefined) return invalid;
-  // An automatic pin outlives the artifact that caused it, until the next version of its add-on is ready.
+  // Report an automatic pin only if the current artifact caused it. A pin from an earlier artifact remains until the
+  // add-on's next version is ready.
   const isOfThisArtifact = (addon: string, rejected: readonly string[]): boolean => {
     const { input, rendered, waitsFor } = directory.packages.find(({ name }) => name === addon) ?? {};
     return input === rendered

@@ -13,9 +13,9 @@ interface HiddenObjectsContext {
 }
 
 /**
- * The desired objects plus the hidden objects, each taken from the newest revision that has it. Undefined if a hidden
- * object is in no revision. EnsureExists objects are never prune candidates, so they count as hidden if their file has an
- * error.
+ * Returns the desired objects plus the objects that an error in the source hides. Each hidden object is copied from the
+ * newest revision that has it; if no revision has it, the result is undefined. EnsureExists objects are never in `hidden`,
+ * because they are never pruned, so they count as hidden if their file has an error.
  */
 export async function withHidden(
   desired: DesiredSet,

@@ -4,7 +4,10 @@ import type { KubeClient } from "../../../kube/index.ts";
 import type { SetNames } from "../state/identity.ts";
 import { type OwnConfigMap, writeOwn } from "../state/own-config-map.ts";
 
-/** Contains shortened digests, oldest first. It is an annotation because earlier releases treat every data key as a node. */
+/**
+ * The annotation with the shortened digests, oldest first. A data key would not work: earlier Keelson releases treat every
+ * data key as a node.
+ */
 const ANNOTATION = "keelson.dev/expired-directories";
 const MAX_KNOWN = 1_000;
 const SHORT_DIGEST = 15;
@@ -30,7 +33,10 @@ export function withKnown(nodes: OwnConfigMap | undefined, directories: readonly
   return { [ANNOTATION]: appended(knownIn(nodes), directories).join(" ") };
 }
 
-/** Adds directories to the nodes ConfigMap, which was just read, unless it has them all. */
+/**
+ * Adds the digests in `directories` to the nodes ConfigMap, unless it already has them all. `nodes` must have just been
+ * read.
+ */
 export async function addKnown(
   { client, names, signal }: { readonly client: KubeClient; readonly names: SetNames; readonly signal: AbortSignal },
   nodes: OwnConfigMap | undefined,

@@ -12,7 +12,7 @@ export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   /** Undefined if the source is not a node's own directory. */
   readonly nodes: Pick<NodeSets, "findLag"> | undefined;
   readonly store: Pick<RevisionStore, "load" | "list">;
-  /** The newest revision stands in for a source that is unavailable. Default: false. */
+  /** If true, the newest revision is applied while the source is unavailable. Default: false. */
   readonly usesRevisions?: boolean;
   readonly clock: Clock;
   readonly log: Logger;
@@ -64,7 +64,7 @@ export class LagCheck {
   async take(directory: AddonSnapshot): Promise<void> {
     const isFirst = this.#directory === undefined;
     const { failure, artifact } = directory.snapshot;
-    // An artifact is dropped if the key that signed it was removed.
+    // Check the lag again if the source has lost its artifact, which happens when the key that signed it is removed.
     const hasLostArtifact = artifact === undefined && this.#directory?.snapshot.artifact !== undefined;
     this.#directory = directory;
     if (failure === undefined) this.#fallback = undefined;
@@ -73,9 +73,9 @@ export class LagCheck {
     if (!isFirst || this.#directory !== directory) this.#checkLater("it has changed");
   }
 
-  /** Compares the directory with the cluster now: at the start, and when a term begins. */
+  /** Compares the directory with the cluster now. Called at startup, and when a term begins. */
   check(): Promise<void> {
-    // The result of an earlier check must not replace that of a later one.
+    // Run checks one at a time, so that an earlier result cannot overwrite a later one.
     return this.#checks.run(() => this.#check());
   }
 
@@ -131,8 +131,8 @@ export class LagCheck {
   }
 
   /**
-   * Schedules the next check. A lag ends once the directory has changed and settled, or two checks in a row find no node
-   * ahead. `why` is the reason for ending it, set after the directory change or after the first of those checks.
+   * Schedules the next check. A lag ends once the directory has changed and settled, or once two checks in a row find no
+   * node that is ahead. If `why` is set and the next check finds no lag, the lag ends with that reason.
    */
   #checkLater(why: string | undefined): void {
     this.#cancel();

@@ -14,9 +14,12 @@ import type { SetDigests } from "./set-digests.ts";
 /** The digest of a directory that declares nothing, as on a new node or with an unmounted disk. */
 const NOTHING = setDigest([]);
 
-/** A directory that was superseded, or is empty, while another node has a newer one. */
+/** Describes how this node lags: its directory is superseded or empty, while another node has a newer directory. */
 export interface Lag {
-  /** The revision of the directory; `expired` if that was deleted; undefined if it declares nothing. */
+  /**
+   * The revision that matches this node's directory. `expired` if that revision was deleted; undefined if the directory is
+   * empty.
+   */
   readonly own: number | "expired" | undefined;
   readonly newest: number;
   /** A node that is ahead. */
@@ -79,8 +82,8 @@ export interface NodeSetsPorts {
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly names: SetNames;
   /**
-   * True for a plan, which records nothing. It checks for lag only on a host that has an entry; any other host is a
-   * workstation.
+   * True for a plan, which records nothing. A plan checks for lag only if its host has an entry in the nodes ConfigMap; any
+   * other host is assumed to be a workstation.
    */
   readonly isReadOnly: boolean;
   readonly isLeading: () => boolean;
@@ -162,8 +165,8 @@ export class NodeSets {
 
   /**
    * The digest to use for a directory in the lag check. A directory that matches no revision may be an old directory with
-   * an error, such as a broken file. It gets the digest of a superseded revision if that revision contains all its objects
-   * and the newest revision does not.
+   * an error, such as a broken file. So if a superseded revision contains all its objects and the newest revision does not,
+   * returns the superseded revision's digest.
    */
   async #standsFor(
     { desired, packages, packageInputs, packageAliases }: AddonSnapshot & { readonly desired: DesiredSet },
@@ -173,7 +176,7 @@ export class NodeSets {
     const { digest: own } = this.#ports.digests.of(desired, packageInputs);
     if (own === NOTHING || revisions.some(({ digest }) => digest === own)) return own;
     const newest = revisions.at(-1);
-    // Skip failed packages: they have the input of their stored render, which may be newer than the directory.
+    // Skip failed packages: they report the input digest of their stored render, which may be newer than the directory.
     const valid = Object.entries(packageInputs).filter(([name]) =>
       packages.every((each) => each.name !== name || each.state !== "failed"),
     );
@@ -198,7 +201,7 @@ export class NodeSets {
     }
   }
 
-  /** Without a directory, writes the last digest again. */
+  /** Queues a write of this node's directory digest. If `directory` is undefined, writes the last digest again. */
   #note(directory: Digest | undefined, signal: AbortSignal): Promise<void> {
     const turn = this.#turn.then(() => this.#write(directory, signal));
     this.#turn = turn.catch(() => {});
@@ -215,7 +218,7 @@ export class NodeSets {
     // older nodes.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (own?.data[node] !== entry || own.annotations[releaseMark(node)] !== entry) {
-      // A directory that the leader replaces is superseded, even if it was never stored as a revision.
+      // On the leader, record the previous directory as superseded, even if it was never stored as a revision.
       const replaced = this.#ports.isLeading() ? own?.data[node] : undefined;
       const write = {
         data: { [node]: entry },
@@ -230,8 +233,8 @@ export class NodeSets {
   }
 
   /**
-   * Whether a node was removed from the cluster. If this node cannot be found by its name either, absence proves
-   * nothing.
+   * Whether a node was removed from the cluster. Returns false if this node's own Node object is not found either, because
+   * a missing Node then proves nothing.
    */
   async #isGone(name: string, signal: AbortSignal): Promise<boolean> {
     if ((await this.#checkExists(name, signal)) !== "absent") return false;

@@ -25,7 +25,9 @@ export interface RetentionPorts {
   readonly needed: () => readonly number[];
 }
 
-/** Deletes the revisions that are not needed for the set's history, for an add-on's last versions, by a pin or by a node. */
+/**
+ * Deletes old revisions, except those needed for the set's history, an add-on's last versions, a pin or a node's directory.
+ */
 export class Retention {
   readonly #ports: RetentionPorts;
   /** The changes between each pair of consecutive revisions. Revisions are immutable, so each index is read only once. */
@@ -42,8 +44,8 @@ export class Retention {
     const old = all.filter(({ revision }) => revision < oldest);
     if (old.length === 0) return;
     const nodes = await readOwn(client, names.nodesConfigMap, signal).catch(ifForbidden);
-    // Record the directories of all revisions, not only the expired ones. The previous Keelson release may lead next, and
-    // it deletes even revisions that nodes still have, without recording their directories.
+    // Record the directory digests of all revisions, not only of those about to be deleted. The next leader may run the
+    // previous Keelson release, which deletes revisions without recording their directories, even if nodes still have them.
     if (nodes !== undefined) await addKnown({ client, names, signal }, nodes, all.map(directoryOf));
     const reported = Object.values(nodes?.data ?? {});
     const ofNodes = reported.flatMap((digest) => all.findLast((each) => directoryOf(each) === digest)?.revision ?? []);

@@ -5,7 +5,7 @@ import { isUnderWay } from "../versions/decide.ts";
 import { activeChart, activeRender, type Decided } from "../versions/desired.ts";
 import { activeArtifact } from "./artifacts.ts";
 
-/** Limits the failed add-ons in a revision's summary, because the summary must fit into an annotation. */
+/** Maximum number of failed add-ons that a revision's summary lists. The summary must fit into an annotation. */
 const MAX_FAILED_ADDONS = 20;
 
 type Details = Pick<
@@ -53,7 +53,7 @@ function unservedOf({ objects }: DesiredSet): readonly string[] {
   return [...new Set(unserved.map(({ apiVersion, ref }) => `${apiVersion} ${ref.kind}`))].sort();
 }
 
-/** The cause of a revision that a change of the source led to. */
+/** Describes the change in the source that led to a new revision. */
 function causeOf(desired: DesiredSet, difference: SetDifference, before: RevisionSummary | undefined): string {
   if (before === undefined) return FIRST_REVISION;
   const objects = [...difference.changed, ...difference.added].flatMap((key) => desired.objects.get(key) ?? []);

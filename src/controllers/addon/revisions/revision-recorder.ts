@@ -51,7 +51,10 @@ interface SeenSet {
   readonly decided: Decided;
 }
 
-/** The minimum time between checks. Each iterates over all objects, and finds nothing while the engine is busy. */
+/**
+ * The minimum time between checks for a due revision. A check iterates over all objects, and is pointless while the engine
+ * is busy.
+ */
 const MIN_CHECK_INTERVAL_MS = 100;
 /** The interval is at least this many times the duration of a check. */
 const CHECK_INTERVAL_FACTOR = 20;
@@ -80,12 +83,12 @@ export class RevisionRecorder {
   #made = 0;
   /** The set that was checked last. */
   #seen: DesiredSet | undefined;
-  /** The last desired set that needs no further revision. That holds only while errors hide exactly the keys in `hidden`. */
+  /** The last desired set that needs no further revision, as long as `hidden` still lists the objects that errors hide. */
   #settled:
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
   #checkIntervalMs = MIN_CHECK_INTERVAL_MS;
-  /** Since when (monotonic) running versions have been missing from a revision only because a render is awaited. */
+  /** The monotonic time since which a due revision has been delayed only by a pending render. */
   #waitingSince: number | undefined;
   readonly #flushes: Limiter = new Limiter(1);
 
@@ -110,7 +113,7 @@ export class RevisionRecorder {
     return this.#newest;
   }
 
-  /** The revision that has this desired set, once it is stored. */
+  /** The number of the revision that records this desired set; undefined until that revision is stored. */
   revisionOf(desired: DesiredSet): number | undefined {
     return this.#settled?.desired === desired ? this.#settled.revision : undefined;
   }
@@ -135,8 +138,8 @@ export class RevisionRecorder {
   }
 
   /**
-   * Stores a revision of the applied objects at the end of a term. The next leader compares its directory with the
-   * newest revision, and without this one it would apply outdated files.
+   * Stores a final revision of the applied objects at the end of a term. The next leader compares its directory with the
+   * newest revision, so without this write it could apply outdated files.
    */
   async end(signal: AbortSignal): Promise<void> {
     await this.#burst.drain();
@@ -144,9 +147,9 @@ export class RevisionRecorder {
   }
 
   /**
-   * Call before a new desired set takes effect. Stores the previous one as a revision if it has a version that the
-   * history would otherwise miss: a package's render, or a version that was only waiting for another add-on's render.
-   * Edits of plain files in quick succession count as one change. Never rejects.
+   * Call before a new desired set takes effect. Stores the outgoing set as a revision if the history would otherwise miss a
+   * package's render, or a version whose revision was only waiting for another add-on's render. Rapid edits of plain files
+   * are not stored separately. Never rejects.
    */
   async declaring(desired: DesiredSet, next: Decided, signal: AbortSignal): Promise<void> {
     const { unrecorded, enforced } = this.#ports;
@@ -160,8 +163,8 @@ export class RevisionRecorder {
   }
 
   /**
-   * Stores a revision now, if one is due. With `isLast`, the desired set is about to be replaced, so it does not wait
-   * for pending work. Rejects if the write fails.
+   * Stores a revision now, if one is due. Set `isLast` if the desired set is about to be replaced, to skip waiting for
+   * pending work. Rejects if the write fails.
    */
   flush(signal: AbortSignal, isLast = false): Promise<void> {
     return this.#flushes.run(() => this.#flush(signal, isLast), signal);
@@ -172,7 +175,7 @@ export class RevisionRecorder {
     return this.#settled?.hidden === "" && this.#newest?.unapplied === undefined;
   }
 
-  /** Whether a version that the newest revision lists as unapplied runs now. */
+  /** Whether an add-on that the newest revision lists as unapplied has been applied since. */
   #hasBeenApplied(): boolean {
     const { unapplied = [] } = this.#newest ?? {};
     const waiting = new Set(unapplied.length === 0 ? [] : this.#stuck().values());
@@ -197,7 +200,8 @@ export class RevisionRecorder {
     const { unrecorded, clock } = this.#ports;
     const isRendering =
       decisions.some(({ stage }) => stage === "rendering") ||
-      // A package that is being taken over briefly has no objects. A rollback to a revision stored now would uninstall it.
+      // Also wait for a take-over, during which the package briefly has no objects. A rollback to a revision stored now
+      // would uninstall it.
       directory.packages.some(({ state, isTakingOver }) => state === "rendering" && isTakingOver === true);
     if (!isRendering || unrecorded.addons?.size === 0) {
       this.#waitingSince = undefined;
@@ -222,7 +226,7 @@ export class RevisionRecorder {
     if (hidden === undefined) return;
     const keys = [...hidden].sort().join(" ");
     if (keys === before && !this.#hasBeenApplied()) return;
-    // A lagging node applies a revision, which already has the objects that were hidden.
+    // On a lagging node, add no hidden objects: the node applies a revision, which already includes them.
     const isLagging = decided.decisions.of().stage === "lagging";
     const objects = isLagging ? objectsOf(desired) : await withHidden(desired, hidden, { ...this.#ports, signal });
     if (objects !== undefined) await this.#store(desired, { objects, decided, isFirst: before === undefined }, signal);
@@ -232,7 +236,7 @@ export class RevisionRecorder {
     if (revision !== undefined) await this.#ports.unrecorded.onRecorded(revision, desired);
   }
 
-  /** `isFirst` means that no revision was stored for this desired set before. */
+  /** Stores a revision. `isFirst` is true if no revision was stored for this desired set before. */
   async #store(
     desired: DesiredSet,
     {
@@ -277,7 +281,7 @@ export class RevisionRecorder {
   async #check({ signal }: Term): Promise<ReconcileOutcome> {
     await this.flush(signal);
     this.#ports.changeLog.clear("revision");
-    // A set that arrived in the meantime has not been checked yet.
+    // Check again if a new desired set arrived in the meantime.
     if (this.#ports.engine.desired !== this.#seen) return { requeueAfterMs: this.#checkIntervalMs };
     if (this.#waitingSince !== undefined) return { requeueAfterMs: Math.max(this.#checkIntervalMs, 1_000) };
   }
@@ -294,13 +298,14 @@ export class RevisionRecorder {
     const started = clock.monotonic();
     const { isSynced, unsettled, waiting, kept } = engine.status();
     this.#checkIntervalMs = Math.max(MIN_CHECK_INTERVAL_MS, (clock.monotonic() - started) * CHECK_INTERVAL_FACTOR);
-    // Objects that another source declared are not hidden by an error in this one.
+    // Exclude objects that only a previous source declared: no error in the current source hides them.
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
     // Also include running objects that may belong to, or have moved into, a package that waits for its render or hooks.
     const unknown = waiting.filter(({ findings }) => findings?.some(({ rule }) => rule === "package-not-rendered"));
-    // A rollout that never finishes must not prevent the revision, because a rollback starts from it.
+    // Wait only for prunes that are waiting out the settle time. A prune that waits for a rollout may wait forever, and a
+    // rollback of that rollout needs this revision.
     const isSettling = waiting.some(({ reason }) => reason === undefined);
     // At the end of a term, do not wait for unfinished work: this process will not finish it.
     const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
@@ -346,7 +351,7 @@ export class RevisionRecorder {
   }
 }
 
-/** Whether a package gets another render in place of the one that ran. */
+/** Whether the next decisions replace a package's active render with a different render. */
 function replaces(next: Decided, before: Decided, addon: string): boolean {
   const [first, second] = [before, next].map((decided) => activeRender(addon, decided));
   return first?.input !== undefined && !equalJson(first, second);

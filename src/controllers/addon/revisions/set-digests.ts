@@ -12,8 +12,8 @@ export function objectsOf({ objects }: Pick<DesiredSet, "objects">): readonly Re
 }
 
 /**
- * Identifies a directory by its plain objects and its packages' inputs and overrides, so that a follower need not
- * render. Without packages this is the digest of the set.
+ * Identifies a directory by its plain objects and its packages' inputs and overrides, so that a follower can compute the
+ * digest without rendering. If there are no packages, the result equals the digest of the desired set.
  */
 export function sourceOf(
   { delayed }: DesiredSet,
@@ -30,7 +30,8 @@ export function sourceOf(
 }
 
 /**
- * Caches {@link sourceOf} for the last set. It iterates over all objects, and several parts need it after each change.
+ * Caches {@link sourceOf} for the last desired set. That function iterates over all objects, and several components need
+ * its result after each change.
  */
 export class SetDigests {
   #last: { readonly desired: DesiredSet; readonly source: RevisionSource } | undefined;

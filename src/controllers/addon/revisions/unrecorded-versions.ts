@@ -18,14 +18,18 @@ export interface UnrecordedPorts {
   readonly changeLog: ChangeLog;
 }
 
-/** A timeout, so that a hanging webhook cannot block the change that removes it. */
+/** Timeout for the status write, so that a hanging webhook cannot block the change that removes that webhook. */
 const WRITE_WITHIN_MS = 2_000;
-/** A limit, because the names are stored in an annotation. Only a first installation changes more add-ons at once. */
+/**
+ * Maximum number of add-on names, which must fit into an annotation. Only a first installation changes more add-ons at
+ * once.
+ */
 const MAX_NAMED = 2_000;
 
 /**
- * Stores which add-ons differ from the newest revision, before their objects are applied. Without that, a rollback would go one
- * version too far and a lagging leader would downgrade them. One write covers any number of add-ons. No method rejects.
+ * Stores which add-ons differ from the newest revision, before their objects are applied. Without this list, a rollback
+ * would go back one version too far, and a lagging leader would downgrade those add-ons. One write covers any number of
+ * add-ons. No method rejects.
  */
 export class UnrecordedVersions {
   readonly #ports: UnrecordedPorts;
@@ -46,7 +50,7 @@ export class UnrecordedVersions {
     return this.#stored;
   }
 
-  /** Undefined if there is no revision yet. */
+  /** The add-ons that differ from the newest revision; undefined if there is no revision yet. */
   get addons(): ReadonlySet<string> | undefined {
     return this.#newest === undefined ? undefined : this.#addons;
   }

@@ -19,7 +19,8 @@ export function candidateOf(
 ): Candidate {
   const view = directory.packages.find(({ name }) => name === addon);
   const progress = view?.isPaused === true ? { ...progressOf(view), isPaused: true } : progressOf(view);
-  // The revision stays active until the pause ends, so the files must still be compared with it.
+  // Report a paused package as not ready while a revision is active. That revision stays active until the pause ends,
+  // so the files must still be compared with it.
   if (view?.isPaused === true && active.kind === "revision" && progress.isReady && pin === undefined)
     return { stage: "paused", reason: "waiting for the end of its pause", isReady: false, isPaused: true };
   if (directory.staleOverrides.has(addon))

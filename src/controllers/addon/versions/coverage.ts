@@ -16,11 +16,11 @@ export interface Objects {
 /** An object of the source that has moved into or out of a rolled-back add-on. */
 export interface Move {
   /**
-   * The rolled-back add-on that the object is assigned to. Undefined if it moved into such an add-on and was not part
-   * of the reverted version.
+   * The rolled-back add-on that the object is assigned to. Undefined if the object moved into a rolled-back add-on, but was
+   * not part of the version that was reverted.
    */
   readonly addon: string | undefined;
-  /** It is kept, because the reverted change did not introduce it, or another add-on may need it. */
+  /** True if the rollback keeps the object, because the reverted change did not introduce it or another add-on may need it. */
   readonly isKept: boolean;
 }
 
@@ -32,7 +32,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   const moves = new Map<Declared, Move>();
   if (versions.size === 0) return moves;
   const running = byKey(objects.running, objects);
-  // Process pins that list their objects last, so that they override a revision that is still active under another name.
+  // Process pins with an object list last, so that they override a revision that is still active under another add-on name.
   const ranked = [...versions].toSorted(
     ([, a], [, b]) => Number(a.covers !== undefined) - Number(b.covers !== undefined),
   );
@@ -49,7 +49,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
       if (listed !== undefined) return keys.some((key) => listed.has(key));
       return ran === undefined ? stored.has(keys[0]) : isOwn(ran);
     };
-    // An object that two add-ons declare has not moved.
+    // Find the covered objects that have left the add-on. An object that both this and another add-on declare has not left.
     const left = objects.source.filter((each) => isCovered(each) && !declared.has(keysOf(each, objects)[0]));
     const renamed = own.length === 0 ? successors(left, { ...objects, revision, size: stored.size }) : new Set();
     for (const each of left) moves.set(each, { addon, isKept: true });
@@ -61,16 +61,17 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
         moves.set(each, { addon: undefined, isKept: true });
     }
   }
-  // The pin of a renamed add-on outranks the revision that still runs under its former name.
+  // Drop a move if the declaring add-on's own pin lists the object. A renamed add-on's pin takes precedence over the
+  // revision that is still active under its former name.
   const isListedByOwn = (each: Declared): boolean =>
     keysOf(each, objects).some((key) => versions.get(addonOf(each.manifest))?.covers?.includes(key));
   return new Map([...moves].filter(([each]) => !isListedByOwn(each)));
 }
 
 /**
- * The new names of a renamed add-on. `size` is its number of objects in the revision, and `left` are the objects that moved
- * out of it. Returns the folders and files that are not in the revision, and that either contain most of the add-on's
- * objects or consist mostly of them.
+ * The new names of a renamed add-on: the folders and files that are not in the revision, and that either contain most of
+ * the add-on's objects or consist mostly of them. `left` are the objects that moved out of the add-on, and `size` is its
+ * number of objects in the revision.
  */
 function successors(
   left: readonly Declared[],
@@ -103,7 +104,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   if (revisions.size === 0) return source;
   const revisionOf = (addon: string, each: Declared): Revision | undefined => {
     const { version } = decisions.of(addon);
-    // No user reviews an automatic rollback, so it leaves CRDs alone.
+    // An automatic rollback does not revert CRDs, because no user has reviewed it.
     return version.kind === "revision" && !(version.isAutomatic && isCrd(each)) ? version.revision : undefined;
   };
   const stored = [...revisions].flatMap((revision) =>
@@ -122,7 +123,8 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const ran = running.get(key);
     if (ran === undefined) return isInRevision ? each : undefined;
     const { version } = decisions.of(moved?.addon ?? addon);
-    // If the pin has no object list, keep the running version: only its former add-on shows that the object moved in.
+    // If the pin has no object list, keep the running version. Its add-on name is the only evidence that the object has
+    // moved here from another add-on.
     const isListed = version.kind === "revision" && version.covers !== undefined;
     return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? each : ran;
   };
@@ -130,14 +132,14 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     source.map((each) => [each, versionOf(each)]),
     objects,
   );
-  // An object that had moved to another add-on before the rollback follows that add-on.
+  // Omit a revision's object if it had moved to another add-on before the rollback: that add-on's version applies.
   const taken = byKey(following, objects);
   return [...following, ...withNewestCrds(stored, objects).filter((each) => !taken.has(keysOf(each, objects)[0]))];
 }
 
 /**
- * Removes duplicates, because two add-ons may declare an object while it moves. The running version replaces a declaration
- * only if no other entry provides the object.
+ * Removes duplicates, which arise when two add-ons declare an object while it moves. Each pair is a declaration and the
+ * version chosen for it. A version that differs from its declaration is kept only if no other pair provides the object.
  */
 function withoutRepeats(
   versions: readonly (readonly [Declared, Declared | undefined])[],
@@ -151,7 +153,10 @@ function withoutRepeats(
   });
 }
 
-/** Whether an object has moved unchanged. In a pinned add-on that was renamed, it stays under the former name. */
+/**
+ * Whether an object has moved to another add-on without a change. False if its pinned add-on was renamed, so that the
+ * object stays under the former name.
+ */
 function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined): boolean {
   return ran.manifest.digest === declared.manifest.digest && addonOf(ran.manifest) !== moved?.addon;
 }
@@ -172,8 +177,8 @@ function isCrd({ manifest }: Declared): boolean {
 }
 
 /**
- * An object's possible keys, namespaced and cluster-scoped, since its scope is unknown. Use the first to compare
- * declarations.
+ * An object's two possible keys, namespaced and cluster-scoped, because its scope is not known here. Use the first key to
+ * compare declarations.
  */
 function keysOf({ manifest }: Declared, { defaultNamespace }: Objects): readonly [string, string] {
   const { group, kind } = groupVersionKindOf(manifest);

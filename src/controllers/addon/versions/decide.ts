@@ -1,4 +1,5 @@
-// Decides which version of an add-on is active, and why. The daemon, `apply` and `plan` all use only this. Pure.
+// Decides which version of an add-on is active, and why. The daemon, `apply` and `plan` all decide through this module.
+// Pure.
 import type { Revision } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { describeRollback, type Pin } from "../state/control.ts";
@@ -11,7 +12,7 @@ export type Version =
   /** The objects cannot be read, so nothing is written to the add-on. */
   | { readonly kind: "unknown" };
 
-/** An add-on's version in a revision. `isAutomatic`: no user has reviewed the rollback. */
+/** An add-on's version in a revision. `isAutomatic` is true for an automatic rollback, which no user has reviewed. */
 export interface RevisionVersion {
   readonly kind: "revision";
   readonly revision: Revision;
@@ -44,15 +45,18 @@ export interface Candidate {
     "current" | "failed" | "taking-over" | "waiting" | "paused" | "rendering" | "hooks" | "orphaning" | "unmanaged"
   >;
   readonly reason?: string | undefined;
-  /** Its objects are complete and its pre hooks have succeeded. Post hooks may still run, or fail. */
+  /**
+   * True if the candidate's objects are complete and its pre hooks have succeeded. Post hooks may still be running, or
+   * fail.
+   */
   readonly isReady: boolean;
   /** Undefined if the add-on is missing, or one of its files is invalid or empty. */
   readonly digests?: CandidateDigests | undefined;
-  /** Its input was rolled back before, so it is not rendered. */
+  /** True if this input was rolled back before, and is therefore not rendered. */
   readonly isRefused?: boolean;
   /** The package is missing from the source but is not uninstalled yet, so it may return. */
   readonly isAway?: boolean | undefined;
-  /** It is a chart, and a user has paused it. */
+  /** True if the add-on is a chart that a user has paused. */
   readonly isPaused?: boolean | undefined;
 }
 
@@ -70,8 +74,8 @@ interface CandidateDigests {
    */
   readonly render?: Digest | undefined;
   /**
-   * Undefined for a chart. `members` has the shortened digest of each object. `moved` counts the objects that moved into or
-   * out of a package, which changes their digest.
+   * Undefined for a chart. `members` has the shortened digest of each object. `moved` is the number of objects that moved
+   * into or out of a package; such a move changes an object's digest.
    */
   readonly objects?: { readonly members: readonly string[]; readonly moved: number } | undefined;
 }
@@ -80,11 +84,11 @@ interface CandidateDigests {
 export interface Facts {
   /** The newest revision, if this node's source is older than the cluster's. */
   readonly lag?: Lagging | undefined;
-  /** The source has stopped changing. A release may arrive one file at a time. */
+  /** True if the source has stopped changing. Until then, an upgrade may have arrived only in part. */
   readonly isSettled: boolean;
 }
 
-/** The source is older than the cluster's. */
+/** Details for a node whose source is older than the cluster's. */
 export interface Lagging {
   readonly reason: string;
   /** The newest revision; undefined if it cannot be read. */
@@ -114,7 +118,7 @@ export interface Decision {
   readonly version: Version;
   readonly stage: Stage;
   readonly reason?: string | undefined;
-  /** The version differs from the record's and becomes the active one. That is stored before the version is applied. */
+  /** Set if `version` replaces the record's active version. The change is stored before the version is applied. */
   readonly activates?: true | undefined;
   /** The change that the leader writes to the control ConfigMap. */
   readonly action?: "pin" | "unpin" | undefined;
@@ -128,7 +132,8 @@ export const UNKNOWN: Version = { kind: "unknown" };
 /** Chooses the active version. Implements the table in docs/reference/versions.md, where the first matching row wins. */
 export function decide(record: AddonRecord, candidate: Candidate, facts: Facts): Decision {
   const overruled = overrule(record, facts);
-  // A pause keeps a pinned revision from being applied, so the version that ran before stays the active one.
+  // While the add-on is paused, do not activate a pinned revision: it is not applied yet, so the previous version stays
+  // active.
   if (overruled !== undefined) return candidate.isPaused === true ? { ...overruled, activates: undefined } : overruled;
   const { active, pin } = record;
   const { stage, reason, isReady, isRefused = false } = candidate;
@@ -176,7 +181,7 @@ function hasOnlyMoved({ members: before = [] }: Pin, { objects }: CandidateDiges
   return moved > 0 && members.length + moved === before.length && members.every((each) => before.includes(each));
 }
 
-/** Whether a version counts as rejected. It does not if it became the healthy one after a resume. */
+/** Whether the candidate counts as rejected. A rejected version that became healthy after a resume no longer counts. */
 function isRejectedIn({ pin, rejected, resumed = [], healthy }: AddonRecord, { digests }: Candidate): boolean {
   if (digests === undefined || digests.version === healthy) return false;
   const isIt = (each: Digest): boolean => each === digests.input || each === digests.render;

@@ -1,4 +1,4 @@
-// From the decisions of a set to the engine's input: its objects, and one removal policy per add-on. Pure.
+// Builds the engine's input from a set's decisions: the desired objects, and one removal policy per add-on. Pure.
 import type {
   DesiredInput,
   PendingVersion,
@@ -41,10 +41,10 @@ export function desiredInput(
   const releases = releasesOf({ directory, decisions });
   const { stage } = decisions.of();
   const declared = declaredOf(decisions, moves, objects);
-  // A lagging node's files and their errors do not count.
+  // On a lagging node, ignore the local files and their errors.
   if (stage === "lagging") return { ...NOTHING, policies, releases, declared };
-  // Record the source's errors even while pinned. They then count as older than any removal, so they hold no prune after a
-  // resume.
+  // Pass on the source's errors even while the set is pinned. After a resume, they then count as older than any removal, so
+  // they do not hold its prune.
   if (stage === "pinned")
     return { ...NOTHING, snapshot: input.snapshot, broken: input.broken, isHeld: true, policies, releases, declared };
   // Judge emptiness by the source's objects alone: a pinned add-on has objects even if the directory is missing.
@@ -52,8 +52,8 @@ export function desiredInput(
 }
 
 /**
- * Identifies each package's release by its input, which an upgrade changes, and its render, which `keelson refresh`
- * changes.
+ * Gives each package's release an id, derived from its input and its render. An upgrade changes the input, and `keelson
+ * refresh` changes the render.
  */
 function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredInput["releases"] {
   return new Map(
@@ -75,7 +75,7 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
     const { version, stage, reason } = decisions.of(addon);
     const view = packages.find(({ name }) => name === addon);
     const isPackage = addonNamed(addon, packages).kind === "package";
-    // Whatever its version, a removed package may have delete hooks.
+    // Check the hold of a removed package whichever version is active, because it may have delete hooks.
     const hold = isPackage && (view === undefined || version.kind === "source") ? guards.holdOf(addon) : undefined;
     const always = {
       isPresent: view !== undefined,
@@ -121,7 +121,7 @@ function policyOfRevision({ revision, isAutomatic, covers }: RevisionVersion, st
 function pendingOf(view: PackageView, { version, stage, reason: why }: Decision): readonly PendingVersion[] {
   const { name: addon, input: digest, state, message = "it is being rendered", waitsFor } = view;
   if (state === "current" || state === "unmanaged" || waitsFor === "orphaning") return [];
-  // Until it is rendered, any object may have moved into it.
+  // Assume that an unrendered package has new objects, because any object may have moved into it.
   const isNew =
     view.rendered === undefined || view.isGrowing === true || (state === "rendering" && version.kind === "source");
   if (version.kind !== "source" && !isNew) return [];

@@ -17,8 +17,8 @@ export interface VersionMember {
 }
 
 /**
- * A digest of an add-on's objects. CRDs are left out, because a rollback does not change them. So are EnsureExists objects: they are
- * never upgraded, and a shared namespace moves between packages.
+ * A digest of an add-on's objects. Omits CRDs, because a rollback does not change them. Also omits EnsureExists objects,
+ * because they are never upgraded, and a shared Namespace can move between packages.
  */
 export function versionDigest(members: readonly VersionMember[]): Digest {
   return digestOf(upgradedIn(members).sort());
@@ -45,8 +45,8 @@ export function versionsOf(objects: Iterable<Declared>): ReadonlyMap<string, Dig
 }
 
 /**
- * The key under which a rejection stores a package's merged input. Unlike the digest of its objects, it is known before
- * a render.
+ * The key under which an automatic rollback records a package's merged input as rejected. Unlike the digest of the
+ * package's objects, this key is known before rendering.
  */
 export const inputKey: (merged: Digest) => Digest = memoizeByText((merged) => digestOf(["input", merged]), 16_384);
 

@@ -25,11 +25,11 @@ export interface RecordsPorts {
 
 /** How rollbacks limit a package's renders. */
 interface Rollback {
-  /** The revision that is active in place of its render. */
+  /** The revision that is active in place of the package's render. */
   readonly running: Revision | undefined;
   /** A user chose that revision. */
   readonly isReviewed: boolean;
-  /** The inputs that it must not render. */
+  /** The inputs that the package must not render. */
   readonly barred: readonly Digest[];
 }
 
@@ -125,7 +125,7 @@ export class AddonRecords {
   /** The record of an add-on. For "", the shared record of all add-ons that have none of their own. */
   recordOf(addon: string, isPackage: boolean): AddonRecord {
     const [own, ofSet] = [this.#pins.get(addon), this.#pins.get("")];
-    // A user's pin of the set outranks an automatic one.
+    // A user's pin of the whole set takes precedence over an add-on's automatic pin.
     const loaded = own?.pin.rejected === undefined ? (own ?? ofSet) : (ofSet ?? own);
     const controlError = this.#invalidFor(addon) ?? (loaded?.error && describeUnreadable(loaded.pin, loaded.error));
     const fallback = controlError === undefined || isPackage ? SOURCE : (this.#newest ?? UNKNOWN);
