@@ -34,8 +34,8 @@ export async function restoreState(world: World, older?: Backup): Promise<void> 
 }
 
 /**
- * Whether every add-on runs its source's version, without a pin or pause. A restore would bring back old pins and pauses,
- * and lose newer ones.
+ * Whether every add-on runs its source's version, without a pin or pause. Backups and restores are simulated only then,
+ * because a restore would bring back old pins and pauses, and lose newer ones.
  */
 export function isPlain(simulation: Simulation): boolean {
   const { addons, source, beliefs } = simulation;
@@ -47,7 +47,8 @@ export function isPlain(simulation: Simulation): boolean {
 }
 
 export const BACKUP_STEPS: Readonly<Record<string, StepKind>> = {
-  // No add-on may change: a restore must not revert one to the time of the backup.
+  // Makes a backup, or restores the previous backup. A restore must not change any add-on, or revert it to its state in the
+  // backup.
   "back-up-or-restore": {
     weight: 3,
     isToggle: true,

@@ -19,7 +19,7 @@ export class Beliefs {
     return this.isSetPinned || this.pinned.has(id);
   }
 
-  /** Whether a change of the source must not reach the add-on. */
+  /** Whether the add-on is pinned or paused, so that changes in the source must not reach it. */
   isHeld(id: string): boolean {
     return this.isPinned(id) || this.paused.has(id);
   }
@@ -32,7 +32,7 @@ export class Beliefs {
     this.rejected.set(id, new Set(this.rejected.get(id)).add(inputOf(source, id)));
   }
 
-  /** The stored revisions are lost, or replaced by older ones. */
+  /** Call when the stored revisions are lost, or replaced by older ones. */
   forgetHistory(): void {
     this.lineage.clear();
     this.rejected.clear();

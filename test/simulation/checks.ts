@@ -45,12 +45,15 @@ function comparableStatus(
   const [isPaused, { hasTypo }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
   // A rollback of the set may remove the ConfigMap that a chart's files name.
   const mayLackValues = beliefs.isSetPinned && disturbed.layoutOf(addon).values === "declared";
-  // While an add-on is pinned, Keelson cannot match a renamed folder to it if the folder's files have a typo.
+  // Ignore the state of a pinned add-on with a typo too: Keelson cannot match a renamed folder to it if the files do not
+  // parse.
   const isUnknown = mayLackValues || (hasTypo && beliefs.isPinned(addon.id));
-  // Keelson may need an apply to find out whether an object is in sync, and a pause forbids that.
+  // Ignore the state of a paused add-on: Keelson may need an apply to find out whether it is in sync, and the pause forbids
+  // that.
   const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state;
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
-  // A new leader does not render a paused chart, so it does not know that the render fails.
+  // Treat the stage `failed` as `paused` during a pause: a new leader does not render a paused chart, so it never sees the
+  // failure.
   return `${state} (${isPaused && entry.stage === "failed" ? "paused" : entry.stage})`;
 }
 
@@ -68,7 +71,7 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
     simulation.require(false, "Comparison/effects", `${key}: undisturbed ${rest(first)}; disturbed ${rest(second)}`);
   }
   for (const addon of simulation.addons) {
-    // An object that is held stays listed under the name that its file had.
+    // Skip a renamed add-on with held objects, because they stay listed under the name of their former file.
     const isRenamed = simulation.worlds.some((world) => world.nameOf(addon) !== addon.id);
     if (isRenamed && (entryOf(statuses[0], simulation.calm, addon)?.held ?? 0) > 0) continue;
     const [first, second] = simulation.worlds.map((world, at) =>
@@ -96,8 +99,8 @@ function isFree(simulation: Simulation, addon: Addon): boolean {
 }
 
 /**
- * Both runs could be wrong in the same way. So also require that a valid, unblocked version is applied, and that the
- * status reports it.
+ * Requires that every valid, unblocked version is applied, and that the status reports it. Comparing the two runs is not
+ * enough, because both could be wrong in the same way.
  */
 function requireProgress(simulation: Simulation, [status]: Statuses): void {
   const { source, calm, addons } = simulation;

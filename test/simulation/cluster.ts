@@ -41,7 +41,7 @@ export class Cluster {
         await this.patch(`${path}/status`, { metadata: { uid }, status });
         if ("completionTime" in status && object.spec.ttlSecondsAfterFinished === 0) await this.delete(path);
       } catch {
-        // The object is gone, or was replaced.
+        // Ignore the error: the object was deleted or replaced.
       }
     });
   }
@@ -50,7 +50,7 @@ export class Cluster {
     const plane = await machine.startPlane();
     const cluster = new Cluster(machine, plane, await machine.program.connect(plane.route().kubeconfig), log);
     for (const name of [NAMESPACE, SYSTEM]) await cluster.createNamespace(name);
-    // Without a ready node, automatic rollback is suspended.
+    // Create a ready node, because automatic rollback is suspended without one.
     const status = { conditions: [{ type: "Ready", status: "True" }] };
     await cluster.create("/api/v1/nodes", { apiVersion: "v1", kind: "Node", metadata: { name: "worker" } });
     await cluster.patch("/api/v1/nodes/worker/status", { status });
@@ -64,7 +64,7 @@ export class Cluster {
     await this.plane.close();
   }
 
-  /** Undefined if it does not exist. */
+  /** Reads an object; undefined if it does not exist. */
   async get(path: string): Promise<Live | undefined> {
     const response = await this.#client.raw("GET", path).catch(unlessMissing);
     return response && JSON.parse(response.body);
@@ -106,7 +106,7 @@ export class Cluster {
     const [apiVersion, plural] = RESOURCES[kind];
     const { signal } = this.#stop;
     const watching = this.#client.watch(defineResource(apiVersion, kind, plural, { namespaced: true }), {
-      // Workloads run in any namespace.
+      // Watch workloads in all namespaces, and core kinds only in the add-ons' namespace.
       ...(apiVersion === "v1" && { namespace: NAMESPACE }),
       resourceVersion: "",
       timeoutSeconds: 1_000_000,

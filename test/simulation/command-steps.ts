@@ -34,10 +34,11 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
 }
 
 async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
-  // The versions of an uninstalled add-on expire with the set's revisions.
+  // Skip a pinned add-on that was once uninstalled: its earlier versions may have expired with the set's revisions.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
   if (simulation.beliefs.isPinned(addon.id) || has(addon, "capabilities")) {
-    // Only the last five versions are kept, and a version may need an API that is gone.
+    // Skip the step if a dry run finds no usable target: only the last five versions are kept, and an old version may need
+    // an API that is gone.
     const previews = await simulation.both((world) => world.keelson(["rollback", world.nameOf(addon), "--dry-run"]));
     const isExpired =
       simulation.beliefs.isPinned(addon.id) && previews.some(({ err }) => /expired|no earlier/.test(err));
@@ -103,7 +104,7 @@ async function checkRetry(simulation: Simulation, addon: Addon, how: string): Pr
 async function followAdvice(simulation: Simulation, addon: Addon, pick: number): Promise<void> {
   const advice = await simulation.both(async (world) => {
     const { out } = await world.keelson(["status", world.nameOf(addon)]);
-    // The operator would not confirm a deletion against this warning.
+    // If the status warns "Fix the source first", ignore its prune command: a real user would not confirm that deletion.
     const text = out.includes("Fix the source first") ? out.replace(/^.*keelson prune.*$/gm, "") : out;
     return [...text.matchAll(/^ *(To [^:\n]+): +keelson (.+)$/gm)].map(([, purpose = "", line = ""]) => ({
       purpose,
@@ -122,7 +123,8 @@ async function followAdvice(simulation: Simulation, addon: Addon, pick: number):
     simulation.require(own !== undefined, "Comparison/advice", `only the undisturbed status says "${chosen.purpose}"`);
     const { args } = own ?? chosen;
     const { code, err } = await world.keelson(args);
-    // A plan reports changes and errors with its exit code, and prune asks first.
+    // Accept some non-zero exit codes: `plan` uses them to report changes and errors, and `prune` exits with 1 until
+    // confirmed.
     const works = code === 0 || (verb === "plan" && code !== 2) || (verb === "prune" && code === 1);
     simulation.require(
       works,
@@ -215,7 +217,7 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
   prune: {
     weight: 3,
     play: async (simulation, addon) => {
-      // The operator reads the list, and would not confirm the deletion of an object that has only moved, or against a warning.
+      // Like a real user, do not confirm if the list has a warning, or an object that has only moved to another add-on.
       const lists = await simulation.both((world) => world.keelson(["prune", world.nameOf(addon)]));
       if (!lists.some(({ out }) => /\/(claim|settings)\b|Fix the source first/.test(out)))
         await order(simulation, addon, "prune", "--yes");

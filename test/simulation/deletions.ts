@@ -30,8 +30,8 @@ function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "o
 }
 
 /**
- * Whether the add-on waits for `keelson adopt`, and the status message says so. That is required if an uninstall left its
- * password behind and the input has changed.
+ * Whether the add-on waits for `keelson adopt`, and the status message says so. Adoption is needed if an uninstall kept the
+ * add-on's password and its input has changed since.
  */
 export function awaitsAdoption(world: World, addon: Addon, message = ""): boolean {
   const [{ effects }, { id }] = [world.cluster, addon];
@@ -58,15 +58,15 @@ export class Deletions {
   }
 
   /**
-   * An object that is reported as staying must not be deleted. One that needs a confirmation is deleted only after
-   * `keelson prune` has confirmed it.
+   * Checks that no object was deleted against its reported outcome. An object reported as staying must not be deleted, and
+   * an object that needs a confirmation may be deleted only after `keelson prune` has confirmed it.
    */
   checkPromises(world: World): void {
     const simulation = this.#simulation;
     for (const { key, what, addon } of simulation.effectsIn(world)) {
       const reported = this.#reported.get(world)?.get(key);
       if (what !== "deleted" || reported === undefined || reported.outcome === "will be deleted") continue;
-      // The object may have been declared again in the meantime.
+      // Skip the check if the source was edited since the report, because the object may have been declared again.
       const isEdited = (source: Source): boolean =>
         addon === "" ? source !== reported.source : source.addons[addon] !== reported.source.addons[addon];
       if (simulation.sources.slice(simulation.sources.lastIndexOf(reported.source)).some(isEdited)) continue;
@@ -113,7 +113,8 @@ export class Deletions {
     const ids = [...MOVABLES, ...this.#simulation.addons.map(({ id }) => id)];
     for (const key of new Set([...before.keys(), ...after.keys()])) {
       if (!ids.includes(key.split(/[/-]/)[1] ?? "")) continue;
-      // A plan shows the result after all waits, also after the pause of a chart that the object has moved into.
+      // Skip an object that waits for a package's render, for example because it moved into a paused chart. The plan does
+      // not list it, because a plan shows the result after all waits.
       if (!before.has(key) && after.get(key)?.rules.includes("package-not-rendered")) continue;
       const [said, became] = [before, after].map((each) => each.get(key)?.outcome ?? "will be deleted");
       const message = `${world.name}: the plan says that ${key} ${said}, and the status that it ${became} (${after.get(key)?.rules})`;

@@ -23,7 +23,7 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
   if (pauses && (await disturbed.keelson(["pause", name])).code !== 0) return;
   if (pauses) await machine.sleep(1_000);
   await simulation.publish(disturbed, changed(source, addon.id, change));
-  // Unless it is paused, an add-on that is away for longer than --prune-settle is uninstalled.
+  // Restore a removed add-on quickly: unless it is paused, it is uninstalled once --prune-settle has passed.
   await machine.sleep(how === "away" ? 1_000 : 7_000);
   await simulation.publish(disturbed);
   if (!pauses) return;
@@ -51,9 +51,7 @@ async function misdescribe(simulation: Simulation, addon: Addon, how: string): P
   await disturbed.cluster.delete(`/api/v1/namespaces/${MISTYPED_NAMESPACE}`);
 }
 
-/**
- * Makes a typo that keeps the source's version from running and that Keelson could overlook. `keelson wait` must then fail.
- */
+/** Makes a typo that blocks the source's version, but that Keelson could overlook. Checks that `keelson wait` then fails. */
 async function mistype(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine } = simulation;
   const { release, isRemoved, hasTypo, replicas } = source.addons[addon.id]!;
@@ -66,7 +64,7 @@ async function mistype(simulation: Simulation, addon: Addon, how: string): Promi
   });
 }
 
-/** An unchanged object moves into a new package, and back. */
+/** Moves an unchanged object into a new package, and back again. */
 async function lend(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, beliefs, machine } = simulation;
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
@@ -75,7 +73,10 @@ async function lend(simulation: Simulation, addon: Addon): Promise<void> {
   await withLayout(simulation, addon, { lendsExtra: true }, () => machine.sleep(9_000));
 }
 
-/** Both runs get a plain Job with a TTL for a while. After it has run, its folder becomes a package in the disturbed one. */
+/**
+ * Temporarily adds a plain Job with a TTL to both runs. After the Job has run, turns its folder into a package in the
+ * disturbed run only.
+ */
 async function packageJob(simulation: Simulation): Promise<void> {
   const { disturbed, beliefs } = simulation;
   if (beliefs.isSetPinned) return;

@@ -24,7 +24,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
       await machine.sleep(3_000);
     }
   } else if (!simulation.beliefs.isSetPinned) {
-    // Skipped while the set is pinned: a resume combines all changes made meanwhile into one, which would include this one.
+    // Skip this change while the set is pinned: a resume applies all pending changes as one, so it would no longer be
+    // independent of the add-ons under test.
     const addon: Addon = { id: NEIGHBOUR, kind: "chart", traits: ["pre-hooks", "crds", "generated"] };
     const release = {
       version: fresh,
@@ -34,7 +35,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
     };
     const source = changed(simulation.source, addon.id, { release });
     neighbours.set("chart", deliveryOf(addon, source, disturbed.layoutOf(addon), String).files);
-    // A resume's deletions count as part of the newest change, so follow this change with another one.
+    // If an add-on is pinned, follow this change with a harmless one. Keelson groups the deletions of a later resume with
+    // the newest change, which must not be this change.
     if (simulation.addons.some(({ id }) => simulation.beliefs.isPinned(id))) {
       await simulation.publish(disturbed);
       await machine.sleep(3_000);
@@ -65,7 +67,10 @@ async function crash(world: World, n: number): Promise<void> {
   if (successor !== undefined) await world.elect(successor);
 }
 
-/** A node that was down comes back with its old files, and leads for a while before it gets the new ones. */
+/**
+ * Takes a follower down. If a node is already down, it returns with its old files instead, and leads for a while before it
+ * gets the new files.
+ */
 async function lag(simulation: Simulation, n: number): Promise<void> {
   const { disturbed: world } = simulation;
   const { leader } = world;
@@ -76,7 +81,7 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
     return world.stop(follower);
   }
   if (n === 5) {
-    // The other nodes have lost their files, for example with a mount.
+    // Make the other nodes lose their add-on files, as if a volume were unmounted.
     const overrides = Object.entries(world.checkout.files).filter(([path]) => path.startsWith("overrides/"));
     world.deliver(Object.fromEntries(overrides));
     await simulation.machine.sleep(4_000);
@@ -117,7 +122,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     return async () => {
       const before = world.checkout.files;
       await world.storeValues(world.commit(addons, simulation.source));
-      // The copy deletes nothing, and stalls before some templates of each chart.
+      // Simulate a copy that deletes nothing, and stalls before it has written some of each chart's templates.
       const isLate = (path: string): boolean => path.includes("/templates/") && (path.length + n) % 2 === 0;
       const arrived = Object.entries(world.checkout.files).filter(([path]) => !isLate(path));
       world.deliver({ ...before, ...Object.fromEntries(arrived) });
@@ -128,7 +133,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     return async () => {
       const before = world.checkout.files;
       await world.storeValues(world.commit(addons, simulation.source));
-      // The copy deletes a file before it writes it.
+      // Simulate a copy that deletes each changed file before it writes the new version.
       world.deliver(
         Object.fromEntries(
           Object.entries(before).filter(
@@ -141,7 +146,8 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     };
   return async () => {
     const up = world.nodes.filter(({ isDown }) => !isDown);
-    // If no daemon sees a revert, it looks like a lag for as long as a node that is down has the newer files.
+    // Deliver a revert normally if a node is down. If no running daemon saw the revert, it would look like lag for as long
+    // as the stopped node has the newer files.
     const isRevert = simulation.sources.slice(0, -1).some((each) => isSameSource(each, simulation.source));
     if (isRevert && up.length < world.nodes.length) return simulation.publish(world);
     await Promise.all(up.map((node) => world.stop(node)));
@@ -149,7 +155,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     const saved = how === "saved-plan" ? await savePlan(world, machine) : [];
     const waits = n % 3 === 0 ? [] : ["--wait", "--timeout=30s"];
     const { code } = await world.keelson(["apply", ...saved, "--yes", ...waits], world.leader);
-    // Nothing watches the cluster for a while.
+    // Without --wait, leave the daemons stopped for a while, so that nothing watches the cluster.
     if (waits.length === 0) await machine.sleep(7_000);
     else if (code === 0) for (const each of addons) requireReady(simulation, world, each, "apply --wait");
     for (const node of up) world.start(node);

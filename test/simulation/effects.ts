@@ -4,7 +4,7 @@ import { MOVABLES } from "./source.ts";
 
 /** Something that happened in the cluster. It names no uid and no generated value, so two runs can be compared. */
 export interface Effect {
-  /** `Deployment/db`. */
+  /** The object's kind and name, such as `Deployment/db`. */
   readonly key: string;
   /** Empty for an object that moves between add-ons. */
   readonly addon: string;
@@ -47,7 +47,10 @@ export class Effects {
     return this.#objects.get(key);
   }
 
-  /** The stamp of the input that runs. Undefined if none does, or if the add-on's objects disagree. */
+  /**
+   * The stamp of the add-on's running input. Undefined if the add-on is not running, or if its objects have different
+   * stamps.
+   */
   running(id: string): string | undefined {
     const [first, second] = [`Deployment/${id}`, `ConfigMap/${id}-config`].map((key) => stampIn(this.live(key)));
     return first === second ? first : undefined;

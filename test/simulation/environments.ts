@@ -12,9 +12,9 @@ const FOLDER = "addons/_environments";
 
 /** How one run uses environments. */
 interface Arrangement {
-  /** The add-ons whose overrides are in `eu`. Those of all others are in `production`. */
+  /** The add-ons whose overrides are in the environment `eu`. All other overrides are in `production`. */
   readonly inEu: Set<string>;
-  /** The text of staging's file; undefined if there is no such environment. */
+  /** The content of the overrides file in the environment `staging`; undefined if that environment does not exist. */
   staging: string | undefined;
   isProductionAway: boolean;
   /** A node that is configured for staging by mistake. */
@@ -59,7 +59,7 @@ function arranged(files: Node["files"], { inEu, staging, isProductionAway }: Arr
         ]
       : [[eu, text]];
   });
-  // Git keeps a folder only if it has a file.
+  // Add a README to each environment, because Git does not keep empty folders.
   for (const name of SELECTED.split(",")) entries.push([`${FOLDER}/${name}/README.md`, "Overrides.\n"]);
   if (staging !== undefined) entries.push([`${FOLDER}/staging/all.yaml`, staging]);
   return Object.fromEntries(
@@ -69,11 +69,12 @@ function arranged(files: Node["files"], { inEu, staging, isProductionAway }: Arr
 
 const arrangementOf = ({ disturbed }: Simulation): Arrangement => arrangements.get(disturbed)!;
 
-/** While the selected environment is missing, not even a new release is applied. */
+/** Removes the selected environment for a while. Nothing may be applied meanwhile, not even a new release. */
 async function productionAway(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, disturbed, machine } = simulation;
   const own = arrangementOf(simulation);
-  // Values in the cluster take effect without the source.
+  // Publish no new release for an add-on with `valuesFrom`: values in the cluster take effect even while the source is
+  // rejected.
   const release = disturbed.layoutOf(addon).values === "valuesFrom" ? undefined : source.addons[addon.id]!.release;
   own.isProductionAway = true;
   await simulation.publish(
@@ -85,7 +86,7 @@ async function productionAway(simulation: Simulation, addon: Addon): Promise<voi
   await simulation.publish(disturbed);
 }
 
-/** The leader restarts with staging's setting. It changes nothing, and still reverts drift. */
+/** Restarts the leader with its environment wrongly set to `staging`. It must apply no change, but still revert drift. */
 async function misconfigureLeader(simulation: Simulation, addon: Addon): Promise<void> {
   const { disturbed, machine, source, beliefs } = simulation;
   const [own, { leader }] = [arrangementOf(simulation), disturbed];
@@ -118,7 +119,7 @@ async function misconfigureLeader(simulation: Simulation, addon: Addon): Promise
   await restart(undefined);
 }
 
-/** A pipeline applies staging to this cluster. */
+/** Simulates a CI pipeline that applies the environment `staging` to this cluster by mistake. The command must fail. */
 async function applyStaging(simulation: Simulation): Promise<void> {
   const { disturbed } = simulation;
   arrangementOf(simulation).staging = wrongOverrides(simulation);

@@ -144,7 +144,7 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   const configMaps: Record<string, string> = {};
   let spec = `  chart: chart\n${layout.mistake === "mode" ? "  mode: EnsureExists\n" : ""}`;
   if (layout.values === "descriptor") spec += `${inline}\n`;
-  // Pad the line to a fixed length, because Keelson delays a file that has become shorter.
+  // Pad the line to a fixed length, because Keelson waits before it uses a file that has become shorter.
   else if (layout.values === "override")
     files[`overrides/${id}-values.yaml`] = `${descriptorHead(id)}spec:\n${inline.padEnd(80)}\n`;
   else if (layout.values === "valuesFrom" || layout.values === "declared") {

@@ -1,7 +1,7 @@
 import { Random } from "../random.ts";
 import { type Addon, canHave, type Flaw, isPackage, KINDS, TRAITS } from "./source.ts";
 
-/** One step of a history. A step that does not apply at its time is skipped, so any subset of a history is valid too. */
+/** One step of a history. A step whose preconditions are not met is skipped, so any subset of a history is valid too. */
 export interface Step {
   readonly do: string;
   readonly addon: string;
@@ -14,7 +14,7 @@ export interface Step {
 }
 
 export interface History {
-  /** Decides latencies, jitter and generated values. */
+  /** The random seed for latencies, jitter and generated values. */
   readonly seed: number;
   readonly nodes: number;
   /** `--revisions`. */
@@ -31,9 +31,12 @@ export interface Choice {
   readonly variants?: readonly string[];
   readonly hasNumber?: boolean;
   readonly changesSource?: boolean;
-  /** Repeating the step reverts it. The generator often does that soon, because few other steps apply meanwhile. */
+  /**
+   * True if repeating the step reverts it. The generator tends to repeat such a step soon, because most other steps are
+   * skipped until then.
+   */
   readonly isToggle?: boolean;
-  /** Default: every add-on. */
+  /** Whether the step applies to an add-on. Default: true for every add-on. */
   readonly fits?: (addon: Addon, how: string) => boolean;
 }
 

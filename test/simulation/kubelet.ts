@@ -58,7 +58,8 @@ export class Kubelet {
     const { replicas } = deployment.spec;
     const isStuck = tag === "missing";
     if (!isStuck) this.#serving.add(uid);
-    // A rolling update that is stuck has started a quarter of the new Pods, rounded up, and stopped a quarter of the old, rounded down.
+    // Simulate a stuck rolling update: 25% of the new Pods have started (rounded up), and 25% of the old Pods have stopped
+    // (rounded down).
     const old = isStuck && this.#serving.has(uid) ? replicas - Math.floor(replicas / 4) : 0;
     const total = old > 0 ? replicas + Math.ceil(replicas / 4) : replicas;
     const ready = isStuck ? old : replicas;

@@ -8,7 +8,7 @@ import { describeFailure, shrink } from "./shrink.ts";
 
 const COUNT = Number(process.env.KEELSON_HISTORIES ?? "100");
 
-/** Shrunk histories that once broke a law, each named by the expected behavior. */
+/** Minimized histories that once broke a law. Each key describes the expected behavior. */
 const REGRESSIONS: Record<string, History> = JSON.parse(
   readFileSync(new URL("regressions.json", import.meta.url), "utf8"),
 );

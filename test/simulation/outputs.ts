@@ -66,7 +66,7 @@ export async function checkPlan(
     releaseOf(world.cluster.effects.running(id) ?? "v0/good").flaw,
   ]);
   if (flaws.some((flaw) => flaw !== undefined && flaw !== "slow-hook")) return;
-  // The ConfigMaps of `valuesFrom`, whose names end with a hash, are in another namespace.
+  // Ignore the ConfigMaps of `valuesFrom`, whose names end with a hash: they are in a namespace that is not observed.
   const isObserved = (line: string): boolean =>
     new RegExp(
       `^(ConfigMap|Secret|Deployment|Job|PersistentVolumeClaim)/(claim|settings|${addons.map(({ id }) => id).join("|")})\\b`,
@@ -85,7 +85,7 @@ export async function checkPlan(
           hooks.filter((hook) => hook.includes(" Job ")).map((hook) => `Job/${hook.split(" ").at(-1)} succeeded`),
         ),
     ].filter(isObserved);
-  // The plan lists add-ons that wait for dependencies. They keep waiting while a dependency is removed, invalid, pinned or
+  // Find the planned add-ons that are not expected to be applied, because a dependency is removed, invalid, pinned or
   // paused.
   const isKeptBack = (id: string): boolean => {
     const { after } = addons.find((each) => each.id === id)!;
@@ -101,7 +101,7 @@ export async function checkPlan(
   if (waiting.length === 0) await simulation.deletions.checkPlan(world, held);
   const [planned, due] = [linesOf(() => true), linesOf((addon) => !waiting.includes(addon))];
   const effects = simulation.effectsIn(world).filter(({ what }) => what !== "started");
-  // An object that waits for the deletion of another one is deleted next.
+  // Count a planned `wait` as a deletion: the object waits for another object's deletion, and is deleted next.
   const later = steps
     .filter(({ action }) => action === "wait")
     .map(({ object }) => `${object.kind}/${object.name} deleted`);
@@ -111,8 +111,8 @@ export async function checkPlan(
     "Prediction/unplanned",
     `${world.name}: the plan lacks ${unplanned.map(describeEffect).join(", ")}`,
   );
-  // Check planned updates only for Deployments. Others may change only Keelson's own labels, which is not recorded as an
-  // effect.
+  // Check planned updates only for Deployments. An update of another kind may change only Keelson's own labels, which is
+  // not recorded as an effect.
   const undone = due
     .filter((line) => !line.endsWith("updated") || line.startsWith("Deployment/"))
     .filter((line) => !effects.some(({ key, what }) => line === `${key} ${what}`));

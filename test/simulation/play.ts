@@ -19,7 +19,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...UPGRADE_STEPS,
 };
 
-/** For a history with environments. */
+/** All kinds of steps, including those that need a history with environments. */
 export const ALL_STEPS: Readonly<Record<string, StepKind>> = { ...STEPS, ...ENVIRONMENT_STEPS };
 
 export interface Failure {

@@ -1,4 +1,4 @@
-// The contract between the programs in memory and the real ones: Keelson must get the same from both.
+// Checks that the simulated Helm, kustomize and sops give Keelson the same results as the real programs.
 import { loadAll } from "js-yaml";
 import { describe, expect, it } from "vitest";
 import { hasPrograms } from "../delivery/programs.ts";
@@ -15,7 +15,9 @@ const CHART: Addon = { id: "db", kind: "chart", traits: TRAITS };
 const ADDONS: readonly Addon[] = [CHART, { id: "dns", kind: "kustomize", traits: [] }];
 const INSTALLED: Source = { addons: { db: FIRST, dns: FIRST }, owners: { claim: "db", settings: "dns" } };
 
-/** Installs, upgrades with a new API, and breaks a chart that has every feature. Returns all that can be compared. */
+/**
+ * Installs a chart that uses every feature, upgrades it with a new API, and then breaks it. Returns the results to compare.
+ */
 function transcriptOn(machine: Machine): Promise<Record<string, unknown>> {
   return machine.run(1, async () => {
     const world = await World.start({ name: "contract", machine, nodes: 1, revisions: 20, log: () => {} });
@@ -24,7 +26,8 @@ function transcriptOn(machine: Machine): Promise<Record<string, unknown>> {
     const apply = async (source: Source) => {
       world.commit(ADDONS, source);
       const { code, out, err } = await world.keelson(["apply", world.directoryOf(checkout), "--yes"]);
-      // Real and virtual commands take different times, so a Job must end before the next one starts.
+      // Wait for all Jobs to end before the next command, because real and simulated commands take different amounts of
+      // time.
       do await machine.sleep(200);
       while (cluster.kubelet.isBusy);
       return { code, saysWhy: (out + err).includes("this release does not render") };

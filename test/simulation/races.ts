@@ -1,4 +1,4 @@
-// Users do not wait for Keelson: a second action follows an upgrade within seconds. These steps happen in both runs.
+// Simulates users who do not wait for Keelson, and act again within seconds of an upgrade. These steps happen in both runs.
 import { describeEffect } from "./effects.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
@@ -20,8 +20,8 @@ async function upgradeAnd(
   act: (world: World, before: Source) => Promise<unknown>,
 ): Promise<Source> {
   const { source, machine } = simulation;
-  // Do not remove an object from plain files before a revert. If it returns within --prune-settle, Keelson sees a stalled
-  // copy, not a version.
+  // Do not remove an object from plain files before a revert. If the object returns within --prune-settle, Keelson treats
+  // the removal as a stalled copy instead of a new version.
   const removes = n % 2 === 1 && (how !== "revert" || isPackage(addon));
   const next = changed(source, addon.id, { release: edited(simulation, addon, removes ? "objects" : "version") });
   simulation.sources.push(next);
@@ -100,7 +100,7 @@ const RACES: Readonly<Record<string, Race>> = {
     });
     requireOneUpgrade(simulation, addon);
   },
-  // However briefly the upgrade ran, it is the version that a rollback returns to.
+  // Reverts the upgrade in the source. A rollback must then return to the upgraded version, however briefly it ran.
   revert: async (simulation, addon, step) => {
     const before = await upgradeAnd(simulation, addon, step, (world, source) => simulation.publish(world, source));
     const upgraded = simulation.source;
@@ -118,7 +118,7 @@ async function race(simulation: Simulation, addon: Addon, step: Step): Promise<v
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
   if (beliefs.isHeld(addon.id)) return;
-  // While a prune is held, plain files must settle before they are stored as a revision.
+  // Skip a revert while a prune is held: plain files must then settle before they are stored as a revision.
   if (step.how === "revert" && (await simulation.calm.status())?.held.objects.length) return;
   await RACES[step.how!]!(simulation, addon, step);
   beliefs.lineage.delete(addon.id);

@@ -20,7 +20,7 @@ export async function shrink(first: Failed, play: (history: History) => Promise<
     if (failure?.check === first.failure.check) best = cut({ history, failure });
     return failure?.check === first.failure.check;
   };
-  // The cause is usually near the end.
+  // First try only the last few steps, because the cause is usually near the end.
   for (const length of [2, 4, 8]) if (await attempt({ steps: best.history.steps.slice(-length) })) break;
   await attempt({ steps: best.history.steps.filter((step) => ALL_STEPS[step.do]?.law === undefined) });
   for (const { id } of best.history.addons.toReversed()) {

@@ -20,8 +20,8 @@ export class Violation extends Error {
 /** A kind of step. */
 export interface StepKind extends Choice {
   /**
-   * Set for a disturbance, which happens only in the disturbed run: the law that says it must make no difference. Other
-   * steps happen in both runs.
+   * Set if the step is a disturbance, which happens only in the disturbed run. Names the law by which the disturbance must
+   * make no difference. All other steps happen in both runs.
    */
   readonly law?: "Undo" | "Independence" | "Layout" | "Writer";
   readonly play: (simulation: Simulation, addon: Addon, step: Step) => Promise<unknown>;
@@ -35,7 +35,10 @@ export interface SimulationOptions {
   readonly log: (line: string) => void;
 }
 
-/** Longer than Keelson takes to react: to a new API, to a lagging node, and to an unhealthy upgrade. */
+/**
+ * How long to wait for further effects. Longer than Keelson takes to react to a new API, a lagging node or an unhealthy
+ * upgrade.
+ */
 const QUIET_MS = ROLLBACK_AFTER_MS + 5_000;
 
 /** The two runs of a history, side by side on one clock. */
@@ -114,12 +117,12 @@ export class Simulation {
     return world.cluster.effects.all.slice(this.#compared.get(world));
   }
 
-  /** The stamp of the input that runs. */
+  /** The stamp of the add-on's running input in the undisturbed run. */
   running({ id }: Addon): string | undefined {
     return this.calm.cluster.effects.running(id);
   }
 
-  /** The step may affect these add-ons, and those that wait for them. */
+  /** Records that the current step may affect these add-ons, and the add-ons that depend on them. */
   touch(...ids: readonly string[]): void {
     for (const id of ids) this.touched.add(id);
     for (const { id, after } of this.addons) if (this.touched.has(after ?? "")) this.touched.add(id);

@@ -51,7 +51,7 @@ export async function change(
   await checkPlan(simulation, planned, plan);
 }
 
-/** A new release: `how` is a flaw, or the part that changes. */
+/** Creates a new release of an add-on. `how` names a flaw, or the part of the release that changes. */
 export function edited(simulation: Simulation, { id }: Addon, how: string): Release {
   const { release } = simulation.source.addons[id]!;
   const fresh = simulation.sources.length + 1;
@@ -68,7 +68,9 @@ const edit: StepKind["play"] = (simulation, addon, step) =>
     step,
   );
 
-/** A release whose image is missing is rolled back, if its add-on asks for that and was healthy. */
+/**
+ * Publishes a flawed release. If its image is missing, checks that a healthy add-on with automatic rollback is rolled back.
+ */
 const breakRelease: StepKind["play"] = async (simulation, addon, step) => {
   const { source, beliefs } = simulation;
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
@@ -131,18 +133,22 @@ const removeOrRestore: StepKind["play"] = async (simulation, addon, step) => {
   simulation.require(isSame, "Truth/password", `${id} has returned to its volume with another password`);
 };
 
-/** The law Undo: the source returns to the active input, and pins and pauses end. The second run must have no effects. */
+/**
+ * Checks the law Undo: reverts the source to the running input, and ends any pin or pause. This must not change the add-on.
+ */
 async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, beliefs, calm } = simulation;
   const { id } = addon;
   const stamp = simulation.running(addon);
   if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id)) return;
-  // After an uninstall, restoring the files is a new installation, even if a rollback has brought the objects back.
+  // Skip a pinned add-on that was uninstalled: restoring its files is a new installation, even if a rollback has restored
+  // its objects.
   if (wasUninstalled(calm, addon) && beliefs.isPinned(id)) return;
   const release = releaseOf(stamp);
   // Skip the step if an object has moved since, or if the running version is flawed and so still has work to do.
   if (stampOf(source, id, release) !== stamp || (release.flaw !== undefined && release.flaw !== "slow-hook")) return;
-  // An override of objects is not part of the input, so a newer override may stay in place.
+  // Sometimes keep the newer override in place. That is still an undo, because overrides of objects are not part of the
+  // input.
   const keepsOverride = simulation.sources.length % 2 === 0 && beliefs.pinned.has(id) && addon.kind === "chart";
   const { replicas } = keepsOverride ? source.addons[id]! : calm.cluster.effects.live(`Deployment/${id}`)!.spec;
   await change(simulation, changed(source, id, { release, replicas, isRemoved: false, hasTypo: false }), addon);
@@ -183,7 +189,7 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
   },
   typo: { weight: 3, changesSource: true, isToggle: true, play: toggle("hasTypo") },
   "remove-or-restore": { weight: 4, changesSource: true, isToggle: true, play: removeOrRestore },
-  // The hooks of this upgrade run, and its objects stay the same. It is still a version.
+  // An upgrade that changes only a hook must still count as a version that can be rolled back.
   "edit-hook-and-roll-back": {
     weight: 1,
     fits: (addon) => has(addon, "pre-hooks") && !has(addon, "generated") && addon.after === undefined,
@@ -194,7 +200,7 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
     weight: 1,
     fits: ({ kind }) => kind === "chart",
     play: async (simulation, addon, step) => {
-      // Whether a flawed release is rolled back between two edits depends on timers.
+      // Skip a flawed release, because timing decides whether it is rolled back between two edits.
       if (simulation.source.addons[addon.id]!.release.flaw) return;
       for (let count = 0; count < 5; count += 1) {
         await edit(simulation, addon, { ...step, how: "values" });

@@ -40,7 +40,7 @@ export interface Release {
   readonly version: number;
   /** In a chart, `note` is a Helm value, while the other fields change the chart's files. */
   readonly note: string;
-  /** Whether it has one more ConfigMap. */
+  /** Whether the release has an extra ConfigMap. */
   readonly extra: boolean;
   readonly flaw?: Flaw | undefined;
 }
@@ -66,7 +66,7 @@ export interface Source {
 /** Where a chart's values can be. `declared` is `valuesFrom` with a ConfigMap that the source also declares as an add-on. */
 export const VALUE_PLACES = ["descriptor", "file", "encrypted", "valuesFrom", "declared", "override"] as const;
 
-/** Where an add-on's parts are. By the law Layout, none of it matters. */
+/** How an add-on is arranged in files. The law Layout says that this must not affect the cluster. */
 export interface Layout {
   readonly folder: string;
   readonly file: string;
@@ -80,7 +80,7 @@ export interface Layout {
   readonly mistake?: "name" | "namespace" | "mode" | "override" | "label" | undefined;
   /** A chart has one more pre-upgrade hook. Unlike the rest of a layout, this changes its input. */
   readonly hasOtherHook?: boolean;
-  /** Its extra ConfigMap is in a package of its own. Not for charts. */
+  /** If true, the add-on's extra ConfigMap is moved into a separate package. Not for charts. */
   readonly lendsExtra?: boolean;
 }
 

@@ -5,11 +5,14 @@ import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 
-/** The leader of the disturbed run is the previous release for a while. Unless `how` is "idle", it applies an upgrade. */
+/**
+ * Runs the previous Keelson release on the disturbed run's leader for a while. Unless `how` is "idle", that leader also
+ * upgrades an add-on.
+ */
 async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }: Step): Promise<void> {
   const { disturbed: world, machine, source } = simulation;
   const { leader } = world;
-  // The previous release has its own bugs with pins, pauses and errors.
+  // Skip the step if there are pins, pauses or errors, because the previous release has its own bugs with those.
   if (machine.previous === undefined || !isPlain(simulation)) return;
   await world.stop(leader);
   world.start(leader, machine.previous);

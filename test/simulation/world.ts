@@ -105,7 +105,7 @@ export class World {
     };
     for (const { id } of addons) if (!source.addons[id]!.isRemoved) this.removedAs.delete(id);
     const deliveries = addons.map((addon) => deliveryOf(addon, source, this.layoutOf(addon), encrypt));
-    // Keelson treats an empty directory as a missing mount.
+    // Always include a base file, because Keelson treats an empty directory as a missing mount.
     const always = { "addons/base.yaml": tinyAddon("base", "1"), "overrides/base.yaml": BASE_OVERRIDE };
     this.copy(
       this.checkout,
@@ -136,7 +136,7 @@ export class World {
     for (const node of this.nodes) if (!node.isDown) this.copy(node, files);
   }
 
-  /** As `rsync --delete`. */
+  /** Replaces a node's files, like `rsync --delete`. */
   copy(node: Node, files: Node["files"]): void {
     const { machine } = this.#options;
     const paths = Object.keys(files);
@@ -175,7 +175,7 @@ export class World {
     node.daemon = { stop, cut, ended };
   }
 
-  /** SIGTERM. */
+  /** Stops a node's daemon gracefully, like SIGTERM. */
   async stop(node: Node): Promise<void> {
     const { daemon } = node;
     node.daemon = undefined;

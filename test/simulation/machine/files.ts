@@ -180,7 +180,7 @@ export class VirtualFiles {
   #link(path: string, inode: Inode | undefined): void {
     const [folder, name] = [this.#get(dirname(path)), basename(path)];
     const children = folder.children ?? fail("ENOTDIR", path);
-    // Two writes within one virtual millisecond must differ in their timestamps.
+    // Add a fraction of a millisecond, so that two writes within one virtual millisecond get different timestamps.
     const stamp = this.#time.wallClock() - 1 + (++this.#count % 1000) / 1000;
     for (const changed of [inode, children.get(name) === inode ? undefined : folder])
       if (changed !== undefined) [changed.mtimeMs, changed.ctimeMs] = [stamp, stamp];

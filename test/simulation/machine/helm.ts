@@ -14,7 +14,7 @@ export interface Surroundings {
 
 type Values = Record<string, TemplateData>;
 
-/** The context of a template's functions. Templates run synchronously, so there is only one at a time. */
+/** The context for the functions of the running template. Templates run synchronously, so one variable is enough. */
 let current: { readonly read: (path: string) => Values | undefined; readonly random: () => number };
 const parsed = new Map<string, Template>();
 const HAS = ".Capabilities.APIVersions.Has";

@@ -28,7 +28,7 @@ export interface Machine {
   readonly root: string;
   /** Environment variables for every process. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Runs one history. Nothing is left of the previous one. */
+  /** Runs one history, starting from a clean state. */
   run<T>(seed: number, work: () => Promise<T>): Promise<T>;
   now(): number;
   sleep(ms: number): Promise<void>;

@@ -84,7 +84,7 @@ class Connection extends EventEmitter {
   }
 }
 
-/** HTTP without sockets. Each message takes a seeded time, so that concurrent requests interleave in many ways. */
+/** HTTP without sockets. Each message gets a seeded random latency, so that concurrent requests interleave in many ways. */
 export class VirtualNetwork {
   readonly #time: VirtualTime;
   readonly #latency: () => number;
@@ -103,7 +103,9 @@ export class VirtualNetwork {
     this.#lastPort = 1024;
   }
 
-  /** Another port for the server at `port`. `onWrite` is called after the server has received a write through it. */
+  /**
+   * Opens another port for the server at `port`. `onWrite` is called after each write request that arrives on the new port.
+   */
   alias(port: number, onWrite: () => void): number {
     const alias = new EventEmitter().on("request", (request: { method: string }, response: Connection) => {
       this.#servers.get(port)?.emit("request", request, response);

@@ -3,11 +3,11 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSy
 import { dirname, join } from "node:path";
 import { ENTRY, loadProgram, type Program } from "./machine.ts";
 
-/** The release that may lead at any time during an upgrade. */
+/** The commit of the previous Keelson release, which may become the leader at any time during an upgrade. */
 const COMMIT = "1492bd9";
 const CACHE = "node_modules/.cache";
 
-/** False in a shallow clone or a source archive. */
+/** Whether the Git history has the previous release. False in a shallow clone or a source archive. */
 export const HAS_PREVIOUS_RELEASE: boolean = spawnSync("git", ["cat-file", "-e", `${COMMIT}:src`]).status === 0;
 
 /** As `loadProgram`, with the source of the previous release from the Git history. */

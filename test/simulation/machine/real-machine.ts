@@ -7,13 +7,16 @@ import { startApiServer } from "../../../src/apiserver/index.ts";
 import { startControlPlane } from "../../control-plane/index.ts";
 import { loadProgram, type Machine, type Plane, type Program } from "./machine.ts";
 
-/** The simulation holds the Lease, and reports the status of workloads. */
+/**
+ * Flags for kube-controller-manager. Leader election and the workload controllers are off, because the simulation itself
+ * writes the Lease and the status of workloads.
+ */
 const CONTROLLER_MANAGER = [
   "--leader-elect=false",
   "--controllers=namespace,garbagecollector,serviceaccount,pvc-protection",
 ];
 
-/** Real time, files, servers, Helm, kustomize and sops. A kill is a graceful stop here. */
+/** A machine with real time, files, servers, Helm, kustomize and sops. Killing a daemon only stops it gracefully here. */
 export class RealMachine implements Machine {
   readonly root: string = join(tmpdir(), `keelson-simulation-${process.pid}`);
   readonly environment: Readonly<Record<string, string>> = {

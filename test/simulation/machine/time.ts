@@ -2,7 +2,7 @@ import { setImmediate as realImmediate } from "node:timers/promises";
 import { abortGlobals } from "./abort.ts";
 
 const EPOCH_MS = Date.UTC(2030, 0, 1);
-/** More callbacks than this without time passing are a busy loop. */
+/** If more callbacks than this run without time passing, the simulation reports a busy loop. */
 const MAX_AT_ONCE = 200_000;
 
 /** What `setTimeout` returns. */
@@ -59,7 +59,7 @@ export class VirtualTime {
       atOnce = timer.at > this.#now ? 0 : atOnce + 1;
       if (atOnce > MAX_AT_ONCE) throw new Error("busy loop: callbacks keep running, and no time passes");
       this.#now = timer.at;
-      // Most timers are timeouts that were cancelled.
+      // Periodically drop cancelled timers. Most timers are timeouts that never fire.
       if (++count % 500 === 0) this.#timers = this.#timers.filter(({ callback }) => callback !== undefined);
       timer.callback?.();
     }
