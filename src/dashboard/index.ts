@@ -10,7 +10,7 @@
  * Invariants: while no page is open, the only work is recording the timeline. An action either does what its preview showed or
  * does nothing. Client input is validated first. No Secret value reaches a response.
  *
- * It decides nothing about objects, and leaves authorization to the HTTP server.
+ * This folder makes no decisions about objects, and leaves authorization to the HTTP server.
  */
 
 export type { Addon, AddonDetail } from "./api/addon-types.ts";

@@ -28,7 +28,7 @@ export interface PlannedStep {
 export interface ActionPreview {
   /** The effect of the action, in one sentence. */
   readonly summary: string;
-  /** At most 200 steps, plus any further deletions. `more` counts the omitted steps. */
+  /** The first 200 steps, plus all deletions beyond that limit. `more` is the number of omitted steps. */
   readonly steps: readonly PlannedStep[];
   readonly more: number;
   /** Side effects to consider, such as data that is deleted with an object, or changes that will wait. */

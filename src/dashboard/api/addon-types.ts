@@ -19,14 +19,14 @@ export interface Addon extends AddonFile {
   readonly chart?: string;
   readonly warnings?: readonly string[];
   readonly lastChange?: string;
-  /** Why it is not in sync and ready; causes come before their effects. */
+  /** Why the add-on is not in sync and ready. Root causes come before their effects. */
   readonly causes: readonly Cause[];
 }
 
 /** One reason why an add-on is not in sync and ready, and what to do about it. */
 export interface Cause extends CauseText {
   readonly remedy?: string;
-  /** Commands that help to diagnose or fix it. */
+  /** Commands that help to diagnose or fix the problem. */
   readonly commands?: readonly { readonly purpose: string; readonly command: string }[];
   /** A dashboard action that carries out the remedy, if there is one. */
   readonly action?: { readonly label: string; readonly request: ActionRequest };
@@ -41,9 +41,9 @@ export interface AddonDetail extends Addon {
   readonly source: SourceView;
   /** The add-on's own pin, or else the pin of the whole set. */
   readonly pin?: PinView;
-  /** Its objects, at most 500. Objects that need attention come first. */
+  /** The add-on's objects, at most 500. Objects that need attention come first. */
   readonly rows: readonly (ObjectRowView & { readonly hasPods: boolean })[];
-  /** The hooks of its newest render, in execution order. */
+  /** The Helm hooks from the add-on's newest render, in execution order. */
   readonly hooks: readonly HookView[];
   /** Overrides that patch the package descriptor. They may contain secrets, so only their field paths are shown. */
   readonly descriptorOverrides: readonly {
@@ -61,7 +61,7 @@ export interface AddonDetail extends Addon {
   readonly overridden: readonly (OverriddenView & { readonly key: string; readonly object: ObjectName })[];
   /** The add-on with all its dependencies and dependents; empty if it has neither. */
   readonly graph: readonly DependencyNode[];
-  /** Its held prunes. The digest confirms deletions for this add-on only. */
+  /** The add-on's held prunes. The digest in this list confirms deletions for this add-on only. */
   readonly held: HeldList;
 }
 
@@ -89,7 +89,7 @@ export interface SourceView {
 
 /** One hook of a chart, for one event. */
 export interface HookView extends ObjectName {
-  /** Can be passed to `pods?key=` if `hasPods` is set. */
+  /** The hook's object key. If `hasPods` is true, pass it to the route `pods?key=` to get the hook's Pods. */
   readonly key: string;
   readonly hasPods: boolean;
   /** The Helm hook event, such as `pre-upgrade`. */
@@ -101,7 +101,7 @@ export interface HookView extends ObjectName {
 /** An add-on in a graph of dependencies. */
 export interface DependencyNode {
   readonly name: string;
-  /** Absent if there is no such add-on. */
+  /** Absent if no add-on has this name. */
   readonly status?: Pick<AddonStatusView, "state" | "stage" | "held">;
   readonly after: readonly string[];
 }
@@ -127,9 +127,9 @@ export interface AddonStatusView {
   readonly ready: number;
   /** The revision that the active version comes from; absent if the active version comes from the source. */
   readonly revision?: number;
-  /** The chart's version, or else the version found in its manifests. */
+  /** The chart's version. Without a chart, the version found in the add-on's manifests. */
   readonly version?: string;
-  /** How many of its prunes are held. */
+  /** The number of the add-on's objects whose prune is held. */
   readonly held?: number;
   readonly chart?: ChartView;
   /** The chart in the source, if it differs from the active chart. */
@@ -156,11 +156,11 @@ export interface AddonFile {
   /** The state that `keelson status` reports, mapped to an object state: `failed`, `pending` or `converged`. */
   readonly state: ObjectState;
   readonly readiness: ReadinessView;
-  /** The number of its objects in each state. */
+  /** The number of objects in each state. */
   readonly states: Readonly<Partial<Record<ObjectState, number>>>;
   /** The number of ready objects. */
   readonly ready: number;
-  /** The first reason why it is not in sync and ready. */
+  /** The first reason why the objects are not all in sync and ready. */
   readonly message?: string;
   readonly problems: readonly ProblemView[];
   /** A pause that covers the whole file. */

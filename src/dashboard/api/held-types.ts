@@ -7,7 +7,7 @@ export interface HeldObjectView extends ObjectName {
   readonly key: string;
   readonly uid: string;
   readonly reason: string;
-  /** Whether a confirmation would delete it. */
+  /** Whether confirming the prune would delete this object. */
   readonly confirmable: boolean;
   /** Listed for information only: Keelson never deletes this object without a confirmation. */
   readonly leftOver?: true;
@@ -19,11 +19,11 @@ export interface HeldObjectView extends ObjectName {
 export interface HeldList {
   readonly digest?: string;
   /**
-   * Confirms the deletion of the objects that Keelson never applied. If only such objects are confirmable, `digest` has the
-   * same value.
+   * The digest that confirms the deletion of objects that Keelson never applied. Equal to `digest` if no other objects are
+   * confirmable.
    */
   readonly foreignDigest?: string;
-  /** CRD changes that would drop stored values. */
+  /** CRD changes that wait for a confirmation, because they would drop stored values. */
   readonly changes?: readonly { readonly name: string; readonly reason: string; readonly digest: string }[];
   readonly objects: readonly HeldObjectView[];
   /** Why objects are not deleted: `reasons` for the set's own objects, `foreignReasons` for those Keelson never applied. */

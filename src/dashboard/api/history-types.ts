@@ -22,7 +22,7 @@ export interface RevisionView {
   /** `applied`, `partial`, …; absent if no result was recorded. */
   readonly result?: string;
   readonly artifact?: ArtifactView;
-  /** In the history of one add-on: the version of its chart. */
+  /** The add-on's chart version in this revision. Set only in the history of a single add-on. */
   readonly version?: string;
   /** The add-ons whose version in this revision was rolled back automatically. */
   readonly rejected?: readonly string[];

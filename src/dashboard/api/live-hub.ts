@@ -6,9 +6,15 @@ import type { DashboardSource } from "./ports.ts";
 
 /** The heartbeat interval. The UI treats twelve seconds without data as a lost connection. */
 const HEARTBEAT_MS = 4_000;
-/** Changes come in bursts, so rows and overview are sent in one batch, this long after the first change. */
+/**
+ * The delay between a change and sending the rows and the overview. Changes come in bursts, so this combines them into one
+ * update.
+ */
 const TOGETHER_MS = 250;
-/** Updates are spaced out so that computing and sending them takes at most a tenth of the elapsed time. */
+/**
+ * The delay before an update is at least this many times the duration of the previous update. Updates therefore take at
+ * most a tenth of the elapsed time.
+ */
 const SHARE = 10;
 /** If more rows than this have changed, the client reloads the whole list. */
 const MAX_ROWS = 1_000;
@@ -22,8 +28,8 @@ interface Page {
 }
 
 /**
- * Sends updates to open pages as server-sent events. Timeline entries are sent immediately; rows and overview are
- * batched. While no page is open, it computes, stores and requests nothing.
+ * Sends updates to open browser pages as server-sent events. Timeline entries are sent immediately; rows and the overview
+ * are batched. While no page is open, the hub does no work and stores nothing.
  */
 export class LiveHub {
   readonly #source: DashboardSource;

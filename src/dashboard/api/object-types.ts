@@ -38,19 +38,19 @@ export interface FieldChangeView {
   readonly manager?: string;
 }
 
-/** An event of an object, or a user's action. */
+/** A timeline entry: something that happened to an object, or a user's action. */
 export interface TimelineEntry {
   /** Increasing, and unique within one run of the daemon. A repeated event keeps its id and replaces the old entry. */
   readonly id: number;
   readonly at: string;
-  /** How often it has happened, and since when; absent if it happened once. */
+  /** How often the event has happened, and since when; absent if it happened only once. */
   readonly repeated?: { readonly times: number; readonly since: string };
   /** The object; absent if the entry is about the whole set. */
   readonly key?: string;
   readonly object?: ObjectName;
   /**
    * - `drift`: another client changed the object, and Keelson reverted the change.
-   * - `write`: it was written for another reason, such as a changed file or a missing object.
+   * - `write`: Keelson wrote the object for another reason, such as a changed file or a missing object.
    * - `failed`: a write was rejected.
    * - `action`: a user requested an action.
    */
@@ -74,7 +74,7 @@ export interface FieldView {
   readonly path: string;
   /** The live value as JSON or text, truncated if it is long. */
   readonly value: string;
-  /** Its field managers, with Keelson first. Empty if the API server defaulted the field. */
+  /** The managers of this field, with Keelson first. Empty if the API server defaulted the field. */
   readonly owners: readonly FieldOwnerView[];
   readonly isOurs: boolean;
 }
@@ -118,7 +118,7 @@ export interface ObjectDetail {
   readonly manifest?: ManifestView;
   /** The fields of the manifest that overrides change; absent if there are none. */
   readonly overridden?: readonly OverriddenView[];
-  /** Whether it is of a kind that runs Pods (`pods?key=`). */
+  /** Whether the object's kind runs Pods. If so, the route `pods?key=` returns them. */
   readonly hasPods: boolean;
   /** Newest first. */
   readonly timeline: readonly TimelineEntry[];

@@ -25,7 +25,7 @@ export interface Overview {
   readonly asDeclared: boolean;
   /** Every declared object is ready. */
   readonly healthy: boolean;
-  /** When this instance first observed the current phase. */
+  /** The time at which this instance first observed the current phase. */
   readonly since: string;
   readonly isReachable: boolean;
   readonly leader: LeaderView;
@@ -53,7 +53,7 @@ export interface ClusterName {
   readonly context: string;
   /** URL of the API server, as the daemon reaches it. */
   readonly server: string;
-  /** The environment, as written for `--environment`; absent if none is selected. */
+  /** The selected environment, in the syntax of `--environment`; absent if none is selected. */
   readonly environment?: string;
 }
 
@@ -85,9 +85,9 @@ export interface Counts {
 
 /** An object that needs attention. */
 export interface AttentionRow extends ObjectRowView {
-  /** Whether its kind runs Pods. If so, `pods?key=` shows why it is not ready. */
+  /** Whether the object's kind runs Pods. If so, the route `pods?key=` explains why the object is not ready. */
   readonly hasPods: boolean;
-  /** When writes to the object began to fail; absent if they are not failing, or if the time is unknown. */
+  /** The time at which writes to the object began to fail; absent if they are not failing, or if the time is unknown. */
   readonly since?: string;
 }
 
@@ -98,7 +98,10 @@ export interface AddonsSummary {
   readonly ready: number;
   /** Add-ons grouped by state, failures first. Omits add-ons that are ready and run the version in the source. */
   readonly groups: readonly AddonGroup[];
-  /** Up to 30 add-ons that have a problem. Omits an add-on whose main cause is a single object. */
+  /**
+   * Up to 30 add-ons that have a problem. Omits an add-on if its main problem is a single object, because the overview
+   * lists those objects separately.
+   */
   readonly troubled: readonly { readonly status: AddonStatusView; readonly cause: CauseText }[];
 }
 

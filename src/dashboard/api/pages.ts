@@ -10,7 +10,7 @@ const TYPES: Readonly<Record<string, string>> = {
   ".svg": "image/svg+xml",
 };
 const PACKED = ".gz";
-/** The build puts a content hash in the names of scripts and styles, so they can be cached forever. */
+/** Matches scripts and styles with a content hash in their file name. These files can be cached forever. */
 const HASHED = /-[\w-]{8,}\.(?:js|css)$/;
 
 /**

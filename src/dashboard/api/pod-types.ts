@@ -18,7 +18,10 @@ export interface WorkloadPods {
   readonly unreadable: readonly string[];
 }
 
-/** Saved exit messages and log lines of the Pods of an add-on's failed hook or rolled-back version. */
+/**
+ * The exit messages and log lines that Keelson saved from an add-on's Pods after a hook failed or a version was rolled
+ * back.
+ */
 export interface KeptPods {
   /** `pod` is `NAMESPACE/NAME`, and `message` has the exit code. */
   readonly pods: readonly { readonly pod: string; readonly message: string; readonly log?: string }[];
@@ -48,7 +51,7 @@ export interface EventView {
   readonly reason: string;
   readonly message: string;
   readonly times: number;
-  /** `Pod dns-7d4b9-x2x8p` */
+  /** The object that the Event is about, such as `Pod dns-7d4b9-x2x8p`. */
   readonly object: string;
 }
 

@@ -16,7 +16,7 @@ export interface DashboardListener {
 
 /** A user who requests data that requires their own RBAC permissions. */
 export interface Viewer {
-  /** The user's bearer token. The API server decides what it may read. */
+  /** The user's bearer token. The API server decides what this user may read. */
   readonly token: string;
   readonly signal: AbortSignal;
 }
@@ -32,7 +32,7 @@ export interface DashboardSource {
   /** Reads the live object. Rejects with `NotFound` if the key is in neither the source nor the cluster. */
   object(key: string, signal: AbortSignal): Promise<ObjectDetail>;
   /**
-   * Reads the Pods of a workload or hook with the viewer's permissions. Rejects with `Forbidden` if they are
+   * Reads the Pods of a workload or hook with the viewer's permissions. Rejects with `Forbidden` if those permissions are
    * insufficient.
    */
   pods(key: string, viewer: Viewer): Promise<WorkloadPods>;

@@ -7,7 +7,7 @@ import type { ErrorView } from "./message-types.ts";
 import { acceptsGzip } from "./pages.ts";
 
 const pack = promisify(gzip);
-/** Smaller responses are not worth compressing. */
+/** Responses smaller than this are not worth compressing. */
 const WORTH_PACKING = 2_000;
 const MAX_MESSAGE = 2_000;
 

@@ -73,7 +73,7 @@ function asViewer(path: string, read: (query: RouteRequest["query"], viewer: Vie
     const { query, signal } = request;
     const token = bearerToken(request.header("authorization"));
     if (token === undefined) return errorAnswer(401, "Pods, Events and logs are read with your own RBAC permissions.");
-    // `Forbidden` refers to the viewer's permissions here, so it is passed on as 403.
+    // Map `Forbidden` to 403, because on this route it is the user, not the daemon, who lacks the permission.
     return answering(request, () => read(query, { token, signal }), { Forbidden: 403 });
   };
   return { path: `${API_PATH}${path}`, respond };
@@ -114,7 +114,8 @@ function actionRoute(name: ActionName, actions: DashboardActions): Route {
 const MOVED = "the preview is out of date: nothing was done; review it again";
 
 /**
- * CSRF protection: a form cannot set a header, and a cross-origin script needs a preflight, which is always rejected.
+ * Calls `answer` only if the request has the header `x-keelson-action: 1`. This protects against CSRF: a form cannot set a
+ * header, and a cross-origin script would need a CORS preflight, which the server always rejects.
  */
 function unlessForeign(request: RouteRequest, answer: () => Promise<Reply>): Reply | Promise<Reply> {
   return request.header("x-keelson-action") === "1"

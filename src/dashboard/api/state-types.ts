@@ -31,7 +31,7 @@ export const OBJECT_STATES = [
 /** The object's readiness, as in kstatus. `Unknown` until it has been observed. */
 export type ReadinessView = "Current" | "InProgress" | "Failed" | "Terminating" | "NotFound" | "Unknown";
 
-/** Green, blue, yellow, red, purple or grey. The dashboard also gives each a shape. */
+/** The colour of a state: green, blue, yellow, red, purple or grey, in this order. Each tone also has its own icon shape. */
 export type Tone = "good" | "busy" | "warn" | "bad" | "hold" | "quiet";
 
 /** How a state is shown. */

@@ -47,7 +47,7 @@ const ADDON_STATES: Readonly<Record<string, Appearance>> = {
   ready: READINESS.Current,
 } satisfies Record<AddonStatusView["state"], Appearance>;
 
-/** Labels for the stages whose capitalised name would be unclear to users. */
+/** Labels for some add-on stages. Other stages use their capitalised name, which would be unclear for these. */
 const STAGE_LABELS: Readonly<Record<string, string>> = {
   "control-error": "Failed",
   "rolled-back": "Rolled back",
@@ -59,8 +59,8 @@ type AddonFacts = Pick<AddonStatusView, "state" | "stage" | "held"> &
   Partial<Pick<AddonStatusView, "objects" | "converged" | "ready">>;
 
 /**
- * The label is the add-on's stage, or its state if the stage is `current`. The colour always follows the state. Unknown
- * states and stages, from a newer release, are shown verbatim.
+ * The label and colour of an add-on. The label shows its stage, or its state if the stage is `current`. The colour always
+ * follows the state. Unknown states and stages, from a newer release, are shown verbatim.
  */
 export function appearanceOfAddon({
   state,
@@ -93,7 +93,7 @@ export function shortVersion({
   return objects === 0 ? "" : (version ?? (revision === undefined ? "" : `revision ${revision}`));
 }
 
-/** `coredns 1.46.2 (app 1.13.1)` */
+/** Formats a chart like `coredns 1.46.2 (app 1.13.1)`. */
 export function describeChart({ name, version, appVersion }: ChartView): string {
   return `${name} ${version}${appVersion === undefined ? "" : ` (app ${appVersion})`}`;
 }

@@ -39,7 +39,8 @@ export interface DashboardAddress {
 export async function startProxy(forwarded: Forwarded, options: ProxyOptions): Promise<DashboardAddress> {
   const { context, token, signal } = options;
   const page = context === undefined ? "/" : `/?${new URLSearchParams({ context })}`;
-  // Every local process could read a token on the browser's command line, so the browser gets a single-use path.
+  // Give the browser a single-use sign-in path instead of the token itself, because every local process can read the
+  // browser's command line.
   let once = token === undefined ? undefined : `/sign-in/${randomBytes(24).toString("base64url")}`;
   const server = createServer((request, response) => {
     if (once === undefined || request.url !== once) return pass(request, response, forwarded);

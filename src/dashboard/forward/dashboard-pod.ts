@@ -11,8 +11,8 @@ export interface DashboardPod {
 }
 
 /**
- * Returns the Pod of the first leader (`HOST_…`) that runs in one of `pods`, with the port and scheme of its readiness
- * probe. Returns undefined if all leaders run outside the cluster. Pure.
+ * Finds the first of `leaders` (instance names such as `HOST_…`) that runs in one of `pods`. Returns that Pod, with the
+ * port and scheme of its readiness probe. Returns undefined if all leaders run outside the cluster. Pure.
  */
 export function dashboardPod(pods: readonly KubeObject[], leaders: readonly string[]): DashboardPod | undefined {
   const hosts = [...new Set(leaders.map(hostOf))];
@@ -26,9 +26,9 @@ export function dashboardPod(pods: readonly KubeObject[], leaders: readonly stri
 }
 
 /**
- * Describes how to reach the dashboard of a leader that runs outside a Pod: by its URL, or through an SSH tunnel if it
- * listens on another host's loopback. `address` is the dashboard's URL on the leader's host; older releases do not report
- * it. Pure.
+ * Returns instructions for reaching the dashboard of a leader that does not run in a Pod. They give the URL, or an SSH
+ * tunnel command if the dashboard listens on another host's loopback. `address` is the dashboard's URL on the leader's
+ * host; it is undefined for older releases, which do not report it. Pure.
  */
 export function directionsTo(
   leader: string,

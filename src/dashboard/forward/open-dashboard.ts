@@ -64,7 +64,8 @@ export async function openDashboard(settings: Settings, options: OpenDashboardOp
 }
 
 /**
- * Returns the add-on leader and then the SR-IOV leader, or only the latter if `isSriov` is set.
+ * Returns the instance names of the add-on leader and the SR-IOV leader, in that order. With `isSriov`, returns only the
+ * SR-IOV leader.
  *
  * @throws KeelsonError NotFound if there is no leader
  */
@@ -77,7 +78,7 @@ async function findLeaders(
   const lease = kubeLease({ client, clock: systemClock, namespace, name: SRIOV_LEASE });
   const answers = await Promise.allSettled([
     isSriov ? undefined : readStatus(client, settings, io).then(({ instance }) => instance),
-    // Named sets exist only for add-ons.
+    // Skip the SR-IOV leader if a named set is selected, because only add-ons have named sets.
     settings.set === "" ? lease.get(io.signal).then((held) => held?.holderIdentity) : undefined,
   ]);
   const leaders = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value ?? ""] : []));
@@ -98,7 +99,10 @@ async function keelsonPods(client: KubeClient, signal: AbortSignal): Promise<rea
   return pods;
 }
 
-/** Passes only the flags that select a kubeconfig entry, so that credentials never appear on a command line. */
+/**
+ * The flags to pass to kubectl. Includes only those that select a kubeconfig entry, so that credentials never appear on a
+ * command line.
+ */
 function flagsOf({ kubeconfig, context, cluster, user }: KubeconfigFlags): readonly string[] {
   const flags = Object.entries({ kubeconfig, context, cluster, user });
   return flags.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]));

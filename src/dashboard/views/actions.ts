@@ -141,7 +141,7 @@ export class DashboardControls implements DashboardActions {
   }
 
   /**
-   * Writes a journal entry, but only on the leader. Most actions need no entry from here, because the leader already
+   * Writes a journal entry if this instance is the leader. Most actions do not call this method, because the leader already
    * records the requests that it reads from the control ConfigMap.
    */
   #journal(action: string, cause: string, at: number): void {

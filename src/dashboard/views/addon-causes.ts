@@ -55,7 +55,8 @@ function errors(input: CauseInput): readonly Cause[] {
   const isOfHook = (message: string): boolean =>
     hooks.some(({ failure }) => failure && message.includes(failure.slice(0, 200)));
   const problems = own.problems.filter(({ file }) => file !== "");
-  // Fall back to the add-on's message: an error in an override is listed under the override's file, not the add-on's.
+  // If a failed add-on lists no problems, use its status message. This happens for an error in an override, which is listed
+  // under the override's file instead of under the add-on.
   const found = problems.length === 0 && addon.stage === "failed" ? [{ message: addon.message ?? "" }] : problems;
   const isPackage = addon.kind === "package";
   const running = isPackage ? stillRunning(addon, "The last good render") : "Its valid documents are still applied.";
@@ -72,8 +73,8 @@ function errors(input: CauseInput): readonly Cause[] {
 }
 
 /**
- * A sentence about which version runs. For an add-on without objects, it says only that Keelson has not applied it, because
- * the tool that Keelson takes over from may have installed the add-on.
+ * A sentence that says which version is still running. If the add-on has no objects, the sentence says only that Keelson
+ * has not applied it. The add-on may be running anyway, installed by the tool that Keelson is taking over from.
  */
 function stillRunning({ objects }: AddonStatus, version: string): string {
   return objects === 0 ? "Keelson has not applied it." : `${version} still runs.`;

@@ -59,7 +59,8 @@ function previewOf(
   details: AddonDetails,
   { stage = "current" }: AddonStatus,
 ): Pick<AddonDetail, "values" | "pending" | "leftOut"> {
-  // A `lagging` source is older or unreadable and will not be applied, so it has no pending changes.
+  // Show no pending changes in the stage `lagging` either: this node's files are older or unreadable, and will not be
+  // applied.
   const [values, pending] = [details.values(), stage === "current" || stage === "lagging" ? [] : details.pending()];
   return {
     ...(values && {

@@ -1,4 +1,5 @@
-// Converts the add-ons of a status for the UI. Their states come from the status, so they match `keelson status`.
+// Converts the add-ons in a status report to their UI views. States are copied from the report, so they match `keelson
+// status`.
 import type { AddonStatus, AddonView, FileStatus, StatusReport } from "../../controllers/addon/index.ts";
 import { byUrgency } from "../../controllers/addon/index.ts";
 import { compareText } from "../../object/index.ts";
@@ -21,7 +22,7 @@ export interface AddonsInput extends Pick<AddonView, "details"> {
 
 /** The readiness states, from worst to best. */
 const READINESS: readonly ReadinessView[] = ["Failed", "NotFound", "Terminating", "InProgress", "Unknown", "Current"];
-/** The API's `state` field uses object states, so add-on states are mapped to them. */
+/** Maps add-on states to object states, which the API's `state` field uses. */
 const OBJECT_STATE: Readonly<Record<AddonStatus["state"], ObjectState>> = {
   broken: "failed",
   failed: "failed",
@@ -88,7 +89,7 @@ export function summaryOf(input: Omit<AddonsInput, "rows">): AddonsSummary {
   );
   const troubled = notable.slice(0, MAX_WITH_PROBLEMS).flatMap((status) => {
     const [cause] = causesFor(status, input);
-    // Skip causes that are a single object, because the overview lists those objects separately.
+    // Skip an add-on if its main problem is a single object, because the overview lists those objects separately.
     return cause === undefined || cause.kind === "object" || status.state === "ready" ? [] : [{ status, cause }];
   });
   return { count: all.length, ready: all.filter(({ state }) => state === "ready").length, groups, troubled };

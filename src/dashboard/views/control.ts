@@ -46,7 +46,7 @@ export function pauseOf({ pauses }: ControlView, desired: DesiredObject): PauseV
   return pauses.find(({ target }) => isTargeted(desired, target));
 }
 
-/** Whether a pause of this target covers an object. */
+/** Whether pausing `target` would pause this object. */
 export function isTargeted({ key, origin, manifest }: DesiredObject, target: PauseTargetView): boolean {
   if (target.kind === "addon") return target.addon === addonOf(manifest);
   return target.kind === "file" ? target.file === origin.file : target.key === key;

@@ -67,7 +67,7 @@ export class DashboardHistory {
 
   async diff(query: DiffQuery, signal: AbortSignal): Promise<RevisionDiff> {
     const { changes, ...rest } = await readRevisionDiff(this.ports(signal), query);
-    // A user who confirms a rollback must see every deletion.
+    // Truncate the list, but keep every deletion in a rollback preview: the user must see them all before confirming.
     const shown = changes.filter(
       ({ action }, at) => at < MAX_OBJECTS || (query.isRollback === true && action === "removed"),
     );
@@ -82,8 +82,8 @@ export class DashboardHistory {
   }
 
   /**
-   * Returns the cached details of the newest revision. If they are not cached, returns only the number, fetches them
-   * and calls `onKnown`. Sends no request if `revision` is undefined.
+   * Returns the details of the newest revision from the cache. On a cache miss, returns only the revision number, fetches
+   * the details in the background and then calls `onKnown`. Sends no request if `revision` is undefined.
    */
   newest(revision: number | undefined, onKnown: () => void): Overviewed | undefined {
     if (revision === undefined) return undefined;

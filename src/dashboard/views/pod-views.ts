@@ -37,7 +37,7 @@ export function projectPod(pod: KubeObject): ProjectedPod {
   };
 }
 
-/** Converts an Event of core/v1 or events.k8s.io/v1. The latter keeps its count in `series`. Pure. */
+/** Converts a core/v1 or events.k8s.io/v1 Event for the UI. In events.k8s.io/v1, the count is in `series`. Pure. */
 export function eventView(event: KubeObject): EventView {
   const series = fieldOf(event, "series");
   const { kind, name } = subjectOf(event);

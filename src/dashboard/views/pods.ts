@@ -43,7 +43,8 @@ export async function readPods(
     orNote("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
     worst === undefined ? undefined : orNote("log", readLog(client, worst, { signal, isHook })),
   ]);
-  // Pass only the evidence that `nextEvidence` asks for, so that the explanation does not state the cause twice.
+  // Give `whyUnready` only the evidence that `nextEvidence` asks for. With both Events and the log, it could state the
+  // cause twice.
   const next = nextEvidence({ workload, pods })?.kind;
   const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
   const why = whyUnready({ workload, pods, ...more });
@@ -65,8 +66,8 @@ function byUrgency({ view: a }: ProjectedPod, { view: b }: ProjectedPod): number
 }
 
 /**
- * The Events of the Pod and the workload, newest first. If a Deployment has no Pod, includes the Events of its newest
- * ReplicaSet, which explain why.
+ * The Events of the Pod and the workload, newest first. If a Deployment has no Pod, also reads the Events of its newest
+ * ReplicaSet, which explain why no Pod was created.
  */
 async function readEvents(
   client: KubeClient,
@@ -99,7 +100,8 @@ async function readLog(
   { pod, view, problem }: ProjectedPod,
   { signal, isHook }: { readonly signal: AbortSignal; readonly isHook: boolean },
 ): Promise<LogView | undefined> {
-  // Show a hook's log even if the hook is still running or has succeeded.
+  // For a hook, default to the first container, so that its log is shown even if the hook is still running or has
+  // succeeded.
   const first = isHook ? fieldOf([fieldOf(pod.spec, "containers")].flat()[0], "name") : undefined;
   const { name: container = first, isPrevious = false } = problem?.container ?? {};
   if (typeof container !== "string") return undefined;
@@ -107,7 +109,7 @@ async function readLog(
     const text = await readLogEnd(client, { pod, container, isPrevious, lines: LOG_LINES, signal });
     return { pod: view.name, container, isPrevious, text };
   } catch (error) {
-    // The node has already removed this container and its log, which is not worth reporting.
+    // Ignore BadRequest: it means that the node has already removed this container and its log.
     if (isKeelsonError(error, "BadRequest")) return undefined;
     throw error;
   }

@@ -32,8 +32,8 @@ export function refusal(refused: string): Preview {
 }
 
 /**
- * Previews the deletions or CRD changes that a digest confirms. Lists every deletion that the status lists, without further
- * truncation. Pure.
+ * Previews the deletions or CRD changes that confirming `digest` would allow. Shows every deletion that is listed in the
+ * status, without truncating the list any further. Pure.
  */
 export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: string): Preview {
   const { kept, failures, waiting } = engine.status();
@@ -75,7 +75,7 @@ export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: stri
   return { summary, steps, more: unnamed, warnings, reasons: reasonViews(explanation) };
 }
 
-/** The confirmation to store after a user has accepted the preview of a digest. Pure. */
+/** Builds the confirmation to store once a user has accepted the preview. `given` is the confirmed digest. Pure. */
 export function confirmedNow({ engine }: Pick<AddonView, "engine">, given: string): Confirmed {
   const { kept, failures, waiting } = engine.status();
   const [digest, covered] = [shortDigestOf(given), confirmationOf(heldReport(kept, failures, waiting), given)];
@@ -151,8 +151,8 @@ function numberOf({ engine }: Pick<AddonView, "engine">, target: PauseTargetView
 }
 
 /**
- * Builds a preview. Truncates a long list of steps but keeps every deletion, and then lists the deletions of CRDs,
- * Namespaces and volumes first.
+ * Builds a preview. A long list of steps is truncated, but keeps every deletion. In a truncated list, deletions of CRDs,
+ * Namespaces and volumes come first.
  */
 function previewOf(summary: string, steps: readonly PlannedStep[], warnings: readonly string[]): Preview {
   if (steps.length <= MAX_STEPS) return { summary, steps, more: 0, warnings };

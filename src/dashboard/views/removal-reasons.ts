@@ -4,8 +4,8 @@ import type { RemovalReasonView } from "../api/held-types.ts";
 import { shortText } from "./texts.ts";
 
 /**
- * Converts the reasons of an explanation for the UI, with at most `limit` objects per outcome. The text of a warning is
- * never truncated.
+ * Converts the reasons why removed objects are not deleted to their UI views, with at most `limit` objects per outcome. The
+ * text of a warning is never truncated.
  */
 export function reasonViews(
   { reasons }: Explanation,

@@ -32,10 +32,10 @@ export interface DashboardPorts {
   readonly controllers: Overview["controllers"];
   /** The SR-IOV operator's namespace; undefined if this process does not run the operator. */
   readonly sriovNamespace: string | undefined;
-  /** The SR-IOV operator behaves as upstream's builds after 1.6. */
+  /** Whether the SR-IOV operator behaves like upstream operator builds newer than 1.6. */
   readonly isSriovPost16?: boolean;
   readonly version: string;
-  /** `path`, `instance` and `set` are shown before the first status exists. */
+  /** The overview shows `path`, `instance` and `set` from here until the controller has produced its first status. */
   readonly path: string;
   readonly instance: string;
   readonly set: string;

@@ -33,7 +33,7 @@ export class SriovReader {
   status(): Promise<SriovStatusReport> {
     const now = this.#clock.monotonic();
     if (this.#last !== undefined && now - this.#last.at < FRESH_MS) return this.#last.report;
-    // Do not use the first request's signal, because other requests may share this result.
+    // Use a separate timeout instead of the HTTP request's abort signal, because other requests may share this result.
     const signal = AbortSignal.timeout(WITHIN_MS);
     const { namespace, isPost16 } = this.#operator;
     const report = surveyPolicies(this.#client, namespace, { signal, isPost16 }).then(async (survey) =>

@@ -3,12 +3,12 @@ import type { FieldChangeView } from "../api/object-types.ts";
 const MAX_MESSAGE = 500;
 const MAX_VALUE = 400;
 
-/** Truncates a message. An API server error can contain a whole object. */
+/** Truncates a message. This is needed because an API server error can contain a whole object. */
 export function shortText(text: string, limit: number = MAX_MESSAGE): string {
   return text.length > limit ? `${text.slice(0, limit)}… (${text.length} characters)` : text;
 }
 
-/** A value of an object as text of bounded length. */
+/** Formats a field value as text, truncated to `limit` characters. */
 export function valueText(value: unknown, limit: number = MAX_VALUE): string {
   return shortText(typeof value === "string" ? value : (JSON.stringify(value, bigintAsText) ?? ""), limit);
 }

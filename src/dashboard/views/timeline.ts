@@ -21,7 +21,7 @@ export type NewEntry = Omit<TimelineEntry, "id" | "repeated">;
 export class Timeline {
   /** Oldest first. */
   readonly #entries: Set<TimelineEntry> = new Set();
-  /** The newest entry of each object, indexed because the first sync does thousands of lookups. */
+  /** The newest entry of each object. This index keeps lookups fast during the first sync, which does thousands of them. */
   readonly #newest: Map<string | undefined, TimelineEntry> = new Map();
   #bytes = 0;
   #last = 0;
@@ -39,7 +39,7 @@ export class Timeline {
     return numbered;
   }
 
-  /** If `entry` repeats the object's previous entry, removes that one and returns the merged entry. */
+  /** If `entry` repeats the object's previous entry, removes the previous entry and returns the two merged into one. */
   #repetitionOf(entry: NewEntry): TimelineEntry | undefined {
     const before = this.#newest.get(entry.key);
     if (before === undefined || !isRepeated(before, entry)) return undefined;
