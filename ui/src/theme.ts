@@ -1,4 +1,4 @@
-/** `system` follows the operating system's setting. */
+/** The colour theme. `system` follows the operating system's setting. */
 export type Theme = "system" | "light" | "dark";
 
 const KEY = "keelson-theme";

@@ -71,7 +71,7 @@ export function ActionDialog({ request: first }: { readonly request: ActionReque
   );
 }
 
-/** The reason does not affect the preview. Omit it, so that typing does not refetch the preview. */
+/** Removes the `reason` field, which does not affect the preview, so that typing a reason does not refetch the preview. */
 function forPreview(request: ActionRequest): ActionRequest {
   if (request.kind !== "pause" && request.kind !== "rollback") return request;
   const { reason: _reason, ...rest } = request;

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { type Dialog, useStore } from "../store.ts";
 import { Dialog as DialogFrame } from "./dialog.tsx";
 
-/** Asks for a cluster token. It stays in this browser tab and is sent only to Keelson. */
+/** A dialog that asks for a cluster token. The token stays in this browser tab and is sent only to Keelson. */
 export function SignIn({ next }: { readonly next: Dialog | undefined }): JSX.Element {
   const store = useStore();
   const token = useSignal("");

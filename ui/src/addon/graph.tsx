@@ -44,7 +44,10 @@ export function Dependencies({ addon }: { readonly addon: AddonDetail }): JSX.El
   );
 }
 
-/** An edge that skips columns runs in the gap below the row, so that no node hides it. */
+/**
+ * The SVG path of one edge. An edge that skips columns is drawn in the gap below the target's row, so that no node hides
+ * it.
+ */
 function arrow(from: Placed, to: Placed): string {
   const [x1, y1] = [from.column * STEP_X + WIDTH, from.row * STEP_Y + HEIGHT / 2];
   const [x2, y2] = [to.column * STEP_X - 2, to.row * STEP_Y + HEIGHT / 2];

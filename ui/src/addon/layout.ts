@@ -7,8 +7,8 @@ export interface Placed extends DependencyNode {
 }
 
 /**
- * Places each add-on to the right of all its dependencies. If the files contain a dependency cycle, which is an error, one
- * of its edges is ignored.
+ * Places each add-on to the right of all its dependencies. A dependency cycle is an error in the source; to draw it anyway,
+ * one edge of the cycle is ignored.
  */
 export function layOut(nodes: readonly DependencyNode[]): readonly Placed[] {
   const columns = new Map<string, number>();

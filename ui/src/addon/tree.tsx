@@ -9,7 +9,10 @@ import { hrefOf } from "../router.ts";
 
 type Row = AddonDetail["rows"][number];
 
-/** Each expanded workload costs requests, so only the first few unready ones expand automatically. */
+/**
+ * The number of unready workloads that are expanded automatically. It is small, because each expanded workload causes API
+ * requests.
+ */
 const OPENED = 3;
 
 /** An add-on's objects by kind, and below each workload its Pods. */
@@ -114,7 +117,10 @@ export function Hooks({ hooks }: Pick<AddonDetail, "hooks">): JSX.Element | null
   );
 }
 
-/** A collapsible node whose children are mounted, and so fetched, only while it is open. A click overrides `isOpen`. */
+/**
+ * A collapsible tree node. Its children are mounted, and fetch their data, only while it is open. `isOpen` applies until
+ * the user clicks the node.
+ */
 function Branch(props: {
   readonly isOpen: boolean;
   readonly label: ComponentChildren;

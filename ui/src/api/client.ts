@@ -32,8 +32,8 @@ const TOKEN_KEY = "keelson-token";
 const TIMEOUT_MS = 20_000;
 
 /**
- * The daemon's API. The user's token is kept only for this browser tab. It is sent as a bearer token and never as a
- * cookie, so that other sites cannot act as the user.
+ * A client for the daemon's API. The user's token is kept only for this browser tab. The token is sent as a bearer token
+ * and never as a cookie, so that other sites cannot act as the user.
  */
 export class Api {
   get token(): string | undefined {

@@ -26,7 +26,7 @@ export class StreamRefused extends Error {
   override readonly name = "StreamRefused";
 }
 
-/** The server sends data at least every five seconds, so this much silence means that the connection is lost. */
+/** The connection counts as lost after this long without data. The server sends data at least every five seconds. */
 export const SILENCE_MS = 12_000;
 const FIRST_DELAY_MS = 500;
 const LONGEST_DELAY_MS = 10_000;
@@ -51,7 +51,8 @@ export class Connection {
     while (!signal.aborted) {
       const failure = await this.#once(signal);
       if (signal.aborted) return;
-      // The server limits a stream's duration, so a normal end is not a lost connection.
+      // If the stream ended normally, reconnect at once. That is not an outage: the server limits the duration of each
+      // stream.
       if (failure === undefined) continue;
       await this.#pause(failure, signal);
     }

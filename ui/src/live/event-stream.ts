@@ -5,7 +5,7 @@ export interface StreamEvent {
   readonly data: string;
 }
 
-/** Large enough for an event with a whole list of changed rows. */
+/** The limit of the parser's buffer. It is large enough for an event that contains a whole list of changed rows. */
 const MAX_BUFFER = 32 << 20;
 
 /**
@@ -17,7 +17,7 @@ export class EventStreamParser {
   #event = "";
   #data: string[] = [];
 
-  /** The events that `text` completes; comments (heartbeats) yield none. */
+  /** Adds a chunk of text and returns the events that are now complete. Comment lines (heartbeats) produce no event. */
   push(text: string): readonly StreamEvent[] {
     const events: StreamEvent[] = [];
     const lines = (this.#rest + text).split(/\r\n|\n|\r(?!$)/);

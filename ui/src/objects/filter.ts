@@ -5,7 +5,7 @@ import { OBJECT_STATES, type ObjectState } from "../../../src/dashboard/api/stat
 export interface Filter {
   /** Words that must all occur in kind, namespace, name, file or message. */
   readonly text: string;
-  /** `Deployment.apps`. */
+  /** A kind with its group, such as `Deployment.apps`. */
   readonly kind: string;
   readonly namespace: string;
   /** An object state, or one of the special filter values `trouble` and `not-ready`. */

@@ -8,7 +8,7 @@ import { hrefOf } from "../router.ts";
 import { listWindow, rowAfterKey, scrollToRow } from "./window.ts";
 
 const OVERSCAN = 8;
-/** Must match `--row-height` in the style sheet, for wide and narrow screens. */
+/** Row heights in pixels for wide and narrow screens. They must match `--row-height` in the style sheet. */
 const WIDE_ROW = 44;
 const NARROW_ROW = 76;
 const NARROW = "(max-width: 760px)";
@@ -31,7 +31,7 @@ export function ObjectGrid({ rows }: { readonly rows: readonly ObjectRowView[] }
   const at = Math.min(active.value, Math.max(0, rows.length - 1));
   const geometry = { rowHeight: rowHeight.value, scrollTop: scrollTop.value, viewport: viewport.value };
   const shown = listWindow({ ...geometry, rows: rows.length, overscan: OVERSCAN });
-  // Set through the style object, because the content security policy forbids style attributes.
+  // Set the height and offset through `element.style`, because the content security policy forbids style attributes.
   useLayoutEffect(() => {
     if (canvas.current !== null) canvas.current.style.height = `${shown.height}px`;
     if (slice.current !== null) slice.current.style.transform = `translateY(${shown.offset}px)`;

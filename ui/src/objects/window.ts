@@ -20,7 +20,10 @@ export interface ListGeometry {
   readonly overscan: number;
 }
 
-/** The window of a list with fixed-height rows. It has at most the visible rows plus twice the overscan. */
+/**
+ * Computes which rows of a list to render. All rows have the same height. The result covers at most the visible rows, plus
+ * `overscan` rows on each side.
+ */
 export function listWindow({ rows, rowHeight, scrollTop, viewport, overscan }: ListGeometry): ListWindow {
   const height = rows * rowHeight;
   const top = Math.max(0, Math.min(scrollTop, Math.max(0, height - viewport)));

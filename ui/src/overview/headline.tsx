@@ -83,8 +83,8 @@ const DECLARED: readonly Part[] = [
 const HEALTHY: readonly Part[] = [["notReady", "warn", "not ready", "not-ready"]];
 
 /**
- * One boolean field of the status, with its object counts. The field can be false although every object is counted, for
- * example while an add-on's new version fails or waits.
+ * Shows "In sync" or "Healthy", with object counts. `isTrue` can be false even if `number` includes every object, for
+ * example while an add-on's new version is failing or waiting.
  */
 function Fact(props: {
   readonly label: string;

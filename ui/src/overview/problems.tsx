@@ -14,7 +14,10 @@ import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 import { HeldPrunes } from "./held-prunes.tsx";
 
-/** The overview fetches the cause of the problem for this many workloads. Other workloads show the cause on their own page. */
+/**
+ * The maximum number of unready workloads for which the overview fetches the cause. For the others, the cause is shown only
+ * on the workload's own page.
+ */
 const ASKED = 5;
 const AGAIN_MS = 30_000;
 const SHOWN = 100;

@@ -23,7 +23,7 @@ import { KeptLogs } from "./pods.tsx";
 
 const MAX_FILES = 500;
 
-/** The page of one add-on: its state and the cause, its versions, and its objects. */
+/** The page of one add-on: its state, the causes of any problems, its versions and its objects. */
 export function AddonPage(): JSX.Element {
   const store = useStore();
   const name = store.route.value.params.get("name") ?? "";
@@ -113,7 +113,7 @@ const PENDING: Readonly<Record<string, string>> = {
 function Versions({ addon }: { readonly addon: AddonDetail }): JSX.Element {
   const { status, source, hooks } = addon;
   const { stage = "current", revision, nextChart, objects } = status;
-  // Post hooks run after the new version has become active.
+  // If a post hook has started, the new version is already active, because post hooks run only after it is applied.
   const isApplied = hooks.some(({ event, state }) => event.startsWith("post-") && state !== "idle");
   const why = isApplied && nextChart === undefined && revision === undefined ? undefined : PENDING[stage];
   const next = nextChart ?? (objects === 0 ? status.chart : undefined);

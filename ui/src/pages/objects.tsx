@@ -123,7 +123,7 @@ function Filters(props: {
   );
 }
 
-/** The slash key focuses the search box from anywhere on the page. */
+/** The search box. Pressing `/` anywhere on the page focuses it. */
 function SearchBox({ text, onText }: { readonly text: string; readonly onText: (text: string) => void }): JSX.Element {
   const input = useRef<HTMLInputElement>(null);
   useEffect(() => {

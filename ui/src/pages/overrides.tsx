@@ -4,7 +4,10 @@ import { block, oneLine } from "../format.ts";
 import { Panel } from "../parts/panel.tsx";
 import { Path } from "../parts/path.tsx";
 
-/** The overridden fields of an object, each with the add-on's value and the override's, and their files. */
+/**
+ * A table of an object's overridden fields. Shows the add-on's value and the override's value, and the file that each comes
+ * from.
+ */
 export function Overrides({ detail }: { readonly detail: ObjectDetail }): JSX.Element | null {
   const { manifest, overridden = [] } = detail;
   if (manifest === undefined || overridden.length === 0) return null;

@@ -30,7 +30,7 @@ function OverviewOf({ overview }: { readonly overview: Overview }): JSX.Element 
   return (
     <>
       <Headline overview={overview} />
-      {/* An automatic rollback is listed with the add-ons that need attention. */}
+      {/* Show no banner for an automatic rollback, because it is listed with the add-ons that need attention. */}
       <HoldBanners {...overview} pins={overview.pins?.filter(({ automatic }) => !automatic) ?? []} />
       <div class="columns">
         <div class="column">

@@ -8,7 +8,9 @@ import { Status } from "../parts/status.tsx";
 import { Ago } from "../parts/time.tsx";
 import { useStore } from "../store.ts";
 
-/** The polling interval while Pods are shown. The daemon sends no events for Pod changes. */
+/**
+ * The interval at which displayed Pods are refetched. Polling is needed because the daemon sends no events for Pod changes.
+ */
 const AGAIN_MS = 15_000;
 
 /** Diagnostics for a workload: its Pods, their Events, and a container's last log lines. */

@@ -3,7 +3,10 @@ import type { FieldChangeView } from "../../../src/dashboard/api/object-types.ts
 import { oneLine } from "../format.ts";
 import { Path } from "./path.tsx";
 
-/** Field changes, with the old value above the new one. Plus and minus signs repeat what the colours show. */
+/**
+ * Field changes, with the old value above the new one. Minus and plus signs mark them too, so that colour is not the only
+ * cue.
+ */
 export function Changes({
   changes,
   limit = 20,

@@ -11,8 +11,8 @@ const TONES: Readonly<Record<RemovalReasonView["outcomes"][number]["outcome"], T
 };
 
 /**
- * Why removed objects are not deleted: each reason once, with its objects below it. A confirmation dialog sets
- * `isConfirming`.
+ * Lists why removed objects are not deleted. Each reason appears once, with its objects below it. Set `isConfirming` in a
+ * confirmation dialog, to label the objects that will be deleted and to omit links.
  */
 export function RemovalReasons({
   reasons,

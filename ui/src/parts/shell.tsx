@@ -66,7 +66,7 @@ function BrandState(props: { readonly phase: keyof typeof PHASES; readonly set: 
   );
 }
 
-/** The cluster's name is on every page, so that users do not act on the wrong cluster. */
+/** Shows the cluster's name. It appears on every page, so that users do not act on the wrong cluster. */
 function Cluster(): JSX.Element | null {
   const cluster = useStore().cluster.value;
   if (cluster === undefined) return null;
@@ -159,7 +159,7 @@ function ThemeChoice(): JSX.Element {
   );
 }
 
-/** Warns that the data may be out of date, and since when. */
+/** A banner that warns that the data may be out of date, and says since when. */
 function ConnectionBanner(): JSX.Element {
   const store = useStore();
   const state = store.connection.value;
