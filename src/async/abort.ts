@@ -12,7 +12,8 @@ export function throwIfAborted(signal: AbortSignal | undefined): void {
 }
 
 /**
- * A new AbortController that also aborts when `parent` does. `unlink` removes the listener from a long-lived parent.
+ * Creates an AbortController that also aborts when `parent` does. Call `unlink` afterwards, so that a long-lived `parent`
+ * does not keep the listener.
  */
 export function linkedController(parent: AbortSignal | undefined): {
   readonly controller: AbortController;
@@ -26,7 +27,7 @@ export function linkedController(parent: AbortSignal | undefined): {
   return { controller, unlink: () => parent.removeEventListener("abort", onAbort) };
 }
 
-/** setTimeout takes a 31-bit delay; a longer one would fire immediately. */
+/** The longest delay that setTimeout supports (31 bits). With a longer delay, the timer would fire immediately. */
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
 /**

@@ -8,7 +8,7 @@ export interface BackoffOptions {
   readonly maxMs: number;
   /** Growth per step; default 2. */
   readonly factor?: number;
-  /** Random fraction of the delay, 0 to 1: the delay is in [d × (1 − jitter), d]; default 0.2. */
+  /** The largest fraction, from 0 to 1, by which a delay is randomly shortened; default 0.2. */
   readonly jitter?: number;
 }
 

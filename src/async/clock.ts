@@ -40,8 +40,9 @@ export const systemClock: Clock = {
 };
 
 /**
- * setTimeout counts whole milliseconds from the event loop's cached time, so it can fire a few milliseconds early. A
- * caller that then finds nothing due would wait forever, so this timer waits again for the remainder.
+ * Starts a timer that never fires early. setTimeout can fire a few milliseconds early, because it counts whole milliseconds
+ * from the event loop's cached time. The caller could then find that its work is not due yet, and wait forever. So this
+ * function waits again for the remaining time.
  */
 function startTimer(ms: number, callback: () => void): () => void {
   const due = performance.now() + ms;

@@ -3,7 +3,7 @@
  *
  * Time and randomness are injected as a {@link Clock}, so that higher layers can be tested without waiting.
  *
- * It knows nothing about Kubernetes, and leaves no timers running after an AbortSignal has fired.
+ * This folder knows nothing about Kubernetes, and leaves no timers running after an AbortSignal has fired.
  */
 
 export { abortError, fired, linkedController, throwIfAborted, waitFor, withTimeout } from "./abort.ts";

@@ -5,14 +5,14 @@ interface Flight<T> {
   readonly result: Promise<T>;
   /** Start time, in monotonic milliseconds. */
   readonly at: number;
-  /** The signal of the caller that started it. */
+  /** The abort signal of the caller that started the call. */
   readonly signal: AbortSignal;
   isDone: boolean;
 }
 
 /**
- * Callers with the same key share one call while it runs, and its result for up to `keepMs` after its start. If the
- * call was aborted, the next caller starts a new one.
+ * Lets callers with the same key share one running call. Its result is also reused until `keepMs` after the call started.
+ * If the call was aborted, the next caller starts a new one.
  */
 export class Singleflight<T> {
   readonly #clock: Clock;

@@ -2,7 +2,7 @@ import type { Clock } from "./clock.ts";
 
 /** The heartbeat of one loop. Cheap enough to call on every iteration. */
 export interface Heartbeat {
-  /** Sets a deadline for the current activity, after which the loop counts as stuck. Replaces the previous one. */
+  /** Sets a deadline for the current activity, replacing any earlier deadline. A loop that misses it counts as stuck. */
   expect(doing: string, withinMs: number): void;
   /** Clears the deadline: the loop may wait indefinitely. */
   rest(doing: string): void;
@@ -15,7 +15,7 @@ export interface Heartbeat {
 /** The combined state of all loops with the same name. */
 export interface LoopState {
   readonly name: string;
-  /** Why it is stuck; undefined if it is healthy. */
+  /** Why the loop is stuck; undefined if it is healthy. */
   readonly stuck: string | undefined;
 }
 

@@ -15,19 +15,19 @@ export interface WorkQueueOptions {
    * block all other work.
    */
   readonly patienceMs?: number;
-  /** Receives the deadline of the oldest running work. */
+  /** The watchdog heartbeat. The queue sets its deadline from the key that has been running the longest. */
   readonly heartbeat?: Heartbeat | undefined;
 }
 
-/** Longer than any step can take, even if all its requests are retried until they time out. */
+/** The watchdog deadline for one key. No step takes this long, even if all its requests are retried until they time out. */
 const WORK_WITHIN_MS = 15 * 60_000;
 
 /** One queued or running key. */
 interface Item {
   readonly key: string;
-  /** Its phase and start time (monotonic) while it runs; undefined while it waits. */
+  /** The key's phase and monotonic start time while it runs; undefined while it waits. */
   running: { readonly phase: number; readonly since: number } | undefined;
-  /** When to process it next (monotonic); undefined if it is running and has not been added again. */
+  /** The monotonic time at which the key is due; undefined if it is running and has not been added again. */
   at: number | undefined;
   /** The phase under which this item is listed in `#ready`. */
   phase: number;
