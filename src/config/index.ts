@@ -5,7 +5,7 @@
  *
  * Invariants: the environment is passed in, never read; an invalid value is an error that names its flag or variable.
  *
- * It only parses settings. The `setup` folder builds clients and sources from them.
+ * This folder only parses settings. The `setup` folder builds clients and sources from them.
  */
 
 export { durationMs, loadSettings } from "./load-settings.ts";

@@ -8,7 +8,7 @@ import { parseDuration } from "./settings-values.ts";
 
 /** The inputs from which settings are read. */
 export interface SettingsSource {
-  /** Settings that this command does not take keep their defaults, even if their variable is set. */
+  /** The command being run. Settings that do not apply to it keep their defaults, even if their variable is set. */
   readonly command: SettingsCommand;
   /** The value of each flag (such as `--interval`), or true for a boolean flag. */
   readonly flags: ReadonlyMap<string, string | true>;
@@ -53,7 +53,7 @@ function readSetting<T>(setting: Setting<T>, source: SettingsSource): T {
 }
 
 /**
- * Removes the surrounding whitespace that unit files and YAML block scalars add. Keeps it if the untrimmed text is an
+ * Trims the whitespace that systemd unit files and YAML block scalars add around a value. Does not trim a value that is an
  * existing path.
  */
 function trimmed(text: string): string {

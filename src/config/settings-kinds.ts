@@ -7,7 +7,9 @@ import * as values from "./settings-values.ts";
 type Kind<T> = Pick<Setting<T>, "parse" | "accepts">;
 
 export const PASS: readonly SettingsCommand[] = ["run", "plan", "apply"];
-/** The commands that take prune settings. `rbac` needs them, because they affect the daemon's permissions. */
+/**
+ * The commands that take prune settings. Includes `rbac`, because these settings affect which permissions the daemon needs.
+ */
 export const PRUNING: readonly SettingsCommand[] = [...PASS, "rbac"];
 export const CLUSTER: readonly SettingsCommand[] = [...PASS, "status", "prune", "history"];
 export const LEADING: readonly SettingsCommand[] = ["run", "apply"];

@@ -20,7 +20,7 @@ export interface KubectlFlagSpec {
   readonly help: string;
   /** Whether the value must not be shown. */
   readonly secret?: boolean;
-  /** Whether it may be given several times. */
+  /** Whether the flag may be repeated. */
   readonly repeated?: boolean;
   readonly set: (flags: KubeconfigFlags, text: string) => Parsed<KubeconfigFlags>;
 }

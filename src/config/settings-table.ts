@@ -53,7 +53,7 @@ export class SettingsTable {
   readonly verifyKeys: Setting<readonly string[]> = VERIFY_KEYS;
   readonly overrides: Setting<readonly string[]> = OVERRIDES;
   readonly environment: Setting<readonly string[] | undefined> = ENVIRONMENT;
-  /** Time from the start of one full pass to the start of the next. At least 1000. */
+  /** Time from the start of one full pass to the start of the next. At least 1000 ms. */
   readonly intervalMs: Setting<number> = {
     flag: "--interval",
     value: "SECONDS",
@@ -123,7 +123,8 @@ export class SettingsTable {
     environment: ["KEELSON_PRUNE_LIMIT"],
     commands: PASS,
     parse: values.parsePruneLimit,
-    // Larger than any real add-on, so it catches unexpectedError mass deletions without affecting normal releases.
+    // This default is larger than any real add-on, so it catches accidental mass deletions without affecting normal
+    // releases.
     default: "250",
     accepts: "a count such as 10, a percentage such as 25%, or off",
     help: "hold the whole prune if it would delete more objects than this",

@@ -26,7 +26,7 @@ export type PruneLimit =
   | { readonly kind: "percent"; readonly percent: number };
 
 const SECONDS = /^\d+(?:\.\d+)?$/;
-/** 24 days, because Node's timers are limited to 31 bits of milliseconds (24.8 days). */
+/** The longest accepted duration: 24 days, because Node.js timers are limited to 31 bits of milliseconds (24.8 days). */
 const MAX_DURATION_MS = 24 * 24 * 3_600_000;
 /** An RFC 1123 label, which Kubernetes requires of names that become part of other names. */
 const DNS_LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
@@ -90,7 +90,10 @@ export function parseSeconds(text: string): Parsed<number> {
   return parseDuration(SECONDS.test(text) ? `${text}s` : text);
 }
 
-/** Parses the time between passes. With 0, kube-addon-manager does not wait; Keelson waits at least one second. */
+/**
+ * Parses the time between passes, with a minimum of one second. Unlike kube-addon-manager, Keelson also waits if the value
+ * is 0.
+ */
 export function parseInterval(text: string): Parsed<number> {
   const parsed = parseSeconds(text.trim());
   return parsed.kind === "ok" ? ok(Math.max(parsed.value, 1000)) : parsed;
@@ -127,13 +130,14 @@ export function parseNamespace(text: string): Parsed<string> {
   return DNS_LABEL.test(text) ? ok(text) : malformed("not a namespace name");
 }
 
-/** The name of a set; it becomes part of object names and of the field manager. */
+/** Accepts a set name. It must be a DNS label, because it becomes part of object names and of the field manager's name. */
 export function parseSetName(text: string): Parsed<string> {
   return DNS_LABEL.test(text) ? ok(text) : malformed("not a DNS label");
 }
 
 /**
- * Parses `lease` or a boolean. kube-addon-manager ran the value as a shell command, so it accepted only `true` and `false`.
+ * Parses the leader election mode: `lease` or a boolean. kube-addon-manager accepted only `true` and `false`, because it
+ * ran the value as a shell command.
  */
 export function parseLeaderElect(text: string): Parsed<LeaderElectMode> {
   if (text === "") return ok("follow");
