@@ -109,7 +109,7 @@ function leaderOf({ leaderElect, set }: Settings): LeaderReport {
   }
 }
 
-/** Counts leadership terms with a listener, so that electors need not know about metrics. */
+/** Adds a listener to `elector` that counts leadership terms, so that electors need not know about metrics. */
 function counted(elector: LeaderElector, name: ControllerName, metrics: Metrics | undefined): LeaderElector {
   elector.onChange(({ kind }) => metrics?.led(name, kind === "leading"));
   metrics?.led(name, elector.state.kind === "leading");

@@ -3,7 +3,7 @@
  *
  * Wires controllers, metrics, dashboard and HTTP server into the long-running process (`keelson run`).
  *
- * It makes no decisions about objects; the engine and the controllers do.
+ * This folder makes no decisions about objects; the engine and the controllers do.
  */
 
 export { run } from "./run.ts";

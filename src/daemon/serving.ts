@@ -58,7 +58,10 @@ export async function serveHealth(
   await new HttpServer({ host, port, routes: healthRoutes(health), log, certificate }).run(signal);
 }
 
-/** The configured certificate files. If there are none, a self-signed certificate, or undefined (plain HTTP) on loopback. */
+/**
+ * Chooses the server's certificate. Uses the configured files if there are any. Otherwise, returns undefined (plain HTTP)
+ * on loopback, and a self-signed certificate on other addresses.
+ */
 function certificateOf({ httpTlsCert, httpTlsKey }: Settings, host: string): CertificateSource | undefined {
   if (httpTlsCert !== undefined && httpTlsKey !== undefined) return new CertificateFiles(httpTlsCert, httpTlsKey);
   if (isLoopbackName(host)) return undefined;

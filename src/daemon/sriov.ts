@@ -84,8 +84,8 @@ export function buildSriov(settings: Settings, shared: SharedPorts): RunnableCon
 }
 
 /**
- * A manager with one leader election for all controllers. This instance never leads while a Pod of the upstream operator
- * would do the same work.
+ * Builds a manager with one leader election for all controllers. This instance never becomes leader while a Pod of the
+ * upstream operator is responsible for the same work.
  */
 function buildManager(settings: Settings, shared: SharedPorts, isRival: (pod: OriginalPod) => boolean): Manager {
   const { client, watchdog, io } = shared;
