@@ -1,7 +1,7 @@
 /**
  * # errors: the error taxonomy
  *
- * Every failure that leaves a folder is a {@link KeelsonError}: a stable `code`, a `disposition` that says who can fix
+ * Every error that one source folder passes to another is a {@link KeelsonError}: a stable `code`, a `disposition` that says who can fix
  * it, the affected object or location, and the cause. Errors from outside (system calls, API responses, library
  * exceptions) are classified once, where they enter.
  *
@@ -9,7 +9,7 @@
  * the command line, which chooses the exit code. A test checks the codes against `docs/reference/errors.md` in both
  * directions.
  *
- * It does not log, retry or print.
+ * This folder does not log, retry or print.
  */
 
 export { assertNever } from "./assert-never.ts";

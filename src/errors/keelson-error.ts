@@ -9,9 +9,9 @@ export interface KeelsonErrorOptions {
   readonly httpStatus?: number;
   /** The `Retry-After` delay, in milliseconds. */
   readonly retryAfterMs?: number;
-  /** The API server's `status.details.causes`: which field, why. */
+  /** The API server's `status.details.causes`, which say which fields were rejected and why. */
   readonly causes?: readonly ErrorCause[];
-  /** Overrides the code's default disposition if the same response has a different meaning for this caller. */
+  /** Overrides the default disposition of the error code. For callers to whom the same response means something different. */
   readonly disposition?: Disposition;
 }
 

@@ -4,7 +4,10 @@ import type { KeelsonError } from "./keelson-error.ts";
 export type Requeue =
   /** Retry with exponential back-off. */
   | { readonly kind: "back-off"; readonly atLeastMs: number }
-  /** Retry when the manifest, kind or live object changes, and periodically, because an admission policy may change. */
+  /**
+   * Retry when the manifest, the kind or the live object changes. Also retry periodically, because an admission policy may
+   * have changed.
+   */
   | { readonly kind: "on-change" }
   /** Read the live object again, then retry immediately. */
   | { readonly kind: "look-again" }
@@ -13,7 +16,7 @@ export type Requeue =
   /** No retry: the work was cancelled. */
   | { readonly kind: "stopped" };
 
-/** Maps an error to its retry policy. The only other place that maps errors to actions chooses the exit code. */
+/** Maps an error to its retry policy. Besides this function, only the command line maps errors to actions (exit codes). */
 export function requeueAfter(error: KeelsonError): Requeue {
   switch (error.code) {
     case "Aborted":
@@ -28,8 +31,9 @@ export function requeueAfter(error: KeelsonError): Requeue {
     case "Refused":
     case "InvalidManifest":
       return { kind: "on-change" };
-    // Includes BadRequest, because a webhook that rejects a request may accept it later. Includes SchemaError, because
-    // the API server needs a moment to load a CRD that changed together with its objects.
+    // Retry all other errors with back-off. This includes BadRequest, because a webhook that rejects a request may accept
+    // it later. It also includes SchemaError, because the API server needs a moment to load a CRD that changed together
+    // with its objects.
     default:
       return { kind: "back-off", atLeastMs: error.retryAfterMs ?? 0 };
   }
