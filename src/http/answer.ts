@@ -10,7 +10,7 @@ import { send, sendStream, writeHead } from "./respond.ts";
 import type { Reply, Route, RouteMethod, RouteRequest } from "./route.ts";
 import type { Router } from "./router.ts";
 
-/** Options of an {@link RequestHandler}. Durations are in milliseconds. */
+/** Options of a {@link RequestHandler}. Durations are in milliseconds. */
 export interface AnswerOptions {
   readonly router: Router;
   readonly access: AccessControl;
@@ -108,7 +108,8 @@ export class RequestHandler {
     writeHead(request, response, what.reply);
     if (request.method === "HEAD") return void response.end();
     this.#streams += 1;
-    // Permissions can be revoked, so streams are limited in time and a reconnecting client is authorized again.
+    // Limit the stream's duration, so that the client has to reconnect and is authorized again. Its permissions may have
+    // been revoked.
     const signal = withTimeout(what.gone, maxStreamMs);
     try {
       request.socket.setTimeout(0);

@@ -6,11 +6,18 @@ import { type KeyPair, selfSigned } from "./self-signed.ts";
 
 /** Where a server's certificate comes from. */
 export interface CertificateSource {
-  /** The current certificate; the same object until it changes. @throws KeelsonError Unreadable if there is none */
+  /**
+   * The current certificate. Returns the same object until the certificate changes.
+   *
+   * @throws KeelsonError Unreadable if there is no certificate
+   */
   current(): KeyPair;
 }
 
-/** Certificate files that another process renews. They are reread on every call, and used if certificate and key match. */
+/**
+ * A certificate from files that another process renews. The files are reread on every call, and used only if the
+ * certificate matches the key.
+ */
 export class CertificateFiles implements CertificateSource {
   readonly #certFile: string;
   readonly #keyFile: string;

@@ -33,7 +33,7 @@ export class Connections {
     });
   }
 
-  /** Marks this connection, given as its TCP or TLS socket, as busy until the returned function is called. */
+  /** Marks a connection as busy until the returned function is called. `socket` may be the connection's TCP or TLS socket. */
   answering(socket: Socket): () => void {
     const connection = this.#open.get(peerOf(socket));
     if (connection === undefined) return () => {};

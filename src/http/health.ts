@@ -17,15 +17,15 @@ export interface HealthSource {
   loops(): readonly HealthComponent[];
 }
 
-/** Always passes: any response proves that the event loop is running. */
+/** A check that always passes. Any response at all proves that the event loop is running. */
 const PING: HealthComponent = { name: "ping", ok: true, message: "answers" };
 
 /**
  * `/livez` and `/readyz`, modelled on the API server's: 200 and `ok`, or 503 and the list of checks. `?verbose` always
  * lists them, `?exclude=NAME` skips one, and each is also served at `/livez/NAME` and `/readyz/NAME`.
  *
- * They need no authentication. Unless the server is bound to loopback, messages are withheld because they name hosts,
- * files and users.
+ * These routes need no authentication. Unless the server is bound to loopback, the checks' messages are withheld because
+ * they name hosts, files and users.
  */
 export function healthRoutes(source: HealthSource): readonly Route[] {
   return [
@@ -64,7 +64,7 @@ function reportOne(name: string, checks: readonly HealthComponent[], { path, que
   return { status, body: check.ok && !query.has("verbose") ? "ok" : `${lineOf(check, user)}\n` };
 }
 
-/** An empty `user` is an anonymous caller, who does not get the message. */
+/** Formats the result of one check. Omits the check's message if `user` is empty, which means an anonymous caller. */
 function lineOf({ name, ok, message }: HealthComponent, user: string): string {
   const reported = user === "" ? "" : `: ${message}`;
   return ok ? `[+]${name} ok${reported}` : `[-]${name} failed${user === "" ? ": reason withheld" : reported}`;

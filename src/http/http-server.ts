@@ -38,7 +38,9 @@ export interface HttpServerOptions {
 const CLIENT_TIMEOUT_MS = 5000;
 /** Retry interval for a busy port. The previous instance may still be shutting down. */
 const RETRY_MS = 5000;
-/** Reload interval for the certificate. File notifications are unreliable on volumes. */
+/**
+ * The interval at which the certificate is reloaded. The server polls because file notifications are unreliable on volumes.
+ */
 const CERTIFICATE_MS = 10_000;
 const MAX_CONNECTIONS = 64;
 const MAX_HEADER_BYTES = 8 * 1024;

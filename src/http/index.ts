@@ -8,7 +8,7 @@
  * cannot make a browser perform actions here. Except on loopback, every route that is not `open` needs authorization. A
  * route's exceptions are only logged, never sent. Shutdown closes all connections immediately.
  *
- * It does not decide health or permissions: {@link HealthSource} and {@link AccessControl} do.
+ * The server does not decide health or permissions: {@link HealthSource} and {@link AccessControl} do.
  */
 export type { AccessControl, Caller, Permit } from "./access.ts";
 export { bearerToken } from "./bearer-token.ts";

@@ -29,7 +29,7 @@ function drained(response: ServerResponse, signal: AbortSignal, stalledMs: numbe
       else resolve();
     };
     response.once("drain", settle);
-    // Closing the response fires the signal.
+    // No "close" listener is needed, because closing the response fires this signal.
     signal.addEventListener("abort", settle, { once: true });
   });
 }

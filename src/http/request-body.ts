@@ -6,7 +6,7 @@ export type BodyResult =
   | { readonly kind: "read"; readonly value: unknown }
   | { readonly kind: "refused"; readonly reply: Reply };
 
-/** Whether the request announces a body. After an unread body, the connection cannot be reused. */
+/** Whether the request's headers announce a body. If a body is left unread, the connection cannot be reused. */
 export function hasBody({ headers }: IncomingMessage): boolean {
   return headers["transfer-encoding"] !== undefined || (headers["content-length"] ?? "0") !== "0";
 }

@@ -16,17 +16,20 @@ export interface ReviewAccessOptions {
   readonly log: Logger;
 }
 
-/** How long to cache a valid token, an allowed request and a denied request, as in controller-runtime's metrics filter. */
+/**
+ * Cache lifetimes for a valid token, an allowed request and a denied request. They match controller-runtime's metrics
+ * filter.
+ */
 const TOKEN_MS = 60_000;
 const ALLOWED_MS = 5 * 60_000;
 const DENIED_MS = 30_000;
 const NO_TOKEN_MS = 10_000;
 const MAX_ENTRIES = 256;
-/** Keeps a client that sends many invalid tokens from flooding the API server through us. */
+/** Rate limit for reviews, so that a client that sends many invalid tokens cannot make Keelson flood the API server. */
 const MAX_REVIEWS_A_SECOND = 20;
 const REVIEW_TIMEOUT_MS = 10_000;
 
-/** `nobody`: the token is invalid. */
+/** The result of a TokenReview. `nobody` means that the token is invalid. */
 type Reviewed = { readonly kind: "user"; readonly user: ReviewedUser } | { readonly kind: "nobody" };
 
 /** Authenticates with a TokenReview, and authorizes with a SubjectAccessReview on the path. */
@@ -34,7 +37,7 @@ export class ReviewAccess implements AccessControl {
   readonly anyone = { name: "" } as const;
   readonly #options: ReviewAccessOptions;
   readonly #changeLog: ChangeLog;
-  /** Keyed by the token's digest, so that no token is stored. */
+  /** Cached TokenReview results. The key is the token's digest, so that no token is stored. */
   readonly #users: BoundedCache<Reviewed>;
   readonly #permissions: BoundedCache<boolean>;
   /** Reviews in flight, shared by identical requests. */
@@ -122,7 +125,7 @@ const UNKNOWN: Reply = {
   body: "the token cannot be verified with the API server\n",
 };
 
-/** The reply names the user, which is safe because only that user receives it. */
+/** The 403 reply. It includes the user's name, which is safe because only that user receives the reply. */
 function forbidden(user: string, asked: { readonly method: RouteMethod; readonly path: string }): Reply {
   const body = `user ${JSON.stringify(user)} may not ${asked.method.toLowerCase()} the path ${JSON.stringify(asked.path)}\n`;
   return { status: 403, body };

@@ -15,13 +15,19 @@ export interface RouteRequest {
   readonly query: URLSearchParams;
   /** A POST's JSON body, at most {@link Route.maxBodyBytes}; undefined if it has none. Untrusted: validate it. */
   readonly body: unknown;
-  /** The authenticated user. Without authentication: `local` on loopback, and "" on open routes elsewhere. */
+  /**
+   * The authenticated user. For an unauthenticated request, `local` if the server listens on loopback, and otherwise ""
+   * (only `open` routes get such requests).
+   */
   readonly user: string;
   /** Fires when the client disconnects or the server stops. */
   readonly signal: AbortSignal;
   /** A header by its name in lower case; several values joined with `, `. */
   header(name: string): string | undefined;
-  /** Whether this user may also make another request, so that a page can enable or disable a button. Cached. */
+  /**
+   * Whether this user is authorized for another method and path. Pages use it to enable or disable buttons. The result is
+   * cached.
+   */
   isAllowed(method: RouteMethod, path: string): Promise<boolean>;
 }
 

@@ -13,7 +13,8 @@ const CONTENT_SECURITY_POLICY = [
 ].join("; ");
 
 /**
- * Sent with every reply. A route may override caching (for content-addressed files), but should not override the rest.
+ * The headers that are sent with every reply. A route may override `cache-control` for content-addressed files, but should
+ * not override the other headers.
  */
 export const SECURITY_HEADERS: Readonly<Record<string, string>> = {
   "cache-control": "no-store",

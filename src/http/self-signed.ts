@@ -56,7 +56,7 @@ const SET = 0x31;
 const CONTEXT = 0x80;
 const CONSTRUCTED = 0x20;
 
-// 1.2.840.10045.4.3.2
+// The OID of this signature algorithm is 1.2.840.10045.4.3.2.
 const ECDSA_WITH_SHA256: Buffer = sequence(
   element(OBJECT_IDENTIFIER, [0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03, 0x02]),
 );
@@ -87,7 +87,8 @@ function alternativeName(name: string): Buffer {
 
 function addressBytes(address: string): readonly number[] {
   if (isIP(address) === 4) return address.split(".").map(Number);
-  // The URL parser writes IPv6 addresses in their shortest form, without dots.
+  // Normalise the IPv6 address with the URL parser, which returns the shortest form and converts any dotted IPv4 part to
+  // hex.
   const [left = "", right] = new URL(`http://[${address}]`).hostname.slice(1, -1).split("::");
   const groupsOf = (text: string): string[] => (text === "" ? [] : text.split(":"));
   const head = groupsOf(left);
