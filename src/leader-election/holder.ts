@@ -1,7 +1,7 @@
 /**
- * Whether this host holds the Lease: the holder is `HOSTNAME`, `HOSTNAME_…` (client-go appends a UUID) or `HOSTNAME.…`
- * (cp-1 is cp-1.example.com). kube-addon-manager compared prefixes, so cp-1 also led when cp-10 held the Lease. Case is
- * ignored, because the kubelet lower-cases the host name for its Node.
+ * Whether this host holds the Lease. The holder must be `HOSTNAME`, `HOSTNAME_…` (client-go appends a UUID) or `HOSTNAME.…`
+ * (such as cp-1.example.com for cp-1). A plain prefix match, as in kube-addon-manager, would make cp-1 lead when cp-10
+ * holds the Lease. Case is ignored, because the kubelet lower-cases the host name for its Node.
  */
 export function isHolder(holderIdentity: string, hostname: string): boolean {
   if (hostname === "" || !holderIdentity.toLowerCase().startsWith(hostname.toLowerCase())) return false;

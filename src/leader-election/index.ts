@@ -1,15 +1,18 @@
 /**
  * # leader-election: which instance may write
  *
- * Three electors implement one interface. {@link LeaseFollower} leads if this host's kube-controller-manager does, or,
- * without a Lease, if this host is provably the only control-plane node. {@link LeaseHolder} holds Keelson's own Lease.
- * {@link alwaysLeader} always leads. {@link runWhileLeading} runs work during each term and aborts it as soon as the
- * loss of leadership is detected.
+ * Three electors implement one interface:
+ * - {@link LeaseFollower} leads if this host's kube-controller-manager is the leader. If there is no Lease, it leads only
+ *   if this host is provably the only control-plane node.
+ * - {@link LeaseHolder} leads while it holds Keelson's own Lease.
+ * - {@link alwaysLeader} always leads.
+ *
+ * {@link runWhileLeading} runs work during each term and aborts it as soon as the loss of leadership is detected.
  *
  * Invariants: an instance gives up leadership before another can acquire it. No decision depends on the wall clock. The
  * work of two terms never overlaps. The Lease is released only after the work has ended.
  *
- * It does not know what the work is, and does not coordinate instances that run with leader election disabled.
+ * This folder does not know what the work is, and does not coordinate instances that run with leader election disabled.
  */
 export { alwaysLeader } from "./always.ts";
 export { isHolder } from "./holder.ts";

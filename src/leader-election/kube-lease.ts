@@ -11,7 +11,7 @@ import {
   type StoredLease,
 } from "./lease.ts";
 
-/** Served by every API server since 1.14, so that an election needs no discovery. */
+/** The Lease resource. Every API server since 1.14 serves it, so leader election needs no API discovery. */
 const LEASES = defineResource("coordination.k8s.io/v1", "Lease", "leases");
 
 /** Identifies a Lease in a cluster. */
@@ -74,7 +74,10 @@ export function kubeLease(options: KubeLeaseOptions): LeaseStore & LeaseWatch {
   };
 }
 
-/** Reports the Lease once per list, on "synced", because a relist emits no event for an unchanged object. */
+/**
+ * Converts a reflector event to a Lease event. After a list, the Lease is reported on "synced" instead of on its "upsert",
+ * because a relist emits no "upsert" for an unchanged object.
+ */
 function leaseEvent(
   event: ReflectorEvent<StoredLease>,
   current: () => StoredLease | undefined,
@@ -95,7 +98,7 @@ function leaseEvent(
 
 function specOf(lease: Lease): Record<string, unknown> {
   return {
-    // The API rejects an empty holder; null removes the field in a patch.
+    // Send null instead of an empty holder, which the API server rejects. In a patch, null removes the field.
     holderIdentity: lease.holderIdentity === "" ? null : lease.holderIdentity,
     leaseDurationSeconds: lease.leaseDurationSeconds,
     acquireTime: lease.acquireTime,

@@ -1,6 +1,6 @@
 /** Whether this instance is the leader. */
 export type LeaderState =
-  /** `term` changes whenever another instance may have led in between. */
+  /** This instance leads. `term` changes whenever another instance may have been the leader since this one last led. */
   | { readonly kind: "leading"; readonly holder: string; readonly term: string }
   /** Another instance leads, or none does. `holder` is undefined if the Lease is missing or has no holder. */
   | { readonly kind: "following"; readonly holder: string | undefined; readonly reason: string }
@@ -11,7 +11,7 @@ export type LeaderState =
 export interface LeaderElector {
   /** Joins the election until `signal` fires, then gives up leadership and resolves. Call it only once. */
   run(signal: AbortSignal): Promise<void>;
-  /** The current state. Expired leadership reads as lost even before any timer has fired. */
+  /** The current state. If leadership has expired, this reports the loss even if no timer has fired yet. */
   readonly state: LeaderState;
   /** Calls `listener` synchronously with each new state. Returns a function that unsubscribes. */
   onChange(listener: (state: LeaderState) => void): () => void;

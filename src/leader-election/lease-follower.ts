@@ -15,9 +15,9 @@ export interface LeaseFollowerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   /**
-   * Returns undefined if this host is provably the only control-plane node, otherwise the reason why not. Called if there
-   * is no Lease, because a single controller manager may run without one, as in k3s. If this option is absent, the host
-   * never leads without a Lease.
+   * Returns undefined if this host is provably the only control-plane node, and otherwise the reason why it may not lead
+   * alone. Called if there is no Lease, because a single controller manager may run without one, as in k3s. If this option
+   * is absent, the host never leads without a Lease.
    */
   readonly obstacleToActingAlone?: (signal: AbortSignal) => Promise<string | undefined>;
   /** The Lease's name in messages; default `kube-system/kube-controller-manager`. */
@@ -25,9 +25,9 @@ export interface LeaseFollowerOptions {
 }
 
 /**
- * If the watch delivers no event for this long, the leader reads the Lease directly; a healthy holder renews every 2 s.
- * Otherwise, with a watch on a dead connection, this instance could keep leading after another controller manager acquires
- * the Lease, which is possible 15 s after the last renewal.
+ * If the watch delivers no event for this long, the leader reads the Lease directly. A healthy holder renews every 2 s, so
+ * silence may mean that the watch's connection is dead. Without the read, this instance could keep leading after another
+ * controller manager has acquired the Lease, which is possible 15 s after the last renewal.
  */
 const SILENCE_MS = 10_000;
 /**
@@ -48,7 +48,8 @@ const NOT_LEADER = "Not the leader: {reason}";
  * holder of an expired Lease still leads. Reconciliation then continues while the controller manager restarts, and
  * there cannot be two leaders because all instances read the same identity.
  *
- * Without a Lease, it leads only if none was seen for 30 s and this host is the only control-plane node.
+ * If the Lease does not exist, this instance leads only after the Lease has been missing for 30 s, and only if this
+ * host is the only control-plane node.
  */
 export class LeaseFollower implements LeaderElector {
   readonly #options: LeaseFollowerOptions;
@@ -58,7 +59,7 @@ export class LeaseFollower implements LeaderElector {
   /** The number of watch events received. */
   #events = 0;
   #nextReadAt = Number.POSITIVE_INFINITY;
-  /** When (monotonic) the Lease was first seen to be missing. */
+  /** The monotonic time at which the Lease was first seen to be missing. */
   #missingSince: number | undefined;
   #cancelRead: () => void = () => {};
 
@@ -69,7 +70,7 @@ export class LeaseFollower implements LeaderElector {
   }
 
   get state(): LeaderState {
-    // Timers fire late in a process that was suspended, so check the clock.
+    // Check the clock instead of relying on the timer, which fires late if the process was suspended.
     this.#stepDownIfOverdue();
     return this.#cell.state;
   }
@@ -98,13 +99,13 @@ export class LeaseFollower implements LeaderElector {
       case "seen":
         this.#missingSince =
           event.lease === undefined ? (this.#missingSince ?? this.#options.clock.monotonic()) : undefined;
-        // A relist that still finds no Lease changes nothing for a host that leads alone.
+        // Update the state, unless the Lease is still missing and this host already leads without one.
         if (event.lease !== undefined || !this.#isAlone) this.#settle(this.#stateOf(event.lease));
         this.#readAt(soon, signal);
         break;
       case "unavailable":
-        // The leader keeps leading for now: the API server may be restarting, and no other host can acquire the Lease
-        // for 15 s. The next direct read decides.
+        // Only a non-leader changes its state here. The leader keeps leading until its next direct read of the Lease,
+        // because the API server may just be restarting, and no other host can acquire the Lease for 15 s.
         if (this.state.kind !== "leading") {
           this.#missingSince = undefined;
           this.#settle(unreadable(this.#name, event.why));
@@ -131,7 +132,7 @@ export class LeaseFollower implements LeaderElector {
     return { kind: "following", holder, reason: `${holder} holds the Lease ${this.#name}` };
   }
 
-  /** Sets the state before logging it, so that the end of a term does not wait for the log. */
+  /** Sets the state and then logs it. In this order, logging cannot delay the end of a leadership term. */
   #settle(state: LeaderState): void {
     this.#cell.set(state);
     if (state.kind === "unknown") {
@@ -162,8 +163,8 @@ export class LeaseFollower implements LeaderElector {
   }
 
   /**
-   * Reads the Lease at `at` (monotonic) unless an event arrives first. If the Lease exists and this instance is on standby,
-   * it relies on the watch and schedules no read.
+   * Schedules a read of the Lease for the monotonic time `at`, unless a watch event arrives first. If the Lease exists and
+   * this instance is on standby, schedules no read and relies on the watch.
    */
   #readAt(at: number, signal: AbortSignal): void {
     this.#cancelRead();
@@ -181,7 +182,7 @@ export class LeaseFollower implements LeaderElector {
     const { clock } = this.#options;
     const events = this.#events;
     const state = await this.#askedState(signal);
-    // A watch event that arrived during the read is newer than the response.
+    // Discard the result if a watch event arrived during the read, because that event is newer.
     if (signal.aborted || events !== this.#events) return;
     this.#settle(state);
     this.#readAt(clock.monotonic() + (state.kind === "unknown" ? SILENCE_MS : IDLE_SILENCE_MS), signal);

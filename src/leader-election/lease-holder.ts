@@ -25,9 +25,12 @@ export interface LeaseHolderOptions {
 export const LEASE_DURATION_MS = 15_000;
 export const RENEW_DEADLINE_MS = 10_000;
 export const RETRY_PERIOD_MS = 2000;
-/** Shorter than the renew deadline, so that a hanging request leaves time for a retry. */
+/** The timeout of one request. It is shorter than the renew deadline, so that a hanging request leaves time for a retry. */
 const REQUEST_TIMEOUT_MS = 4000;
-/** Short, because the release is the last step of a shutdown that must finish within five seconds. */
+/**
+ * The timeout for releasing the Lease. It is short, because this is the last step of a shutdown that must finish within
+ * five seconds.
+ */
 const RELEASE_TIMEOUT_MS = 1000;
 
 /** The Lease as last read, and the local monotonic time at which it last changed. */
@@ -37,10 +40,10 @@ interface Observation {
 }
 
 /**
- * Leads while it holds its own Lease, like client-go's leader election. Timestamps in the Lease are never compared with
- * a local clock. Expiry is measured on the local monotonic clock from the last observed change, so neither clock skew
- * nor a wall clock jump can produce two leaders. A renewal counts from when its request was sent, which is before any
- * other instance can have seen it.
+ * An elector that leads while it holds its own Lease, like client-go's leader election. Timestamps in the Lease are never
+ * compared with a local clock. Expiry is measured on the local monotonic clock from the last observed change, so neither
+ * clock skew nor a wall clock jump can produce two leaders. The leader measures its own deadline from the time at which it
+ * sent the renewal, which is before any other instance can have seen that renewal.
  */
 export class LeaseHolder implements LeaderElector {
   readonly #options: LeaseHolderOptions;
@@ -57,7 +60,7 @@ export class LeaseHolder implements LeaderElector {
   }
 
   get state(): LeaderState {
-    // Timers fire late in a process that was suspended, so check the clock.
+    // Check the clock instead of relying on the timer, which fires late if the process was suspended.
     this.#stepDownIfExpired();
     return this.#cell.state;
   }
@@ -94,8 +97,8 @@ export class LeaseHolder implements LeaderElector {
   }
 
   /**
-   * Acquires or renews the Lease. The leader renews with one request, based on its last write, and reads the Lease only if
-   * it has changed since that write.
+   * Acquires or renews the Lease. The leader normally needs one request: it updates the version that it wrote last, and
+   * reads the Lease only if another client has changed it since then.
    */
   async #acquireOrRenew(limit: AbortSignal): Promise<StoredLease> {
     const known = this.state.kind === "leading" ? this.#observed?.lease : undefined;
@@ -165,7 +168,7 @@ export class LeaseHolder implements LeaderElector {
   }
 
   #onFailure(error: unknown): void {
-    // Another instance was faster. The next attempt reads the new holder.
+    // Ignore these errors: another instance changed the Lease first. The next attempt reads the new holder.
     if (isKeelsonError(error, "Conflict", "AlreadyExists", "NotFound")) return;
     const [lease, why] = [this.#options.name, messageOf(error)];
     const reason = `the Lease ${lease} cannot be read or renewed: ${why}`;
@@ -215,7 +218,8 @@ export class LeaseHolder implements LeaderElector {
     try {
       await store.update(free, held.resourceVersion, limit);
     } catch (error) {
-      // A renewal that the shutdown aborted may still have reached the server.
+      // On a conflict, reread the Lease and retry if we still hold it. Our own last renewal may have reached the server
+      // even though the shutdown aborted it.
       if (!isKeelsonError(error, "Conflict")) throw error;
       const current = await store.get(limit);
       if (current?.holderIdentity === identity) await store.update(free, current.resourceVersion, limit);

@@ -2,7 +2,7 @@
 export interface Lease {
   /** "" if there is no holder. */
   readonly holderIdentity: string;
-  /** How long other candidates wait after the last renewal before they acquire it. */
+  /** How long other candidates wait after the last renewal before they acquire the Lease. */
   readonly leaseDurationSeconds: number;
   /** RFC 3339 with microseconds. Informational only: never compared with a local clock. */
   readonly acquireTime: string;
@@ -29,7 +29,7 @@ export interface LeaseStore {
 
 /** An event from the watch on one Lease. */
 export type LeaseEvent =
-  /** The current state; `lease` is undefined if it does not exist. */
+  /** The Lease's current state; `lease` is undefined if the Lease does not exist. */
   | { readonly kind: "seen"; readonly lease: StoredLease | undefined }
   /** The watch is failing. A "seen" event follows when it recovers. */
   | { readonly kind: "unavailable"; readonly why: string };

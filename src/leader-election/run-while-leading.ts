@@ -11,8 +11,8 @@ export interface LeadingTerm {
   /** Fires only on loss of leadership, including a loss during a graceful shutdown. */
   readonly lost: AbortSignal;
   /**
-   * Throws if leadership is lost. Call it right before a write: after the process was suspended, pending responses are
-   * handled before any timer can fire the signal.
+   * Throws if leadership has been lost. Call it right before a write, because `signal` alone is not enough: when a
+   * suspended process resumes, it handles pending responses before any timer can fire the signal.
    */
   check(): void;
 }
@@ -59,7 +59,7 @@ export async function waitUntilDecided(elector: LeaderElector, signal: AbortSign
   return waitForState(elector, (state) => state.kind !== "unknown", signal);
 }
 
-/** Returns true if the work finished without being aborted. */
+/** Waits for leadership and runs the work for one term. Returns true if the work finished without being aborted. */
 async function runOneTerm(options: RunWhileLeadingOptions, stop: AbortSignal): Promise<boolean> {
   const { elector, work } = options;
   const state = await waitForState(elector, ({ kind }) => kind === "leading", stop);
@@ -79,7 +79,7 @@ async function runOneTerm(options: RunWhileLeadingOptions, stop: AbortSignal): P
     throwIfAborted(lost.signal);
   };
   try {
-    // Leadership may have been lost again since the wait ended.
+    // Check the state again, because leadership may have been lost since the wait ended.
     recheck(elector.state);
     if (controller.signal.aborted) return false;
     await work({ id, signal: controller.signal, lost: lost.signal, check });

@@ -6,8 +6,8 @@ const NODES = defineResource("v1", "Node", "nodes", { namespaced: false });
 const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
 
 /**
- * Returns undefined if this host is provably the only control-plane node, otherwise the reason why not. An empty list
- * proves nothing, because hosted control planes have no control-plane Nodes.
+ * Returns undefined if this host is provably the only control-plane node, and otherwise the reason why that is not proven.
+ * Finding no control-plane Nodes proves nothing, because hosted control planes have none.
  */
 export async function obstacleToSoleControlPlane(
   client: KubeClient,
