@@ -7,7 +7,7 @@
  * Invariants: importing has no side effects (no I/O, environment or timers). Every export is described in
  * `docs/reference/library.md`, whose examples are tested. Anything not exported here may change in any version.
  *
- * It does not include the daemon's status, revisions or settings. For those, run `keelson run`.
+ * The library does not include the daemon's status, revisions or settings. For those, run `keelson run`.
  */
 
 // The embedded API server.
