@@ -2,7 +2,7 @@ import type { LogFields, LogLevel } from "./line.ts";
 import type { Logger } from "./logger.ts";
 import { messageText } from "./text-format.ts";
 
-/** Above this many keys, the oldest is forgotten, and its message would be logged again. */
+/** The maximum number of remembered keys. Beyond it, the oldest key is forgotten, so its message may be logged again. */
 const MAX_KEYS = 10_000;
 
 /** A log message about the state of `key`. */

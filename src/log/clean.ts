@@ -81,7 +81,7 @@ function cleanValue(value: unknown, depth: number): unknown {
 function cleanObject(value: object, depth: number): unknown {
   if (value instanceof Error) return cleanError(value);
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? "invalid date" : value.toISOString();
-  // The depth limit also ends cycles.
+  // Stop at the depth limit, which also prevents endless recursion on circular references.
   if (depth >= MAX_DEPTH) return "…";
   if (value instanceof Map || value instanceof Set) return cleanObject([...value], depth);
   if (!Array.isArray(value)) return cleanEntries(Object.fromEntries(Object.entries(value)), depth + 1);
@@ -89,7 +89,7 @@ function cleanObject(value: object, depth: number): unknown {
   return value.length > MAX_ENTRIES ? [...items, `… (${value.length} items)`] : items;
 }
 
-/** Only internal errors keep their stack trace. */
+/** Converts an error for logging. Only internal errors keep their stack trace. */
 function cleanError(error: Error): unknown {
   const message = cleanText(messageOf(error));
   if (!isKeelsonError(error)) return message;
@@ -109,7 +109,7 @@ function escapeCharacter(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
-/** The first {@link MAX_TEXT} units, without half a surrogate pair at the end. */
+/** The first {@link MAX_TEXT} UTF-16 units of `text`, or one fewer if the cut would split a surrogate pair. */
 function wellFormedPrefix(text: string): string {
   const last = text.charCodeAt(MAX_TEXT - 1);
   return text.slice(0, last >= 0xd800 && last <= 0xdbff ? MAX_TEXT - 1 : MAX_TEXT);

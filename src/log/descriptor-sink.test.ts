@@ -65,7 +65,7 @@ describe("descriptorSink", () => {
   it("does not block on a pipe that is not read: it buffers a burst and drops the rest", async () => {
     const { path, read } = namedPipe();
     const clock = new ManualClock();
-    // Opened in blocking mode, as a shell does. A blocking write would never return.
+    // Open the pipe in blocking mode, as a shell does. If the sink did a blocking write, this test would hang.
     const sink = descriptorSink(openSync(path, "w"), clock);
     const lines = numbered(3_000);
 
@@ -97,7 +97,8 @@ describe("descriptorSink", () => {
   });
 
   it("outlives the reader of its pipe", async () => {
-    // The child writes to its stdout, whose reading end is closed. Its exit code shows that it survived.
+    // The child process writes to its stdout after the test has closed the reading end. Its exit code shows that it
+    // survived.
     const script = `
       const { build } = await import(${JSON.stringify(import.meta.resolve("esbuild"))});
       const { outputFiles } = await build({ entryPoints: [${JSON.stringify(build)}], bundle: true, write: false, format: "esm", platform: "node" });

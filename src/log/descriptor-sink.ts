@@ -89,9 +89,9 @@ class DescriptorSink implements LineSink {
 }
 
 /**
- * Reopens a pipe or terminal in non-blocking mode, independently of other processes that share it. Returns undefined if
- * that is impossible (no /proc, or a socket) or harmful (a file would be overwritten from its start). Node.js already
- * makes sockets on stdout and stderr non-blocking.
+ * Reopens a pipe or terminal in non-blocking mode, without affecting other processes that share it. Returns undefined if
+ * reopening is impossible (no /proc, or a socket) or harmful (a regular file would be overwritten from its start). Sockets
+ * need no reopening: Node.js already makes them non-blocking on stdout and stderr.
  */
 function reopened(descriptor: number): number | undefined {
   try {

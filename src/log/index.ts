@@ -8,7 +8,7 @@
  * are dropped and counted); no control character, escape sequence or credential reaches a line; one call writes one
  * line.
  *
- * It does not decide what to log, except that {@link ChangeLog} suppresses repeated messages.
+ * This folder does not decide what to log, except that {@link ChangeLog} suppresses repeated messages.
  */
 export { ChangeLog, type ChangeReport } from "./change-log.ts";
 export { escapeControls, withoutCredentials } from "./clean.ts";

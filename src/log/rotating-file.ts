@@ -41,12 +41,12 @@ export function rotatingFileSink(options: RotatingFileOptions): LineSink {
 
 class RotatingFile implements LineSink {
   readonly #path: string;
-  /** The file size at which to rotate. */
   readonly #maxBytes: number;
   readonly #files: number;
   readonly #clock: Clock;
   #descriptor: number | undefined;
   #size = 0;
+  /** The file size at which to rotate next. Exceeds `#maxBytes` after a failed rotation. */
   #rotateAt: number;
   #checkedAt = 0;
   #closed = false;
@@ -124,7 +124,7 @@ class RotatingFile implements LineSink {
     try {
       closeSync(descriptor);
     } catch {
-      // The descriptor is unusable even if closing it failed.
+      // Ignore the error: the descriptor is unusable either way.
     }
   }
 }

@@ -9,7 +9,7 @@ export interface LineSink {
   close(): void;
 }
 
-/** Wraps `sink`, so that the first successful write after dropped lines is preceded by `note(count)`. */
+/** Wraps `sink` so that it reports dropped lines. Once writing works again, it first writes the line `note(count)`. */
 export function lossNotingSink(sink: LineSink, note: (lost: number) => string): LineSink {
   let lost = 0;
   return {

@@ -1,6 +1,9 @@
 import type { LogFields, LogLevel } from "./line.ts";
 
-/** kube-addon-manager prints this without the surrounding `== … ==`, and users grep for the exact line. */
+/**
+ * The log message of a standby instance. It is printed without the surrounding `== … ==`, as in kube-addon-manager, because
+ * users grep for the exact line.
+ */
 export const NOT_LEADER_MESSAGE = "Not elected leader, going back to sleep.";
 
 const BARE_MESSAGES: ReadonlySet<string> = new Set([NOT_LEADER_MESSAGE]);
@@ -48,7 +51,10 @@ function formatValue(value: unknown): string {
   return JSON.stringify(value);
 }
 
-/** Cleaning has already escaped control characters, so leave backslashes alone and escape only quotes. */
+/**
+ * Quotes a value, escaping only double quotes. Backslashes are left alone, because cleaning has already used them to escape
+ * control characters.
+ */
 function quote(value: string): string {
   return `"${value.replaceAll('"', '\\"')}"`;
 }
