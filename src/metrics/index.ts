@@ -8,8 +8,8 @@
  * Invariants: collection needs no API requests and no timers. No metric has one series per object, and labels with
  * externally chosen values have bounded cardinality. No secret becomes a label.
  *
- * It does not serve HTTP, keep history or judge values; the alert rules are in `deploy/monitoring`. It is loaded only
- * if the HTTP server is enabled, so other folders import only its types.
+ * This folder does not serve HTTP, keep history or raise alerts; the alert rules are in `deploy/monitoring`. It is loaded
+ * only if the HTTP server is enabled, so other folders import only its types.
  */
 
 export type { EngineMeter, RequestMeter } from "./meter.ts";

@@ -2,9 +2,9 @@
 export interface EngineMeter {
   /** Counts an executed step. `outcome` is the step's outcome in the change set. */
   changed(outcome: string): void;
-  /** Drift was reverted. `managers` are the field managers that caused it; empty if unknown. */
+  /** Counts reverted drift. `managers` are the field managers that caused the drift; empty if they are unknown. */
   repaired(kind: string, managers: Iterable<string>): void;
-  /** A pass over all objects finished. */
+  /** Records the duration of a finished pass over all objects. */
   passed(ms: number): void;
   conflictBegan(): void;
   selfCheckMissed(): void;
@@ -12,7 +12,10 @@ export interface EngineMeter {
 
 /** Called by the API client after each attempt. */
 export interface RequestMeter {
-  /** `resource` is the plural with its group (`deployments.apps`), or "" for other paths. `code` 0: no response. */
+  /**
+   * Counts one request. `resource` is the plural name with its group (`deployments.apps`), or "" for a non-resource path.
+   * `code` is 0 if there was no response.
+   */
   requested(verb: string, resource: string, answer: { readonly code: number; readonly ms: number }): void;
   /** Counts a watch that ended and will be restarted. `reason` is `ended`, or the code of the error that broke the watch. */
   watchEnded(resource: string, reason: string): void;

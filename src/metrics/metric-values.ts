@@ -46,9 +46,9 @@ export interface PackageMetrics {
 /** Metrics of a set of objects. */
 export interface SetMetrics {
   readonly isSynced: boolean;
-  /** Every desired object is in sync; false until the first desired set is active. */
+  /** Whether every desired object is in sync. False until the first set of desired objects has been loaded. */
   readonly isConverged: boolean;
-  /** Every desired object is ready; false until the first desired set is active. */
+  /** Whether every desired object is ready. False until the first set of desired objects has been loaded. */
   readonly isHealthy: boolean;
   /** Desired objects. Readiness is a kstatus status, `NotFound` or `Unknown`. */
   readonly objects: readonly Count<"mode" | "readiness">[];

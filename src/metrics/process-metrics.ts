@@ -3,8 +3,8 @@ import { performance } from "node:perf_hooks";
 import type { MetricName } from "./metric-table.ts";
 
 /**
- * Process and V8 metrics, with the names that the official Prometheus clients use. They are read at scrape time,
- * because prom-client's default collector wakes the process a hundred times a second.
+ * Process and V8 metrics, with the names that the official Prometheus clients use. They are read at scrape time.
+ * prom-client's default collector is not used, because it wakes the process a hundred times a second.
  */
 export function processMetrics(): readonly (readonly [MetricName, number])[] {
   const cpu = process.cpuUsage();
@@ -24,7 +24,7 @@ export function processMetrics(): readonly (readonly [MetricName, number])[] {
 /** The numbers of open and allowed file descriptors. Empty if there is no /proc. */
 function descriptors(): readonly (readonly [MetricName, number])[] {
   try {
-    // Listing the directory uses one descriptor itself.
+    // Subtract the descriptor that is opened to list the directory.
     const open = readdirSync("/proc/self/fd").length - 1;
     const limit = /^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1];
     const most: (readonly [MetricName, number])[] = limit === undefined ? [] : [["process_max_fds", Number(limit)]];

@@ -27,7 +27,10 @@ const CONTENT_TYPES = {
 export class MetricStore {
   readonly #registry: Registry<PrometheusContentType | OpenMetricsContentType> = new Registry();
   readonly #metrics: ReadonlyMap<MetricName, Metric>;
-  /** Pages are rendered one at a time, because the format is a setting of the registry. */
+  /**
+   * The most recent render. Each render waits for the previous one, because the output format is a setting of the shared
+   * registry.
+   */
   #turn: Promise<unknown> = Promise.resolve();
 
   /** @param cluster if not empty, the value of the label `cluster` on every series */
@@ -85,7 +88,8 @@ export class MetricStore {
     try {
       return { contentType, body: await this.#registry.metrics() };
     } finally {
-      // For OpenMetrics, prom-client strips `_total` from the metric object itself. Restore it for the other format.
+      // Restore the metric names. When prom-client renders OpenMetrics, it strips `_total` from the names in the metric
+      // objects, but the Prometheus format needs that suffix.
       for (const [index, metric] of metrics.entries()) metric.name = names[index] ?? metric.name;
     }
   }
