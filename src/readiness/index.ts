@@ -4,12 +4,12 @@
  * Implements the rules of kstatus (kubernetes-sigs/cli-utils), so that Keelson agrees with kubectl plugins and other
  * GitOps tools.
  *
- * Invariants: it is pure and has no clock, so the same object always has the same readiness; an unknown kind without
+ * Invariants: the code is pure and uses no clock, so the same object always has the same readiness; an unknown kind without
  * conditions is Current as soon as it exists.
  *
  * `why-unready.ts` explains why a workload's Pods do not start, from data that the caller has read.
  *
- * It does not wait, watch, or check whether the object is in sync.
+ * This folder does not wait, watch, or check whether the object is in sync.
  */
 
 export { conditionOf } from "./fields.ts";

@@ -31,7 +31,7 @@ export interface PodFacts {
   readonly createdAt: number;
   /** Whether the Pod's status shows that it has been unready ever since it started. */
   readonly wasNeverReady: boolean;
-  /** If it is terminating: the end of its grace period. */
+  /** The end of the Pod's grace period. Set only if the Pod is terminating. */
   readonly deletedAt?: number;
   /** Set if a container is in a crash loop. `startedAt` is the start of the container's last run, if the status has it. */
   readonly crash?: { readonly message: string; readonly startedAt: number | undefined };
@@ -52,7 +52,10 @@ export interface WorkloadFacts extends PodCounts {
 
 const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
 const REVISION_LABEL = "controller-revision-hash";
-/** The kubelet sets a Pod's start time and its first conditions together, in whole seconds. */
+/**
+ * A condition that changed within this time of the Pod's start counts as its initial value. The kubelet sets the start time
+ * and the first conditions together, but records them in whole seconds.
+ */
 const SAME_MOMENT_MS = 1_000;
 
 /** Reads a workload's Pod counts. Undefined for other kinds, and while the status describes an older generation. */
@@ -126,8 +129,8 @@ export function podFacts(pod: KubeObject): PodFacts {
 }
 
 /**
- * When a Node's `Ready` condition became `Unknown`, or 0 if the status has no such time. Undefined if the Node's kubelet is
- * still reporting.
+ * The time at which a Node's `Ready` condition became `Unknown`, or 0 if the status does not record that time. Undefined if
+ * the Node's kubelet is still reporting.
  */
 export function lostSince(node: KubeObject): number | undefined {
   return conditionOf(node, "Ready").status === "Unknown" ? (readyChangedAt(node) ?? 0) : undefined;
@@ -147,8 +150,8 @@ function intendedNode(pod: KubeObject): string {
 }
 
 /**
- * Detects a crash loop: `CrashLoopBackOff`, or two consecutive failed exits. During much of a back-off, the kubelet reports
- * the second exit instead of `CrashLoopBackOff`.
+ * Detects a crash loop: the reason `CrashLoopBackOff`, or two consecutive failed exits. The second check is needed because,
+ * for much of a back-off period, the kubelet reports the last exit instead of `CrashLoopBackOff`.
  */
 function crashOf(container: unknown): PodFacts["crash"] {
   const [now, before] = [pathOf(container, "state", "terminated"), pathOf(container, "lastState", "terminated")];
@@ -159,7 +162,7 @@ function crashOf(container: unknown): PodFacts["crash"] {
   const exit = isJsonObject(end) ? ` ended with exit code ${numberOf(end, "exitCode")}` : "";
   return {
     message: `container ${textOf(container, "name")}${exit}`,
-    // A container that cannot be started reports the Unix epoch as its start time.
+    // Fall back to `finishedAt`, because a container that could not be started reports the Unix epoch as its start time.
     startedAt: timeOf(pathOf(end, "startedAt")) || timeOf(pathOf(end, "finishedAt")),
   };
 }

@@ -8,7 +8,7 @@ export interface FailingContainer {
   readonly hasEnded: boolean;
   /** Whether the relevant output is in the log of the previous run. */
   readonly isPrevious: boolean;
-  /** Its termination message; "" if there is none. */
+  /** The container's termination message; "" if there is none. */
   readonly terminationMessage: string;
 }
 
@@ -16,12 +16,18 @@ export interface FailingContainer {
 export interface PodProblem {
   /** One word, as `kubectl get pods` prints it: `ImagePullBackOff`, `Unschedulable`, `CrashLoopBackOff`. */
   readonly reason: string;
-  /** The message of the kubelet or scheduler. "" if the status has none, so that only Events can explain it. */
+  /**
+   * The message from the kubelet or the scheduler. "" if the Pod's status has no message; then only Events can explain the
+   * problem.
+   */
   readonly message: string;
   readonly container?: FailingContainer;
 }
 
-/** Normal waiting reasons during a start. If a Pod is stuck in one, only its Events show why. */
+/**
+ * Waiting reasons that are normal while a Pod starts. If a Pod is stuck with one of these reasons, only its Events show
+ * why.
+ */
 const STARTING: ReadonlySet<string> = new Set(["ContainerCreating", "PodInitializing"]);
 
 /**
@@ -37,14 +43,16 @@ export function podProblem(
   if (isWell || (pod.metadata.deletionTimestamp !== undefined && !isAfterExit)) return undefined;
   const scheduled = conditionOf(pod, "PodScheduled");
   if (scheduled.status === "False") return { reason: scheduled.reason, message: scheduled.message };
-  // If the Pod was evicted or its node rejected it, the states of its containers are not the cause.
+  // Check the Pod's own reason before its containers. If the Pod was evicted or its node rejected it, the container states
+  // are not the cause.
   const reason = textOf(pod, "status", "reason");
   if (reason !== "") return { reason, message: textOf(pod, "status", "message") };
   const [init, own] = ["initContainerStatuses", "containerStatuses"].map((name) => {
     const list = pathOf(pod, "status", name);
     return Array.isArray(list) ? list : [];
   });
-  // A Job's containers are meant to exit, and the kubelet reports their exit before it updates the Pod's phase.
+  // Treat a successful exit as a problem only if the restart policy is Always. A Job's containers are meant to exit, and
+  // the kubelet reports their exit while the Pod's phase is still Running.
   const isServer = ["", "Always"].includes(textOf(pod, "spec", "restartPolicy"));
   const failures = [
     ...(init ?? []).map((each) => waitingProblem(each) ?? endProblem(each, hasFailed)),
@@ -53,8 +61,8 @@ export function podProblem(
   ];
   const problem = failures.find((each) => each !== undefined);
   if (problem !== undefined || (!isServer && phase === "Running")) return problem;
-  // Fall back to the Ready condition, which names causes such as a readiness gate. It adds no information before the
-  // containers run.
+  // For a running Pod, fall back to the Ready condition, which names causes such as a readiness gate. In earlier phases,
+  // that condition adds no information.
   const { reason: why, message } = conditionOf(pod, "Ready");
   return phase === "Running" ? { reason: why || phase, message } : { reason: phase || "Pending", message: "" };
 }
@@ -77,7 +85,7 @@ function endProblem(container: unknown, isWrong: (end: unknown) => end is JsonOb
   return isUnready(container) && hasFailed(before) ? endedAs(container, before) : undefined;
 }
 
-/** Exit code 0 is not a failure, because an init container is meant to exit. */
+/** Whether a container exited with a non-zero code. Code 0 is not a failure, because init containers are meant to exit. */
 function hasFailed(end: unknown): end is JsonObject {
   return isJsonObject(end) && numberOf(end, "exitCode") !== 0;
 }

@@ -46,9 +46,10 @@ const RULES: ReadonlyMap<string, (object: KubeObject) => Readiness> = new Map([
  * `keelson.dev/ready-when` replaces all checks except deletion. But if its rule is not met and the other checks report
  * Failed, the result is Failed.
  *
- * It differs from kstatus in rules that need a clock (an unschedulable Pod stays InProgress), for Jobs (InProgress
- * until complete), and in cases that kstatus omits (APIService, PersistentVolume, a Lost claim, a DaemonSet with the
- * OnDelete strategy).
+ * Differences from kstatus:
+ * - Rules that need a clock are left out, so an unschedulable Pod stays InProgress.
+ * - A Job is InProgress until it is complete.
+ * - There are extra rules for APIService, PersistentVolume, a Lost claim, and a DaemonSet with the OnDelete strategy.
  */
 export function readinessOf(object: KubeObject | undefined): Readiness {
   if (object === undefined) return { kind: "NotFound", message: "the object does not exist" };
@@ -62,7 +63,7 @@ export function readinessOf(object: KubeObject | undefined): Readiness {
   const declared = declaredReadiness(object);
   const verdict =
     declared === undefined || (declared.kind === "InProgress" && usual.kind === "Failed") ? usual : declared;
-  // Mask the message, because controllers quote the spec in their conditions.
+  // Mask secret values in the message, because controllers quote parts of the spec in their conditions.
   return verdict.kind === "Current"
     ? verdict
     : { ...verdict, message: maskText(verdict.message, maskedValuesOf(object)) };

@@ -10,7 +10,10 @@ export interface UnreadyEvidence {
   /** The data that {@link nextEvidence} requested, if it was available. */
   readonly events?: readonly KubeObject[] | undefined;
   readonly log?: string | undefined;
-  /** Leaves out the termination message, which may be the end of the log. */
+  /**
+   * If true, the explanation omits the container's termination message, because that message may contain the end of the
+   * log.
+   */
   readonly hidesOutput?: boolean;
 }
 
@@ -75,8 +78,8 @@ function isOfOtherRevision(workload: KubeObject, { metadata }: KubeObject): bool
 }
 
 /**
- * The Pod that best explains the problem. Prefers a Pod whose status names a cause to one that is only starting or unready,
- * then a Pod of the workload's current revision, then the newest Pod.
+ * The Pod that best explains the problem. Pods whose status names a cause rank above Pods that are merely starting or
+ * unready. Among equals, prefers a Pod of the workload's current revision, and then the newest Pod.
  */
 function worstPod(
   workload: KubeObject,

@@ -2,7 +2,10 @@ import type { KubeObject } from "../object/index.ts";
 import { conditionOf, numberOf, pathOf, section, textOf, wordsOf } from "./fields.ts";
 import { current, failed, firstOf, inProgress, type Readiness } from "./verdict.ts";
 
-/** A Deployment without a progress deadline never fails. kstatus treats the largest int32 as "no deadline". */
+/**
+ * The `progressDeadlineSeconds` value that means "no deadline" in kstatus: the largest int32. A Deployment without a
+ * deadline never fails.
+ */
 const NO_DEADLINE = 2_147_483_647;
 
 /**
@@ -24,7 +27,7 @@ export function deploymentReadiness(object: KubeObject): Readiness {
     firstOf(
       total < wanted && inProgress(`replicas: ${total}/${wanted}`),
       updated < wanted && inProgress(`updated: ${updated}/${wanted}`),
-      // The old Pods stay until the new ones are available.
+      // Report unavailable new Pods before pending termination, because the old Pods stay until the new ones are available.
       total > wanted && unavailable > 0 && inProgress(`new Pods are not available: ${unavailable}`),
       total > wanted && inProgress(`pending termination: ${total - wanted}`),
       available < updated && inProgress(`available: ${available}/${updated}`),
@@ -94,7 +97,7 @@ export function daemonSetReadiness(object: KubeObject): Readiness {
   const scheduled = numberOf(status, "currentNumberScheduled");
   const [updated, available] = [numberOf(status, "updatedNumberScheduled"), numberOf(status, "numberAvailable")];
   const ready = numberOf(status, "numberReady");
-  // With OnDelete, old Pods are meant to stay until a user deletes them.
+  // With the OnDelete strategy, do not wait for updated Pods: old Pods are meant to stay until a user deletes them.
   const isOnDelete = textOf(object, "spec", "updateStrategy", "type") === "OnDelete";
   return (
     firstOf(
