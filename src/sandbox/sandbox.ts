@@ -12,7 +12,7 @@ import { simulateSriov } from "./sandbox-sriov.ts";
 /** How long workloads take to become ready. */
 const WORKLOAD_DELAY_MS = 500;
 
-/** Marks a kubeconfig as the sandbox's. A file without it is never overwritten. */
+/** The first line of a kubeconfig that the sandbox writes. A file without this line is never overwritten. */
 const HEADER = "# Written by keelson sandbox; it goes when the sandbox ends.\n";
 
 /** Serves a sandbox until `io.signal` fires. */

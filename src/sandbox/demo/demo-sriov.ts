@@ -17,7 +17,7 @@ export const DEMO_NODES = 3;
 /** The dependencies of the SR-IOV tour. */
 export interface SriovTourPorts extends Pick<DemoOptions, "print"> {
   readonly client: KubeClient;
-  /** The operator's namespace. */
+  /** A client for the operator's namespace. */
   readonly cluster: DemoCluster;
   /** The tour's scratch folder. */
   readonly folder: string;
@@ -154,7 +154,7 @@ function stateOf(name: string): DemoRef {
   return { apiVersion: SRIOV, kind: "SriovNetworkNodeState", name };
 }
 
-/** The NetworkAttachmentDefinition is in the namespace of the Pods that use it. */
+/** Reads the NetworkAttachmentDefinition from `default`, the namespace of the Pods that use it. */
 function definitionOf({ cluster }: SriovTourPorts): Promise<KubeObject | undefined> {
   return cluster.in("default").find(DEFINITION);
 }

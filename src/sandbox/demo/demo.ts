@@ -138,7 +138,7 @@ async function stay({ options, io, folder, server }: Stage, { left }: Tour): Pro
   });
 }
 
-/** Uses shorter intervals than a real cluster would, because a user is watching. */
+/** The daemon's settings for a tour. Tours use shorter intervals than a real cluster would, because a user is watching. */
 function settingsFor({ folder, server }: Stage, flags: Tour["flags"]): Settings {
   return loadSettings({
     command: "run",
