@@ -42,7 +42,7 @@ export class ApiHealth {
     return this.#isAnswering;
   }
 
-  /** When a request last got no response, in milliseconds since the epoch. */
+  /** The time of the last request that got no response, in milliseconds since the epoch. */
   get unansweredAt(): number | undefined {
     return this.#unansweredAt;
   }
@@ -62,7 +62,10 @@ export interface RequestListeners {
 
 /** Options of {@link connect}. */
 export interface ConnectOptions extends RequestListeners {
-  /** An earlier result of {@link loadCluster}. A kubeconfig may be a pipe, which can be read only once. */
+  /**
+   * An earlier result of {@link loadCluster}, to avoid loading it again. The kubeconfig may be a pipe, which can be read
+   * only once.
+   */
   readonly config?: ClusterConfig;
   /** Options for the kubeconfig's login plugin. By default, the plugin runs non-interactively. */
   readonly login?: LoginOptions;

@@ -5,7 +5,8 @@ import { isKeelsonError } from "../errors/index.ts";
 import { type ClusterConfig, createClient, IN_CLUSTER, type KubeClient } from "../kube/index.ts";
 
 /**
- * Chooses the namespace for manifests that name none, if Keelson runs in a Pod in keelson-system without `--namespace`.
+ * Chooses the namespace for manifests that specify none. Applies only if Keelson runs in a Pod in keelson-system without
+ * `--namespace`.
  *
  * kubectl would use the Pod's namespace, but uninstalling Keelson deletes that namespace. So a new set uses `default`. An
  * existing set keeps the namespace recorded in its saved state, so that an upgrade moves no object. Rejects if the state
@@ -34,8 +35,8 @@ export async function withDefaultNamespace(
 }
 
 /**
- * Whether kube-system has a status ConfigMap, where the first release kept its state. Its content is ignored, because other
- * users can write to that namespace.
+ * Whether kube-system has a status ConfigMap, in which Keelson's first release kept its state. The ConfigMap's content is
+ * ignored, because other users can write to that namespace.
  */
 async function hasFormerState(client: KubeClient, name: string, signal: AbortSignal): Promise<boolean> {
   try {

@@ -5,7 +5,7 @@
  *
  * Invariants: the environment is passed in; whatever is opened here is closed by the caller, or by `withClient`.
  *
- * It decides nothing about an object.
+ * This folder makes no decisions about objects.
  */
 
 export { bundledExamples, bundledTemplates } from "./bundled-templates.ts";

@@ -16,7 +16,7 @@ export function instanceName(settings: Pick<Settings, "hostname">): string {
 export function isInstanceGone(name: string): boolean {
   const [, pid = "", place = ""] = /_(\d+)_([0-9a-f]+)_[0-9a-z]+$/.exec(name) ?? [];
   if (place === "" || place !== processPlace()) return false;
-  // An earlier process with our own PID must have exited.
+  // If the PID is our own, the name belongs to an earlier process, which must have exited.
   return Number(pid) === process.pid || !isRunning(Number(pid));
 }
 
@@ -30,7 +30,10 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** Identifies the scope of PIDs: one boot of one machine, and one PID namespace. "" if it cannot be determined. */
+/**
+ * Identifies the scope in which a PID is unique: one PID namespace during one boot of one machine. "" if it cannot be
+ * determined.
+ */
 function processPlace(): string {
   try {
     const boot = readFileSync("/proc/sys/kernel/random/boot_id", "utf8");

@@ -13,7 +13,10 @@ export async function writeWhole(path: string, text: string): Promise<void> {
   }
 }
 
-/** Whether the file exists. Throws `Refused` if it does not start with `header`, which means that Keelson did not write it. */
+/**
+ * Whether Keelson's own file exists at `path`. Throws `Refused` if the file there does not start with `header`, because
+ * Keelson did not write that file.
+ */
 export async function isOwnFile(path: string, flag: string, header: string): Promise<boolean> {
   const text = await readFile(path, "utf8").catch(() => undefined);
   if (text === undefined || text.startsWith(header)) return text !== undefined;

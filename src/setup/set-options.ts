@@ -32,7 +32,10 @@ export function setOptions(
   };
 }
 
-/** The node whose local directory is the source. Defined only if this instance follows its host's kube-controller-manager. */
+/**
+ * The name of the node whose local directory is the source. Undefined unless leader election follows this host's
+ * kube-controller-manager.
+ */
 function nodeOf({ leaderElect, hostname: name }: Settings): string | undefined {
   if (leaderElect !== "follow") return undefined;
   return name === "" ? hostname() : name;

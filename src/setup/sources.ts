@@ -23,8 +23,8 @@ import type { OperationIo } from "./io.ts";
 type SourceIo = Pick<OperationIo, "environment"> & Pick<SopsOptions, "onPlaceholders">;
 
 /**
- * The longest wait before a shortened or removed override takes effect. The wait is `--prune-settle`, capped so that a
- * large value does not delay every edit that shortens a file.
+ * The maximum delay before Keelson acts on an override file that was shortened or removed. The delay is `--prune-settle`,
+ * capped at this value so that a long setting does not hold up every edit that shortens a file.
  */
 const MAX_SHRINK_SETTLE_MS = 5_000;
 
@@ -88,7 +88,7 @@ export function isSingleFile({ addonPath }: Settings): boolean {
   try {
     return statSync(addonPath).isFile() || isPackagePath(addonPath);
   } catch {
-    // The source reports why the path cannot be read.
+    // Ignore the error here. The source reports later why the path cannot be read.
     return false;
   }
 }
@@ -114,7 +114,8 @@ export function commandSource(settings: Settings, io: SourceIo): Source {
 }
 
 /**
- * The file that `path` stands for. A package's folder stands for its descriptor, because it is one add-on, not a whole set.
+ * Resolves `path` to a file. A folder resolves to its package descriptor, because a package's folder is one add-on, not a
+ * whole set.
  */
 function fileAt(path: string): string {
   return resolve(path, statSync(path).isDirectory() ? DESCRIPTOR_FILE : "");

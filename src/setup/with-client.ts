@@ -13,7 +13,7 @@ const AGAIN_AFTER_MS = 500;
 /** After this long without a response, a progress message is shown. */
 const PROGRESS_AFTER_MS = 1_000;
 
-/** A user may have to finish a login in a browser. Device codes expire after about this long. */
+/** The time limit for a login, which the user may have to finish in a browser. Device codes expire after about this long. */
 const LOGIN_WITHIN_MS = 15 * 60_000;
 
 const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
@@ -57,7 +57,8 @@ async function untilAnswered(client: KubeClient, settings: Settings, io: Operati
         return;
       } catch (error) {
         if (io.signal.aborted) throw error;
-        // An error response also proves that the server is reachable. Later requests report the error if it matters.
+        // Stop waiting on an error response too, because it proves that the server is reachable. If the error matters,
+        // later requests report it.
         if (!late.aborted && !isKeelsonError(error, "Unreachable", "Timeout")) return;
         // Waiting does not fix a user error such as an untrusted certificate.
         if (isKeelsonError(error, "Unreachable") && error.disposition === "user") throw error;
