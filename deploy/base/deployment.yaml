@@ -98,7 +98,7 @@ spec:
               - configMap: { name: keelson-addons-8, optional: true }
         - name: state
           emptyDir: {}
-        # In memory, because charts are rendered here and their output may contain Secrets.
+        # Keep this volume in memory, because charts are rendered here and their output may contain Secrets.
         - name: tmp
           emptyDir: { medium: Memory, sizeLimit: 128Mi }
 ---

@@ -1,4 +1,5 @@
-# Keelson in the cluster. Except for the namespace, which Helm creates itself, the same objects as charts/keelson with its defaults.
+# Installs Keelson in the cluster. These are the objects that charts/keelson renders with its default values, plus the
+# Namespace, which Helm creates itself.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

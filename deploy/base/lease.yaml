@@ -1,4 +1,5 @@
-# For leader election. It is declared here so that uninstalling deletes it, and a new installation need not wait for it to expire.
+# The Lease for leader election. Declaring it here means that uninstalling deletes it, so a new installation does not have
+# to wait for an old Lease to expire.
 apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata:

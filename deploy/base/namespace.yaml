@@ -1,4 +1,4 @@
-# Anyone who can write ConfigMaps or Secrets in this namespace controls what Keelson applies, with all of its
+# Anyone who can write ConfigMaps or Secrets in this namespace can make Keelson apply any object, with all of Keelson's
 # permissions.
 apiVersion: v1
 kind: Namespace

@@ -1,4 +1,5 @@
-# The desired and actual NIC configuration of a node. Policies write the spec, the daemon the status.
+# The desired and actual NIC configuration of a node. The operator computes the spec from the policies,
+# and the config daemon writes the status.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

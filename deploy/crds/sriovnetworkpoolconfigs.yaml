@@ -1,4 +1,4 @@
-# A pool of nodes with its own drain limit, or a MachineConfigPool whose Open vSwitch offloads to the NICs.
+# Defines a pool of nodes with its own drain limit, or enables Open vSwitch hardware offload for a MachineConfigPool.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

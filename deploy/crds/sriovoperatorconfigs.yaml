@@ -1,5 +1,5 @@
-# The one object `default` in the operator's namespace configures the SR-IOV operator's components.
-# Accepts everything that the upstream CRD accepts, and adds status fields.
+# Configures the SR-IOV operator's components. Only the object named `default` in the operator's namespace is used.
+# This CRD accepts everything that the upstream CRD accepts, and adds status fields.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

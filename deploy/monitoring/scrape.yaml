@@ -1,6 +1,6 @@
-# Lets Prometheus scrape a Keelson Pod that listens beyond loopback (--http-address :10270): an entry for
-# scrape_configs, and the permission that Prometheus's ServiceAccount needs. The static Pod listens on loopback and
-# needs neither: a Prometheus agent on the same host scrapes http://127.0.0.1:10270/metrics.
+# Lets Prometheus scrape a Keelson Pod that listens on a non-loopback address (--http-address :10270). This file has an
+# entry for scrape_configs, and the permission that Prometheus's ServiceAccount needs. The static Pod does not need this
+# file, because it listens on loopback: a Prometheus agent on the same host scrapes http://127.0.0.1:10270/metrics.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,5 +1,5 @@
-# deploy/sriov, behaving as upstream's builds after 1.6. The images stay at 1.6.0: to use a newer config daemon, also patch
-# SRIOV_NETWORK_CONFIG_DAEMON_IMAGE.
+# A variant of deploy/sriov in which Keelson behaves like upstream operator builds newer than 1.6. The images stay at 1.6.0:
+# to use a newer config daemon, also patch SRIOV_NETWORK_CONFIG_DAEMON_IMAGE.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,6 +1,6 @@
-# The complete SR-IOV operator: two replicas that elect a leader with the Lease keelson-sriov. The environment variables
-# are described in docs/reference/sriov.md. The operands use their upstream images, and Keelson's image has the name
-# that it has in the release archive.
+# The complete SR-IOV operator: two replicas that elect a leader with the Lease keelson-sriov. The environment variables are
+# described in docs/reference/sriov.md. The operands use their upstream images. Keelson's image name is the one used in the
+# release archive.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

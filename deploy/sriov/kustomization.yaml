@@ -1,5 +1,5 @@
-# The whole SR-IOV operator, after `kubectl apply -f deploy/crds`. Except for the namespace, which Helm creates
-# itself, the same objects as charts/keelson-sriov with its defaults.
+# Installs the whole SR-IOV operator. Run `kubectl apply -f deploy/crds` first. These are the objects that
+# charts/keelson-sriov renders with its default values, plus the Namespace, which Helm creates itself.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

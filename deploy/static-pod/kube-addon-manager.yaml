@@ -37,7 +37,8 @@ spec:
         requests:
           cpu: 100m
           memory: 96Mi
-      # Root, like kube-addon-manager: it reads a kubeconfig of mode 0600 and writes to the host. All capabilities are dropped.
+      # Run as root, like kube-addon-manager, to read a kubeconfig with mode 0600 and to write to the host. All capabilities
+      # are dropped.
       securityContext:
         runAsUser: 0
         runAsGroup: 0
@@ -70,7 +71,7 @@ spec:
           mountPath: /var/lib/keelson
         - name: tmp
           mountPath: /tmp
-  # Keelson detects files that are created in these directories after the Pod starts, within a second.
+  # These directories may be empty when the Pod starts. Keelson detects new files in them within a second.
   volumes:
     - name: kubeconfig
       hostPath: { path: /etc/kubernetes/addon-manager, type: DirectoryOrCreate }
@@ -80,6 +81,6 @@ spec:
       hostPath: { path: /etc/kubernetes/admission-controls, type: DirectoryOrCreate }
     - name: state
       hostPath: { path: /var/lib/keelson, type: DirectoryOrCreate }
-    # In memory, because charts are rendered here and their output may contain Secrets.
+    # Keep this volume in memory, because charts are rendered here and their output may contain Secrets.
     - name: tmp
       emptyDir: { medium: Memory, sizeLimit: 128Mi }

@@ -10,45 +10,51 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 replicas: 2
-# -- lease: a Lease of its own; true: follow kube-controller-manager; false: no election (one replica only).
+# -- Leader election: `lease` uses Keelson's own Lease, `true` follows kube-controller-manager, and `false` disables the
+# election (one replica only).
 leaderElect: lease
 # -- Further flags of `keelson run`, and environment variables.
 args: []
 env: []
-# -- Add-ons: file name to manifest. They are stored in the ConfigMap `addonsConfigMap`. If empty, create that ConfigMap yourself.
+# -- The add-ons, as a map from file name to manifest. The chart stores them in the ConfigMap named by `addonsConfigMap`.
+# If the map is empty, create that ConfigMap yourself.
 addons: {}
 addonsConfigMap: keelson-addons
-# -- Follow an OCI artifact instead of `addonsConfigMap` (docs/guides/delivery.md).
+# -- Read the add-ons from an OCI artifact instead of `addonsConfigMap` (docs/guides/delivery.md).
 artifact:
   # -- oci://HOST/REPOSITORY:TAG, or oci://HOST/REPOSITORY@sha256:DIGEST.
   reference: ""
-  # -- cosign public keys in PEM, one after the other. If set, only an artifact that one of them signed is used.
+  # -- Concatenated cosign public keys in PEM format. If set, the artifact must be signed with one of these keys.
   verifyKeys: ""
   # -- An image pull Secret (kubernetes.io/dockerconfigjson) for the artifact and for OCI charts.
   pullSecret: ""
-  # -- CA certificates of the registries of the artifact and of OCI charts, in PEM.
+  # -- CA certificates in PEM format, for the registries that serve the artifact and OCI charts.
   ca: ""
   plainHttp: false
 sops:
-  # -- The Secret with the age keys for encrypted files, and the data key that contains them. Use the image keelson-sops. For a KMS, use `serviceAccount.annotations` or `env`.
+  # -- The Secret with the age keys for encrypted files. `ageKeySecretKey` names the entry that contains the keys.
+  # Requires the image keelson-sops. For a KMS, use `serviceAccount.annotations` or `env`.
   ageKeySecret: ""
   ageKeySecretKey: age.agekey
-# -- Folders of `_environments` to apply, separated by commas (docs/guides/environments.md). Empty: the environment stored in the cluster.
+# -- Folders of `_environments` to apply, separated by commas (docs/guides/environments.md). If empty, Keelson uses the
+# environment that is stored in the cluster.
 environment: ""
-# -- Overrides: file name to partial objects (docs/guides/overrides.md). The chart puts them in a ConfigMap.
+# -- The overrides, as a map from file name to partial objects (docs/guides/overrides.md). The chart puts them in a ConfigMap.
 overrides: {}
 # -- The name of the overrides ConfigMap; default NAME-overrides. If `overrides` is empty, name a ConfigMap that you maintain yourself.
 overridesConfigMap: ""
-# -- Namespace of manifests that name none. Empty: `default` for a new installation; an existing one keeps its namespace.
+# -- The namespace for manifests that specify none. If empty, a new installation uses `default`, and an existing
+# installation keeps the namespace that it already uses.
 defaultNamespace: ""
-# -- Manage another cluster: a Secret in the release's namespace with its kubeconfig (docs/guides/many-clusters.md).
+# -- To manage another cluster, name a Secret in the release's namespace that contains that cluster's kubeconfig
+# (docs/guides/many-clusters.md).
 kubeconfigSecret: ""
 # -- The Secret key that contains the kubeconfig: `value` for Cluster API, `admin.svc` or `admin.conf` for Kamaji.
 kubeconfigSecretKey: value
-# -- The `cluster` label on metrics. Default: kubeconfigSecret without -kubeconfig or -admin-kubeconfig.
+# -- The `cluster` label on metrics. Default: kubeconfigSecret without the suffix -kubeconfig or -admin-kubeconfig.
 clusterName: ""
 rbac:
-  # -- false: grant the permissions yourself. With the default name and namespace, before or after the installation:
+  # -- If false, grant the permissions yourself, before or after installing. With the default name and namespace, run:
   #   keelson rbac DIR --leader-elect=lease --http-address=:10270 | kubectl apply -f -
   # Otherwise add --name and --service-account-namespace. podMonitor still creates its own role.
   create: true
@@ -74,7 +80,8 @@ service: true
 # to match Prometheus's podMonitorSelector.
 podMonitor: false
 podMonitorLabels: {}
-# -- With kubeconfigSecret: a Secret whose key `token` contains a workload cluster token with permission to get /metrics.
+# -- Used with kubeconfigSecret. Names a Secret whose key `token` contains a token for the managed cluster. The token
+# needs permission to get /metrics.
 podMonitorTokenSecret: ""
 priorityClassName: system-cluster-critical
 # -- A ResourceQuota for a system priority class. Without one, GKE rejects the Pods.

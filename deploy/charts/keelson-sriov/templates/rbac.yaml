@@ -1,5 +1,5 @@
-# Permissions of `keelson run --controllers sriov`. It creates the operands' roles, so it needs escalate and bind on
-# roles. It reads MachineConfigs only by name.
+# Permissions for `keelson run --controllers sriov`. The operator needs escalate and bind on roles, because it creates
+# the operands' roles. It needs no list or watch on MachineConfigs, because it reads them only by name.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -25,7 +25,7 @@ rules:
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworknodepolicies]
     verbs: [list, watch]
-  # Node states configure the config daemons. A condition in their status reports what blocks a drain.
+  # To configure the config daemons through node states, and to report in a status condition what blocks a drain.
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworknodestates]
     verbs: [get, list, watch, create, patch, delete]
@@ -92,7 +92,7 @@ rules:
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworks/status, sriovibnetworks/status, ovsnetworks/status]
     verbs: [patch]
-  # A network may target any namespace.
+  # Cluster-wide, because a network can put its NetworkAttachmentDefinition in any namespace.
   - apiGroups: [k8s.cni.cncf.io]
     resources: [network-attachment-definitions]
     verbs: [get, list, watch, create, update, delete]
@@ -113,7 +113,7 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list]
-  # Events about a Node are in the namespace default.
+  # To record Events about Nodes, which are stored in the `default` namespace.
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
@@ -141,7 +141,7 @@ rules:
   - apiGroups: [apiregistration.k8s.io]
     resources: [apiservices]
     verbs: [list, watch]
-  # Authenticates and authorizes clients of metrics and dashboard.
+  # To authenticate and authorize clients of the metrics endpoint and the dashboard.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]

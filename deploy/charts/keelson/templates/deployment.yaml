@@ -153,7 +153,7 @@ spec:
             - name: tmp
               mountPath: /tmp
             {{- if .Values.kubeconfigSecret }}
-            # No subPath: the kubelet would not update the file when the Secret is rotated.
+            # Do not use subPath here: the kubelet would not update the file when the Secret is rotated.
             - name: kubeconfig
               mountPath: /etc/keelson/cluster
               readOnly: true
@@ -177,7 +177,8 @@ spec:
               - configMap: {name: {{ include "keelson.addons" $ }}-{{ $number }}, optional: true}
               {{- end }}
         {{- with include "keelson.overrides" . }}
-        # Not optional: the kubelet would empty the volume if the ConfigMap were deleted, which removes every override.
+        # Do not mark this ConfigMap optional. If it were then deleted, the kubelet would empty the volume, and every
+        # override would be removed.
         - name: overrides
           configMap: {name: {{ . | quote }}}
         {{- end }}
@@ -200,7 +201,7 @@ spec:
         {{- end }}
         - name: state
           emptyDir: {}
-        # In memory, because charts are rendered here and their output may contain Secrets.
+        # Keep this volume in memory, because charts are rendered here and their output may contain Secrets.
         - name: tmp
           emptyDir: { medium: Memory, sizeLimit: 128Mi }
         {{- with .Values.extraVolumes }}
