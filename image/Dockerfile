@@ -40,7 +40,8 @@ COPY --from=roots /programs /
 FROM programs AS sops
 COPY --from=roots /sops /
 
-# The keelson image plus sops. It is not built FROM keelson, so that the sops layer is the same in every Keelson version.
+# The keelson image plus sops. This stage does not start FROM keelson, so that the sops layer stays identical across Keelson
+# versions.
 FROM sops AS keelson-sops
 COPY --from=roots /keelson /
 ARG VERSION

@@ -41,7 +41,10 @@ function spdxPackage({ prefix, name, version, purl, supplier, licence, checksum,
   };
 }
 
-/** A Debian package. Its licences are free text in its copyright file, which SPDX cannot express. */
+/**
+ * The SPDX entry of a Debian package. It asserts no licence, because Debian's copyright files are free text, which SPDX
+ * cannot express.
+ */
 function debianPackage(file) {
   const [name, version, arch] = ["Package", "Version", "Architecture"].map((field) =>
     execFileSync("dpkg-deb", ["--field", file, field]).toString().trim(),
@@ -57,7 +60,10 @@ function debianPackage(file) {
   });
 }
 
-/** An npm package with the official Node.js build. Scanners match advisories by its CPE reference. */
+/**
+ * The SPDX entry of the npm package that contains the official Node.js build. It includes a CPE reference, which scanners
+ * use to match security advisories.
+ */
 function nodePackage(file) {
   const { name, version } = JSON.parse(
     execFileSync("tar", ["--extract", "--gzip", "--to-stdout", "--file", file, "package/package.json"]).toString(),
@@ -77,7 +83,7 @@ function nodePackage(file) {
   return { ...listed, externalRefs: [...listed.externalRefs, advisories] };
 }
 
-/** The npm packages that the bundles contain, as the build lists them. */
+/** The SPDX entries of the npm packages in Keelson's bundles, from the list that the build writes. */
 function bundledPackages() {
   return readJson(join(root, "dist/third-party.json")).map(({ name, version, license }) => {
     const purl = `pkg:npm/${name.replace("@", "%40")}@${version}`;
@@ -130,7 +136,7 @@ function writeList(name, file, parts) {
       ...parts.map(({ SPDXID }) => related(self.SPDXID, "CONTAINS", SPDXID)),
     ],
   };
-  // The namespace must change exactly when the content does.
+  // Put a hash of the content in the SPDX document namespace, which must change if and only if the content changes.
   const documentNamespace = `https://keelson.dev/spdx/${content.name}-${sha256(JSON.stringify(content)).slice(0, 32)}`;
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, `${JSON.stringify({ ...content, documentNamespace }, null, 1)}\n`);
