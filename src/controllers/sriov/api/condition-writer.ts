@@ -8,7 +8,7 @@ import { numberOf, textOf } from "./fields.ts";
 /** The status, reason and message of a condition. */
 export interface ConditionText {
   readonly status: "True" | "False";
-  /** CamelCase. */
+  /** A CamelCase identifier. */
   readonly reason: string;
   readonly message: string;
   readonly observedGeneration?: number;
@@ -61,7 +61,8 @@ export class ConditionWriter {
       await client.apply(resource, { namespace, name }, body, { fieldManager, subresource: "status", signal });
     } catch (error) {
       if (isKeelsonError(error, "NotFound")) return;
-      // Events carry the same information, so a CRD without conditions or a missing permission must not block other work.
+      // If the CRD has no conditions or the permission is missing, stop writing the condition instead of failing. Events
+      // carry the same information.
       if (!isKeelsonError(error, "SchemaError", "BadRequest", "Forbidden")) throw error;
       this.#isWritable = false;
     }

@@ -19,7 +19,7 @@ export interface ConfigSpec {
   readonly daemonVariables?: Readonly<Record<string, string>>;
 }
 
-/** The fields of a SriovOperatorConfig that the controllers read. */
+/** The fields of a SriovOperatorConfig ("the config") that the controllers read. */
 export interface OperatorConfig {
   readonly name: string;
   readonly namespace: string;
@@ -32,7 +32,7 @@ export interface OperatorConfig {
   readonly status: JsonObject;
   /** A value that changes whenever any part of the config except its status changes. A new value triggers a reconcile. */
   readonly trigger: string;
-  /** The operand changes that `keelson sriov confirm` has confirmed. */
+  /** The tokens of the operand changes that a user has confirmed with `keelson sriov confirm`. */
   readonly confirmed?: readonly string[];
   /** The config's field managers. They include the upstream operator if it has ever reconciled this config. */
   readonly managers?: readonly string[];
@@ -54,7 +54,10 @@ const KNOWN_FIELDS: readonly string[] = [
   "useCDI",
 ];
 
-/** Reads a config. Never throws: the CRD has validated it, and a value of the wrong type counts as absent. */
+/**
+ * Parses a SriovOperatorConfig. Never throws: the API server has validated the object, and a value of the wrong type is
+ * treated as absent.
+ */
 export function parseConfig(object: KubeObject): OperatorConfig {
   const { metadata, spec, status } = object;
   const { name = "", namespace = "", uid = "", resourceVersion = "", generation = 0, finalizers = [] } = metadata;
@@ -103,7 +106,7 @@ function switchesOf(value: unknown): Readonly<Record<string, boolean>> {
   return Object.fromEntries(entries.map(([key, isOn]) => [key, isOn === true]));
 }
 
-/** A controller reference to the config, so that deleting the config deletes the object. */
+/** An owner reference to the config, so that the dependent object is deleted together with the config. */
 export function ownerReferenceOf(config: Pick<OperatorConfig, "name" | "uid">): OwnerReference {
   return ownerReference(CONFIGS, config);
 }

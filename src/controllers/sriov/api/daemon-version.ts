@@ -1,6 +1,9 @@
 import type { ConfigSpec } from "./config.ts";
 
-/** Config daemons after 1.6 have this feature gate on by default, and then wait for an init container of the device plugin. */
+/**
+ * The feature gate that delays the device plugin until its node is configured. Config daemons after 1.6 enable the gate by
+ * default, and then expect the device plugin to have an init container.
+ */
 export const BLOCK_GATE = "blockDevicePluginUntilConfigured";
 
 /** Compares the version in an image's tag with upstream 1.6. Vendor versions, such as 4.x and 25.x, give "unknown". Pure. */
@@ -20,15 +23,15 @@ export function lacksBlockGate(image: string): boolean {
   return ["older", "1.6"].includes(imageAge(image));
 }
 
-/** A config daemon and a device plugin that have to agree on {@link BLOCK_GATE}. */
+/** The settings that show whether the config daemon and the device plugin agree on {@link BLOCK_GATE}. */
 export interface GateSides extends Pick<ConfigSpec, "featureGates"> {
   readonly daemonImage: string;
   readonly hasInitContainer: boolean;
 }
 
 /**
- * Explains why the daemon and the device plugin wait for each other. `isCertain` is false if the image does not show
- * the daemon's version. Pure.
+ * Returns a message if the config daemon and the device plugin disagree on {@link BLOCK_GATE}, which makes them wait
+ * for each other. `isCertain` is false if the image tag does not show the daemon's version. Pure.
  */
 export function gateMismatch(sides: GateSides): { readonly message: string; readonly isCertain: boolean } | undefined {
   const { daemonImage, hasInitContainer, featureGates } = sides;

@@ -19,7 +19,8 @@ export function effectOfDisableDrain(
   const others = waiting.filter((state) => requestOf(state) !== REBOOT_REQUIRED);
   const effects = [
     rebooting.length > 0 && `reboots ${namesOf(rebooting)} at once, without evicting Pods`,
-    // A daemon cannot change its request during a drain, so a later edit may need a reboot that it has not requested.
+    // Warn of a possible reboot here too: a daemon cannot change its request during a drain, so a later spec edit may need
+    // a reboot that the daemon has not requested.
     others.length > 0 &&
       `reconfigures the VFs of ${namesOf(others)} at once under running Pods, with a reboot if the change needs one`,
   ];

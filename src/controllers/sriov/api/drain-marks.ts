@@ -2,7 +2,7 @@ import type { KubeObject } from "../../../object/index.ts";
 import { textOf } from "./fields.ts";
 import { SRIOV_GROUP } from "./resources.ts";
 
-/** On a Node: its config daemon's request. On a MachineConfigPool: whether the operator has paused it. */
+/** On a Node: the config daemon's drain request. On a MachineConfigPool: whether the operator has paused the pool. */
 export const REQUEST_ANNOTATION: string = `${SRIOV_GROUP}/state`;
 /** On a node state: a copy of the request on the Node. */
 export const DESIRED_ANNOTATION: string = `${SRIOV_GROUP}/desired-state`;
@@ -14,14 +14,14 @@ export const CURRENT_ANNOTATION: string = `${SRIOV_GROUP}/current-state`;
 /** On a node state: `true` if another controller drains the node. */
 export const EXTERNAL_DRAINER_ANNOTATION: string = `${SRIOV_GROUP}/use-external-drainer`;
 /**
- * On a node state, until its config daemon finishes the current sync. It records that the spec which caused a drain
- * request was replaced by one that needs no work. The daemon never withdraws that request. Together with
- * `DrainComplete`, this annotation shows that the drain was skipped.
+ * Set on a node state when the spec that caused a drain request is replaced by a spec that needs no work. The config daemon
+ * does not withdraw its request in that case. A node state with both this annotation and `DrainComplete` had its drain
+ * skipped. The annotation is removed when the daemon finishes the current sync.
  */
 export const RESTORED_ANNOTATION = "keelson.dev/spec-restored";
 /**
- * On a node state, until its next drain ends. An earlier spec may still require a reboot, so that drain must not be
- * skipped.
+ * Set on a node state if an earlier spec may still require a reboot, so that the next drain is not skipped. Removed when
+ * that drain ends.
  */
 export const MAY_REBOOT_ANNOTATION = "keelson.dev/may-reboot";
 
@@ -46,7 +46,7 @@ export function isSkipped({ metadata: { annotations = {} } }: KubeObject): boole
   return annotations[CURRENT_ANNOTATION] === DRAIN_COMPLETE && RESTORED_ANNOTATION in annotations;
 }
 
-/** The drain state that counts against the pool's limit. A skipped drain disrupts no Pods, so it counts as Idle. */
+/** The drain state to use when counting a pool's unavailable nodes. A skipped drain disrupts no Pods, so it counts as Idle. */
 export function slotAnswerOf(state: KubeObject): string | undefined {
   return isSkipped(state) ? IDLE : state.metadata.annotations?.[CURRENT_ANNOTATION];
 }

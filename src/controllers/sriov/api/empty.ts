@@ -7,7 +7,7 @@ export function withoutEmpty(object: JsonObject): JsonObject {
   );
 }
 
-/** Drops empty objects and lists, because one program writes `{}` where another omits the field. */
+/** Drops empty objects and lists, so that `{}` compares equal to an omitted field. Clients differ in which form they write. */
 export function withoutEmptyContainers(object: JsonObject): JsonObject {
   const fields = Object.entries(object).map(([name, value]) => [name, strip(value)] as const);
   return Object.fromEntries(fields.filter(([, value]) => !isEmpty(value)));

@@ -3,7 +3,7 @@ import { KeelsonError } from "../../../errors/index.ts";
 /** The process's environment variables. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** One variable of the SR-IOV operator; `docs/reference/sriov.md` has a row for each. */
+/** One environment variable of the SR-IOV operator. `docs/reference/sriov.md` lists them all. */
 export interface OperatorVariable {
   readonly name: string;
   /** The default, as the documentation shows it. */
@@ -159,7 +159,9 @@ export function requireEnvironment(environment: Environment): OperatorEnvironmen
   return read;
 }
 
-/** If the number is malformed, the default applies, so that a typo cannot delete node states early. */
+/**
+ * Parses a number of minutes. Returns the default if the text is malformed, so that a typo cannot delete node states early.
+ */
 function minutesOf(text: string): number {
   return /^\d{1,9}$/.test(text) ? Number(text) : 30;
 }

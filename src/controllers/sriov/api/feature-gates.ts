@@ -1,4 +1,4 @@
-/** The gates that affect Keelson. Others are only stored and shown. */
+/** The feature gates that affect Keelson. Any other gate is only stored and displayed. */
 export type FeatureGate =
   | "parallelNicConfig"
   | "resourceInjectorMatchCondition"
@@ -6,7 +6,7 @@ export type FeatureGate =
   | "manageSoftwareBridges"
   | "mellanoxFirmwareReset";
 
-/** The config's `spec.featureGates`, shared by all readers. Every gate is off until a config has been read. */
+/** The config's `spec.featureGates`, shared between controllers. Every gate is off until a config has been read. */
 export class FeatureGates {
   #gates: ReadonlyMap<string, boolean> = new Map();
 

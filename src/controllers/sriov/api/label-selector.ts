@@ -3,7 +3,10 @@ import { fieldOf, isJsonObject } from "../../../object/index.ts";
 /** Whether a label selector matches; "unclear" if the result depends on a malformed requirement. */
 export type Selected = boolean | "unclear";
 
-/** Matches a `metav1.LabelSelector` (`matchLabels`, `matchExpressions`) with labels; an empty one selects all. Pure. */
+/**
+ * Tests `labels` against a `metav1.LabelSelector` (`matchLabels`, `matchExpressions`). An empty selector matches
+ * everything. Pure.
+ */
 export function matchLabelSelector(selector: unknown, labels: Readonly<Record<string, string>>): Selected {
   const exact = fieldOf(selector, "matchLabels");
   const pairs = Object.entries(isJsonObject(exact) ? exact : {});

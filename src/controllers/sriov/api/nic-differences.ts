@@ -3,13 +3,13 @@ import { equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
 import { withoutEmptyContainers } from "./empty.ts";
 import { itemsOf, numberOf, textOf } from "./fields.ts";
 
-/** A node state, or a spec that is planned for one. */
+/** The spec and status to compare. The spec is either a node state's live spec or a planned spec. */
 export interface SpecAndStatus {
   readonly spec?: unknown;
   readonly status?: unknown;
 }
 
-/** One difference between a node and its spec. */
+/** One difference between a node's reported state and its spec. */
 export interface NicDifference {
   /**
    * `unconfigured`: the NIC has no VFs yet. `changed`: existing VFs or settings have to change. `unrequested`: the spec does

@@ -10,7 +10,7 @@ export interface NodeInterface {
   readonly pciAddress: string;
   readonly vendor: string;
   readonly deviceID: string;
-  /** In a virtual machine: `KEY:VALUE` of the network that the NIC is attached to. */
+  /** Set in a virtual machine: identifies the network that the NIC is attached to, as `KEY:VALUE`. */
   readonly netFilter: string;
 }
 
@@ -46,7 +46,7 @@ export function isEmptySelector({ vendor, deviceID, pfNames, rootDevices, netFil
   return vendor === "" && deviceID === "" && netFilter === "" && pfNames.length + rootDevices.length === 0;
 }
 
-/** Matches every part of the selector except `netFilter`. */
+/** Whether the NIC matches every part of the selector, ignoring `netFilter`. */
 export function matchesIdentity(selector: NicSelector, nic: NodeInterface): boolean {
   const { vendor, deviceID, rootDevices, pfNames } = selector;
   if (vendor !== "" && vendor !== nic.vendor) return false;
@@ -60,7 +60,9 @@ function hasName({ name, altNames }: NodeInterface, pfName: string): boolean {
   return wanted === name || altNames?.includes(wanted) === true;
 }
 
-/** Replaces alternative NIC names in `pfNames` with primary names, because the device plugin knows only those. Pure. */
+/**
+ * Replaces alternative NIC names in `pfNames` with primary names, because the device plugin knows only primary names. Pure.
+ */
 export function resolveAltNames(policy: NodePolicy, nics: readonly NodeInterface[]): NodePolicy {
   const pfNames = policy.pfNames.map((text) => {
     const nic = nics.find((each) => each.altNames !== undefined && hasName(each, text));
@@ -69,7 +71,7 @@ export function resolveAltNames(policy: NodePolicy, nics: readonly NodeInterface
   return { ...policy, pfNames };
 }
 
-/** Whitespace around the colon is ignored. The key may contain colons. */
+/** Matches a `KEY:VALUE` filter. Whitespace around the colon is ignored. The key may contain colons. */
 const NET_FILTER = /^[\t\n\f\r ]*([^\t\n\f\r ]+)[\t\n\f\r ]*:[\t\n\f\r ]*([^\t\n\f\r ]+)/m;
 
 /** Whether two `KEY:VALUE` filters have the same key and value. */

@@ -13,9 +13,9 @@ export interface PfEntry {
 
 /** `bridge.ovs` of a policy: the software bridge that gets the policy's NICs as uplinks. */
 export interface PolicyBridge {
-  /** Settings of the bridge, as written. */
+  /** The bridge's settings, copied unchanged from the policy. */
   readonly bridge: JsonObject;
-  /** Settings of the uplink's interface, as written. */
+  /** The settings of the uplink's interface, copied unchanged from the policy. */
   readonly uplink: JsonObject;
 }
 
@@ -25,7 +25,10 @@ export const ACCEPTED = "Accepted";
 /** A parsed SriovNetworkNodePolicy with its condition. Absent fields are "", 0, false or empty. */
 export interface NodePolicy extends ConditionedRef {
   readonly namespace: string;
-  /** Its spec has changed since it was created, so an earlier version may have configured nodes. */
+  /**
+   * True if the spec was edited after the policy was created. An earlier version of the spec may then have configured
+   * nodes.
+   */
   readonly isEdited: boolean;
   readonly resourceName: string;
   /** 0 is the highest priority. */
@@ -95,7 +98,10 @@ export function parsePfName(text: string): PfEntry | undefined {
   return { name: match[1] ?? "", first: Number(match[2]), last: Number(match[3]) };
 }
 
-/** Sorts policies in merge order, lowest priority (highest number) first. Among equals, the later name wins. Pure. */
+/**
+ * Sorts policies in merge order: lowest priority (highest number) first, then by name. A later policy overrides an earlier
+ * one. Pure.
+ */
 export function sortPolicies<Ranked extends Pick<NodePolicy, "name" | "priority">>(
   policies: Iterable<Ranked>,
 ): readonly Ranked[] {
@@ -107,14 +113,14 @@ export function selectsNode(
   selector: Readonly<Record<string, string>>,
   labels: Readonly<Record<string, string>>,
 ): boolean {
-  // A plain loop avoids allocations, because this runs for each policy and node in every pass.
+  // Use a plain loop to avoid allocations: this function runs for every policy and node in every reconcile.
   for (const key in selector) if (labels[key] !== selector[key]) return false;
   return true;
 }
 
 const WORKERS: Readonly<Record<string, string>> = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };
 
-/** Selects the nodes that run a config daemon: Linux workers, unless the config has a selector. */
+/** The selector for the nodes that run a config daemon: the config's selector if it has one, otherwise all Linux workers. */
 export function operatorNodeSelector({ nodeSelector }: ConfigSpec): Readonly<Record<string, string>> {
   return Object.keys(nodeSelector).length === 0 ? WORKERS : nodeSelector;
 }
@@ -122,7 +128,7 @@ export function operatorNodeSelector({ nodeSelector }: ConfigSpec): Readonly<Rec
 /** As in later versions of the upstream operator, dashes are allowed inside the name. */
 const RESOURCE_NAME = /^[a-zA-Z0-9_](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?$/;
 
-/** Why the device plugin would exit on a resource of this name; undefined if it is valid. */
+/** Returns an error message if the resource name is invalid. The device plugin would exit on reading an invalid name. */
 export function errorOfResourceName(name: string): string | undefined {
   if (RESOURCE_NAME.test(name)) return undefined;
   return `resourceName "${name}" is not made of letters, digits and underscores (dashes within), 63 at most`;

@@ -7,8 +7,8 @@ const MIRROR_ANNOTATION = "kubernetes.io/config.mirror";
 const CONTAINER_LISTS = ["initContainers", "containers", "ephemeralContainers"];
 
 /**
- * Whether a drain evicts the Pod, unless it belongs to a DaemonSet (see {@link daemonSetOf}). `resourcePrefix` is the
- * prefix of the device plugin's resources. Pure.
+ * Whether a drain with this scope covers the Pod. The caller must still exclude DaemonSet Pods (see {@link daemonSetOf}).
+ * `resourcePrefix` is the prefix of the device plugin's resources. Pure.
  */
 export function isInScope(pod: KubeObject, scope: DrainScope, resourcePrefix: string): boolean {
   // Skip mirror Pods: the kubelet would only recreate them.

@@ -6,7 +6,7 @@ import { matchLabelSelector, type Selected } from "./label-selector.ts";
 export interface NodePool {
   /** "" for the pool of all nodes that no SriovNetworkPoolConfig selects. */
   readonly name: string;
-  /** Label selector; undefined: every node. */
+  /** The pool's label selector. Undefined selects every node. */
   readonly nodeSelector: unknown;
   /** The raw value, for {@link parseMaxUnavailable}. */
   readonly maxUnavailable: unknown;
@@ -37,7 +37,7 @@ type Labels = Readonly<Record<string, string>>;
 /** The pool of the nodes that no other pool selects: one drain at a time, and no RDMA mode. */
 const UNSELECTED: NodePool = { name: "", nodeSelector: undefined, maxUnavailable: 1, rdmaMode: "" };
 
-/** Reads a pool. Undefined for one that only configures OVS hardware offload. Never throws. */
+/** Parses a SriovNetworkPoolConfig. Returns undefined if it only configures OVS hardware offload. Never throws. */
 export function parseNodePool({ metadata, spec }: KubeObject): NodePool | undefined {
   const isOffload = textOf(fieldOf(spec, "ovsHardwareOffloadConfig"), "name") !== "";
   if (isOffload && textOf(spec, "rdmaMode") === "") return undefined;
@@ -53,7 +53,8 @@ export function parseNodePool({ metadata, spec }: KubeObject): NodePool | undefi
 /** Finds the pool of a node with these labels. Pools that are being deleted are included. Pure. */
 export function poolOf(labels: Labels, pools: readonly NodePool[]): PoolMembership {
   const possible = pools.filter((pool) => selects(pool, labels) !== false);
-  // An invalid selector must not affect the members of valid pools.
+  // Prefer pools that definitely select the node, so that a pool with an invalid selector cannot affect the members of
+  // valid pools.
   const certain = possible.filter((pool) => selects(pool, labels) === true);
   const selecting = certain.length > 0 ? certain : possible;
   const [pool = UNSELECTED, ...others] = selecting;
@@ -67,7 +68,10 @@ export function poolOf(labels: Labels, pools: readonly NodePool[]): PoolMembersh
   return { kind: "member", pool };
 }
 
-/** Whether a node with these labels counts against a pool's limit, even if another pool also selects it. Pure. */
+/**
+ * Whether a node with these labels counts toward the pool's `maxUnavailable`. The node counts even if another pool also
+ * selects it. Pure.
+ */
 export function isInPool(labels: Labels, pool: NodePool, pools: readonly NodePool[]): boolean {
   if (pool.name !== "") return selects(pool, labels) !== false;
   return pools.every((other) => selects(other, labels) === false);

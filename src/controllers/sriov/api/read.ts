@@ -2,7 +2,7 @@ import { isKeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, KubeClient, Target } from "../../../kube/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
 
-/** Lists all pages. */
+/** Lists objects, following pagination to the last page. */
 export async function listObjects(
   client: KubeClient,
   resource: ApiResource,
@@ -13,7 +13,7 @@ export async function listObjects(
   return objects;
 }
 
-/** One object; undefined if it or its CRD does not exist. */
+/** Gets one object. Returns undefined if the object or its CRD does not exist. */
 export async function findObject(
   client: KubeClient,
   resource: ApiResource,

@@ -5,13 +5,13 @@ import { itemsOf, numberOf, textOf } from "./fields.ts";
 import { nicDifferences, nicNameOf, type SpecAndStatus } from "./nic-differences.ts";
 import { MELLANOX } from "./supported-nics.ts";
 
-/** The first thing that the config daemon may still have to configure; undefined if there is nothing at all. Pure. */
+/** Describes the first change that the config daemon may still have to make. Undefined if no change is pending. Pure. */
 export function remainingWork(state: SpecAndStatus): string | undefined {
   if (itemsOf(state.status, "interfaces").length === 0) return "the node has reported no NIC";
   return nicDifferences(state)[0]?.text ?? unreportedWork(state);
 }
 
-/** Work that the daemon may find although the reported NICs match the spec. Pure. */
+/** Describes a change that the config daemon may make even though the reported NICs match the spec. Pure. */
 export function unreportedWork({ spec, status }: SpecAndStatus): string | undefined {
   const wanted = itemsOf(spec, "interfaces");
   const external = wanted.find(({ externallyManaged }) => externallyManaged === true);
@@ -27,18 +27,23 @@ export function reportsVfio(status: unknown): boolean {
   return nested(status, "Vfs").some(({ driver }) => driver === "vfio-pci");
 }
 
-/** Whether the node may still need a reboot after its spec is replaced with `next`, although no status shows that. Pure. */
+/** Whether replacing `spec` with `next` may leave the node needing a reboot that its status does not show. Pure. */
 export function mayLeaveReboot(
   { spec, hasVfio }: { readonly spec: JsonObject; readonly hasVfio: boolean },
   next: JsonObject,
 ): boolean {
-  // The RDMA mode is a kernel argument. The status reports `shared` both for that mode and for a missing argument.
+  // Assume a reboot if the RDMA mode changes. The mode is a kernel argument, and the status cannot rule out a reboot: it
+  // reports `shared` both for that mode and for a missing argument.
   if (rdmaModeOf(spec) !== rdmaModeOf(next)) return true;
-  // Once a config daemon has read a spec with vfio-pci, it requires the IOMMU kernel arguments, even if later specs do not.
+  // Assume a reboot if the old spec uses vfio-pci and no VF is bound to that driver yet. A config daemon that has read such
+  // a spec keeps requiring the IOMMU kernel arguments, even if later specs do not need them.
   return !hasVfio && nested(spec, "vfGroups").some(({ deviceType }) => deviceType === "vfio-pci");
 }
 
-/** The daemon sets a Mellanox NIC's firmware to exactly the highest number of VFs among its ports, and reboots for that. */
+/**
+ * Whether the config daemon will change a Mellanox NIC's firmware, which needs a reboot. The daemon sets the firmware's VF
+ * limit to exactly the highest `numVfs` among the NIC's ports.
+ */
 function needsFirmwareChange(nic: JsonObject, wanted: readonly JsonObject[]): boolean {
   if (nic.vendor !== MELLANOX) return false;
   const ports = wanted.filter((port) => deviceOf(port) === deviceOf(nic)).map((port) => numberOf(port, "numVfs"));

@@ -4,7 +4,7 @@ import type { ApiResource } from "../../../kube/index.ts";
 export const SRIOV_GROUP = "sriovnetwork.openshift.io";
 /** The name of the only SriovOperatorConfig that takes effect. */
 export const CONFIG_NAME = "default";
-/** Name of the Lease in the operator's namespace: all parts of the operator act under one leader. */
+/** Name of the Lease in the operator's namespace. All SR-IOV controllers share this Lease, so they have the same leader. */
 export const SRIOV_LEASE = "keelson-sriov";
 
 const ALL_VERBS = ["get", "list", "watch", "create", "update", "patch", "delete"] as const;
@@ -14,7 +14,10 @@ function sriovResource(kind: string, resource: string): ApiResource {
   return { group: SRIOV_GROUP, version: "v1", kind, resource, namespaced: true, verbs: ALL_VERBS, subresources };
 }
 
-/** Defined without discovery, because a controller may start before its CRDs are installed. */
+/**
+ * These resources are defined statically, not through API discovery, because a controller may start before its CRDs are
+ * installed.
+ */
 export const CONFIGS: ApiResource = sriovResource("SriovOperatorConfig", "sriovoperatorconfigs");
 export const POLICIES: ApiResource = sriovResource("SriovNetworkNodePolicy", "sriovnetworknodepolicies");
 export const NODE_STATES: ApiResource = sriovResource("SriovNetworkNodeState", "sriovnetworknodestates");

@@ -3,7 +3,7 @@ import { isInPool, type NodePool, parseMaxUnavailable, poolOf } from "./pools.ts
 
 type Labels = Readonly<Record<string, string>>;
 
-/** The pool whose limit applies to a node, with its members. */
+/** The pool whose `maxUnavailable` applies to a node, and the names of all nodes in that pool. */
 export type SlotGroup =
   | { readonly kind: "member"; readonly pool: NodePool; readonly members: readonly string[] }
   | { readonly kind: "unclear"; readonly reason: string };
@@ -16,7 +16,7 @@ export type Slot =
   /** The pool allows no drain until its settings change. */
   | { readonly kind: "refused"; readonly reason: string };
 
-/** Maps each node to the nodes with which it shares a pool's limit. Pure. */
+/** Maps each node's name to its pool and the pool's members. Pure. */
 export function groupNodes(
   nodes: ReadonlyMap<string, Labels>,
   pools: readonly NodePool[],

@@ -38,7 +38,7 @@ export class SupportedNics {
     return this.#ids.find((ids) => ids.pf === device)?.vf;
   }
 
-  /** Matches by VF device ID, because a virtual machine sees a VF as its NIC. */
+  /** Whether a VF with these IDs is supported. Needed for virtual machines, which see a VF as their NIC. */
   hasVfModel(vendor: string, device: string): boolean {
     return this.#ids.some((ids) => ids.vendor === vendor && ids.vf === device);
   }

@@ -3,10 +3,13 @@ import { textOf } from "./fields.ts";
 import { nicDifferences } from "./nic-differences.ts";
 import { interfacesOf } from "./nic-selector.ts";
 
-/** The values of {@link SyncProblem}, which are also those of a metric's label. */
+/** The values of {@link SyncProblem}. They are also used as metric label values. */
 export const SYNC_PROBLEMS = ["failed", "in_progress", "out_of_sync", "unrequested_vfs", "no_nics"] as const;
 
-/** Why a node is not configured as its spec asks. In daemon mode, a failure shows only as `in_progress` that never ends. */
+/**
+ * Why a node does not match its spec. In daemon mode, a failed sync is not reported as `failed`: the node stays
+ * `in_progress` forever.
+ */
 export type SyncProblem = (typeof SYNC_PROBLEMS)[number];
 
 /** Why a node is not configured as specified; undefined if it is, or if its config daemon has not reported yet. Pure. */

@@ -1,5 +1,5 @@
-// Migration from the upstream operator. Whether Keelson has adopted an object is recorded in its managedFields: that
-// survives restarts, and neither the config daemon nor the upstream operator reacts to it.
+// Migration from the upstream operator. Keelson records in an object's managedFields that it has adopted the object. This
+// record survives restarts, and neither the config daemon nor the upstream operator reacts to changes in managedFields.
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, KubeClient, Target } from "../../../kube/index.ts";
 import {
@@ -15,7 +15,7 @@ import {
 /** Field manager of the upstream operator. */
 export const UPSTREAM_MANAGER = "sriov-network-operator";
 
-/** Who manages a part of an object. */
+/** Who manages a part of an object: Keelson (`ours`), the upstream operator, or another client. */
 export type Claim = "ours" | "upstream" | "other";
 
 /** A path in `fieldsV1`, such as `["f:spec", "f:config"]`. */
@@ -36,7 +36,7 @@ export interface ObjectChange {
 export interface Preview {
   readonly changes: readonly ObjectChange[];
   readonly problems: readonly { readonly object: string; readonly message: string }[];
-  /** Allows a change whose action is `confirm`. The operator does not have to be running. */
+  /** Confirms the object's change, if its action is `confirm`. The operator does not have to be running. */
   confirm(object: string): Promise<void>;
 }
 
@@ -48,8 +48,8 @@ export function manages({ metadata }: KubeObject, manager: string, path: Managed
 }
 
 /**
- * Determines who manages `spec`. Once Keelson manages it, another client's edit is only drift. Only the upstream operator
- * can take ownership back, which happens after a rollback.
+ * Determines who manages `spec`. Once Keelson manages the spec, an edit by another client is treated as drift and does not
+ * change the result. Only the upstream operator can take ownership back, which happens after a rollback.
  */
 export function claimOnSpec(object: KubeObject, manager: string, fields: readonly ManagedPath[]): Claim {
   if (fields.some((path) => manages(object, UPSTREAM_MANAGER, path) && !manages(object, manager, path)))
@@ -63,9 +63,9 @@ export interface Adoption {
   readonly target: Target;
   readonly fieldManager: string;
   readonly fields: readonly ManagedPath[];
-  /** The verb that the operator's RBAC permissions allow for the kind. */
+  /** The verb to write with. The operator's RBAC permissions must allow it for this kind. */
   readonly verb: "patch" | "update";
-  /** Whether the live object still has the content that the decision was based on. */
+  /** Whether the live object still has the content that the caller saw when it decided to adopt the object. */
   readonly isUnchanged: (live: KubeObject) => boolean;
 }
 
@@ -94,7 +94,7 @@ export async function adopt(client: KubeClient, adoption: Adoption): Promise<voi
   }
 }
 
-/** Like {@link adopt}, for exactly this version of an object. */
+/** Like {@link adopt}, but fails if the object has changed in any way since `live` was read. */
 export async function adoptObject(
   client: KubeClient,
   live: KubeObject,

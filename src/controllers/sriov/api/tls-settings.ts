@@ -1,4 +1,4 @@
-// The TLS settings of the webhooks and the exporter, read as upstream's builds after 1.6 read them.
+// Parses the TLS settings of the webhooks and the metrics exporter, by the same rules as upstream's builds after 1.6.
 
 /** A cipher suite or key exchange group, with its name in Go's command-line flags and its name in OpenSSL. */
 interface Algorithm {
@@ -30,7 +30,7 @@ const CIPHERS: readonly Algorithm[] = [
     TLS_12.map(([iana, openssl]) => ({ flag: `TLS_ECDHE_${key}_WITH_${iana}`, openssl: `ECDHE-${key}-${openssl}` })),
   ),
 ];
-/** Suites that Go calls insecure are dropped: RSA key exchange, RC4, 3DES, and CBC with SHA-256. */
+/** Matches the cipher suites to drop because Go considers them insecure: RSA key exchange, RC4, 3DES, and CBC with SHA-256. */
 const INSECURE = /^TLS_RSA_WITH_|^AES(?:128|256)-|RC4|3DES|DES-CBC3|_CBC_SHA256$|-AES128-SHA256$/;
 
 /** The key exchange groups by name. Command-line flags identify a group by its IANA number. */

@@ -5,7 +5,7 @@ import { INJECTOR_WEBHOOK, OPERATOR_WEBHOOK } from "./identity.ts";
 /** The variables of a template. */
 export type Variables = Readonly<Record<string, TemplateData>>;
 
-/** The inputs from which the operands are rendered. */
+/** The inputs for rendering the operands (the objects that the operator deploys). */
 export interface RenderContext {
   readonly environment: OperatorEnvironment;
   readonly platform: Platform;
@@ -24,17 +24,17 @@ export type ComponentName =
 /** A group of operands that is enabled or disabled as a whole. */
 export interface Component {
   readonly name: ComponentName;
-  /** Its folder below the templates' root. */
+  /** The component's template folder, relative to the root of the templates. */
   readonly folder: string;
   /** Whether the component exists on this platform. If not, its objects are not looked up. */
   readonly isKnown: (context: RenderContext) => boolean;
   readonly isEnabled: (context: RenderContext) => boolean;
-  /** Why it cannot be deployed although the config enables it. */
+  /** Why the component cannot be deployed even though the config enables it. Undefined if it can be deployed. */
   readonly unsupported: (context: RenderContext) => string | undefined;
   readonly data: (context: RenderContext) => Variables;
   /** The environment variables that must be set for the component to work. */
   readonly required: readonly string[];
-  /** Replaces the Pods' node selector in the template. Undefined keeps the template's. */
+  /** The node selector that replaces the one in the Pod template. If undefined, the template's selector is kept. */
   readonly nodeSelector: (context: RenderContext) => Readonly<Record<string, string>> | undefined;
 }
 
@@ -47,7 +47,7 @@ const CERTIFICATES = "ADMISSION_CONTROLLERS_CERTIFICATES";
 const always = (): boolean => true;
 const never = (): undefined => undefined;
 
-/** An empty selector is treated as an absent one. */
+/** The config's node selector; undefined if the selector is empty. */
 function selectorOf({ config }: RenderContext): Readonly<Record<string, string>> | undefined {
   const { nodeSelector } = config.spec;
   return Object.keys(nodeSelector).length === 0 ? undefined : nodeSelector;
@@ -141,7 +141,10 @@ function metricsData(context: RenderContext): Variables {
   };
 }
 
-/** systemd units are installed by the Machine Config Operator, which a hosted control plane lacks. */
+/**
+ * Returns an error message for systemd mode on HyperShift, which has no Machine Config Operator to install the systemd
+ * units.
+ */
 function unsupportedSystemd({ platform, config }: RenderContext): string | undefined {
   const isImpossible = platform.isHypershift && config.spec.usesSystemd;
   return isImpossible ? "systemd mode is not supported on hypershift" : undefined;

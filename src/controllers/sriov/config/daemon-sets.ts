@@ -6,7 +6,7 @@ export interface Rollout {
   readonly generation: number;
   /** The DaemonSet controller has seen this generation. */
   readonly isObserved: boolean;
-  /** Why the operand does not run; undefined if it does. */
+  /** Why the DaemonSet's Pods are not running; undefined if they are. */
   readonly problem: string | undefined;
 }
 
@@ -21,7 +21,7 @@ function problemOf({ metadata, spec, status }: KubeObject): string | undefined {
   const desired = numberOf(status, "desiredNumberScheduled");
   const ready = Math.min(numberOf(status, "numberAvailable"), numberOf(status, "updatedNumberScheduled"));
   if (ready < desired) return `${ready} of ${desired} Pods are updated and available`;
-  // Zero Pods is normal: no node runs the device plugin until a policy gives it resources.
+  // Accept a device plugin DaemonSet without Pods: no node runs the plugin until a policy gives that node resources.
   if (desired > 0 || metadata.name === "sriov-device-plugin") return undefined;
   const pod = fieldOf(fieldOf(spec, "template"), "spec");
   const affinity = fieldOf(fieldOf(pod, "affinity"), "nodeAffinity") === undefined ? "" : " and its node affinity";

@@ -15,9 +15,9 @@ export interface RenderedComponent {
   readonly isEnabled: boolean;
   /** The keys of the component's objects. The objects must exist if it is enabled, and must be absent if it is disabled. */
   readonly keys: readonly string[];
-  /** The ServiceAccounts that its Pods use and that the installation provides. */
+  /** The ServiceAccounts that the component's Pods use but its templates do not define. The installation must provide them. */
   readonly accounts: readonly string[];
-  /** Why it could not be rendered, in whole or in part. */
+  /** The errors that prevented some or all of the component's objects from rendering. */
   readonly errors: readonly KeelsonError[];
 }
 
@@ -31,8 +31,8 @@ export interface DesiredOperands {
 export type Templates = Pick<TemplateFolder, "render" | "root">;
 
 /**
- * Renders every component. Disabled components are rendered too, to find the objects to delete, regardless of who created
- * them. A component that fails to render does not block the others, and its existing objects are not pruned.
+ * Renders every component. Disabled components are rendered too, so that their objects can be deleted by name, whoever
+ * created them. A component that fails to render does not block the others, and its existing objects are not pruned.
  */
 export function desiredOperands(templates: Templates, context: RenderContext): DesiredOperands {
   const declared: Declared[] = [];
@@ -51,7 +51,7 @@ export function desiredOperands(templates: Templates, context: RenderContext): D
   return { input, components };
 }
 
-/** No operands: the config is missing or being deleted. */
+/** The engine's input while the config is missing or being deleted. It declares no operands. */
 export const NO_OPERANDS: DesiredInput = {
   declared: [],
   mentioned: [],

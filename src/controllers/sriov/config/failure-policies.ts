@@ -5,9 +5,9 @@ import { guardedPatch, isJsonObject, type JsonPatch, type KubeObject, stringifyJ
 import { MANAGER, WEBHOOK_CONFIGURATIONS } from "./identity.ts";
 
 /**
- * Sets every webhook of the operator to fail open before a shutdown. Otherwise Pods and policies could not be written
- * while the webhooks' nodes are drained. The next start restores the policies. A configuration that is missing or
- * empty, or that rejects the write, is skipped.
+ * Sets `failurePolicy: Ignore` on all of the operator's webhooks before a shutdown. Otherwise Pods and SR-IOV policies
+ * could not be written while the webhooks' nodes are drained. The next start restores the failure policies. Skips a webhook
+ * configuration that is missing, is empty or cannot be patched.
  */
 export async function ignoreFailures(client: KubeClient, log: Logger, signal: AbortSignal): Promise<void> {
   await Promise.all(

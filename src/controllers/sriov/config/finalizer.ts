@@ -6,7 +6,7 @@ import { FINALIZER, MANAGER } from "./identity.ts";
 
 const OURS: FinalizerOptions = { resource: CONFIGS, finalizer: FINALIZER, fieldManager: MANAGER };
 
-/** Adds the finalizer, so that the config outlives its operands. Returns the updated config. */
+/** Adds the finalizer, so that the config is not removed before its operands are deleted. Returns the updated config. */
 export async function holdConfig(
   client: KubeClient,
   config: OperatorConfig,

@@ -61,8 +61,8 @@ async function cluster(spec: JsonObject = {}) {
       }
     },
     /**
-     * Restarts the controller and waits for its last apply phase: deletes a webhook configuration, and resolves when the
-     * new controller has recreated it.
+     * Restarts the controller and waits until it has applied the operands. To detect that, it deletes a webhook
+     * configuration, which is applied last, and waits for the new controller to recreate it.
      */
     async restart(variables: Environment = {}, templates = TEMPLATES): Promise<void> {
       await stop();

@@ -11,11 +11,11 @@ import { bundlesToKeep } from "./webhooks.ts";
 export type Hold = Pick<Inspection, "change" | "error">;
 
 /**
- * Decides which operands the engine may write during one leadership term. Every decision is based on the cluster state; the
- * gate only remembers which operands it does not have to read again.
+ * Decides which operands the engine may write during one leadership term. Every decision is based on the cluster state. The
+ * gate only remembers which operands have already passed, to avoid reading them again.
  */
 export class OperandGate {
-  /** By key: the result of {@link inputsOf} when the operand was last allowed through. */
+  /** For each operand's key: the result of {@link inputsOf} when the operand last passed the gate. */
   readonly #passed: Map<string, string> = new Map();
 
   /** Returns the operands to leave unchanged, by key. Operands for which `isSafe` is true pass without an API request. */
@@ -25,7 +25,8 @@ export class OperandGate {
     isSafe: (manifest: ManifestObject) => boolean,
   ): Promise<ReadonlyMap<string, Hold>> {
     const open = declared.filter(({ manifest }) => this.#passed.get(keyOf(manifest)) !== inputsOf(manifest));
-    // To check a MachineConfig, inspect all operands: whether it is held depends on the config daemon's DaemonSet.
+    // If a MachineConfig needs checking, inspect all operands, because the decision to hold the MachineConfig depends on
+    // the config daemon's DaemonSet.
     const hasMachineConfig = open.some(({ manifest }) => manifest.kind === "MachineConfig");
     const unknown = hasMachineConfig ? declared : open.filter(({ manifest }) => !isSafe(manifest));
     const holds = new Map<string, Hold>();
@@ -49,8 +50,9 @@ function inputsOf({ kind, digest, annotations }: ManifestObject): string {
 }
 
 /**
- * Gives live caBundles a second field manager, so that an apply without them does not remove them. Copying them into the
- * desired object would revert every rotation by cert-manager. Returns the error, if any.
+ * Applies the live caBundles under a second field manager, so that Keelson's main apply, which omits them, does not remove
+ * them. Copying the bundles into the desired object instead would revert every certificate rotation by cert-manager.
+ * Returns an error message on failure.
  */
 async function keepBundles(
   { desired, live, resource, change }: Inspection,

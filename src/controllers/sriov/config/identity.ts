@@ -3,9 +3,9 @@ import type { ApiResource } from "../../../kube/index.ts";
 import type { GroupKind, GroupVersionKind } from "../../../object/index.ts";
 import { CONFIGS } from "../api/index.ts";
 
-/** Keeps a config until its operands are deleted. */
+/** The finalizer that blocks the deletion of a config until its operands are deleted. */
 export const FINALIZER = "operatorconfig.finalizers.sriovnetwork.openshift.io";
-/** The field manager of every apply of an operand, which also proves ownership. */
+/** The field manager that applies operands. Its entry in managedFields proves that Keelson owns an object. */
 export const MANAGER = "keelson-sriov";
 /** Field manager of the upstream operator. */
 export const UPSTREAM_MANAGER = "sriov-network-operator";
@@ -40,7 +40,7 @@ const VALIDATING: ApiResource = {
 };
 /** Name of the injector's webhook configuration. */
 export const INJECTOR_WEBHOOK = "network-resources-injector-config";
-/** Name of both webhook configurations of the operator's own webhook. */
+/** The name shared by the mutating and the validating webhook configuration of the operator webhook. */
 export const OPERATOR_WEBHOOK = "sriov-operator-webhook-config";
 
 /** The webhook configurations, in the order of their deletion. */

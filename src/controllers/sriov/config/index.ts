@@ -1,6 +1,7 @@
 /**
  * # controllers/sriov/config: the operands of the SR-IOV operator
  *
+ * Operands are the objects that the operator deploys, such as DaemonSets and webhooks. They are grouped into components.
  * The SriovOperatorConfig `default` in the operator's namespace decides which components run. `reconciler.ts` reads it,
  * `components.ts` has each component's template variables, `desired.ts` renders them, `operand-set.ts` reconciles them
  * with the engine, `gate.ts` holds disruptive changes, `teardown.ts` deletes what the garbage collector cannot, and

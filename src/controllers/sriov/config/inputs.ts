@@ -22,7 +22,7 @@ const GATES: ReadonlyMap<string, ComponentName | undefined> = new Map([
   ["resourceInjectorMatchCondition", "injector"],
   ["metricsExporter", "metrics-exporter"],
   ["mellanoxFirmwareReset", undefined],
-  // This gate is on by default, so misspelling it disables no component.
+  // No component is listed: this gate is on by default, so a misspelled name cannot disable a component.
   [BLOCK_GATE, undefined],
 ]);
 
@@ -71,7 +71,7 @@ export function unsupportedInputs(config: OperatorConfig, { text, isPost16 }: Op
   ];
 }
 
-/** A warning if the config daemon and the device plugin are known to wait for each other. */
+/** Returns a warning if the config daemon and the device plugin are certain to block each other (see {@link gateMismatch}). */
 export function gateWarnings(context: RenderContext): readonly string[] {
   const mismatch = gateMismatch({
     featureGates: context.config.spec.featureGates,
@@ -97,7 +97,10 @@ export function readTemplates(root: string, { folder }: Component): ReadonlyMap<
   }
 }
 
-/** Digest of a component's templates and variables, excluding the config. It distinguishes an upgrade from a config edit. */
+/**
+ * Digest of a component's templates and variables, excluding values from the config. The digest changes on an upgrade, but
+ * not on a config edit.
+ */
 export function inputsDigest(files: ReadonlyMap<string, string>, component: Component, context: RenderContext): string {
   const config = parseConfig({ apiVersion: "", kind: "", metadata: {} });
   return digestOf([

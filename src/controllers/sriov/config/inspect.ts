@@ -27,7 +27,8 @@ export interface OperandChange {
   readonly action: "create" | "configure" | "delete" | "adopt";
   readonly diff: readonly FieldChange[];
   /**
-   * Present if the change is held. A token for exactly this change, so that a confirmation cannot apply to a different one.
+   * Set if the change is held for confirmation. The token identifies exactly this change, so that confirming it cannot
+   * approve a different change.
    */
   readonly confirmation?: string;
 }
@@ -39,11 +40,11 @@ export interface Inspection {
   readonly resource?: ApiResource;
   readonly live?: KubeObject | undefined;
   readonly change?: OperandChange | undefined;
-  /** Why it could not be compared. */
+  /** Why the operand could not be compared with the live object. */
   readonly error?: string;
 }
 
-/** The cluster and config that operands are compared for. */
+/** Options for comparing operands with the cluster. */
 export interface InspectOptions {
   readonly client: KubeClient;
   readonly config: OperatorConfig;
@@ -74,7 +75,7 @@ export function isForeign(live: KubeObject): boolean {
   return entryOf(live, MANAGER, "Apply") === undefined || entryOf(live, UPSTREAM_MANAGER, "Update") !== undefined;
 }
 
-/** The object, or undefined if it or its kind does not exist. */
+/** Gets one object. Returns undefined if the object or its kind does not exist. */
 export async function findObject(
   { client, signal }: Pick<InspectOptions, "client" | "signal">,
   resource: ApiResource,
@@ -145,7 +146,8 @@ async function dryRun({ desired, resource, live }: Pair, { client, signal }: Ins
   const object = withLiveBundles(desired, live);
   const options = { fieldManager: MANAGER, dryRun: true, signal };
   if (!isForeign(live)) return (await client.apply(resource, refOf(live), stringifyJson(object), options)).object;
-  // Custom resources require a resourceVersion. Omit it for a DaemonSet, where it changes whenever a Pod does.
+  // Send the resourceVersion, because updates of custom resources require it. Omit it for a DaemonSet, whose
+  // resourceVersion changes whenever one of its Pods changes.
   const version = live.kind === "DaemonSet" ? {} : { resourceVersion: live.metadata.resourceVersion };
   const body = stringifyJson({ ...object, metadata: { ...object.metadata, ...version } });
   return (await client.update(resource, refOf(live), body, options)).object;
@@ -176,8 +178,8 @@ function contentOf(object: KubeObject): KubeObject {
 }
 
 /**
- * Clears the failure policies before a comparison. Both operators set them to Ignore on shutdown and restore them on
- * startup.
+ * Clears the webhooks' failure policies, so that a comparison ignores them. Both Keelson and the upstream operator set them
+ * to Ignore on shutdown and restore them on startup.
  */
 function withoutFailurePolicies(object: KubeObject): KubeObject {
   return {
@@ -193,9 +195,9 @@ function held(change: OperandChange, live: KubeObject | undefined, config: Opera
 }
 
 /**
- * Holds the creation of a MachineConfig that the upstream operator failed to create, because it would reboot the pool. The
- * config daemon's DaemonSet is not adopted until the user confirms, so that Keelson can still detect the unfinished
- * migration after a restart.
+ * During a migration, holds the creation of a MachineConfig that the upstream operator failed to create, because creating
+ * it would reboot the pool's nodes. Also holds the adoption of the config daemon's DaemonSet until the user confirms: after
+ * a restart, the unadopted DaemonSet shows that the migration is unfinished.
  */
 function holdFirstMachineConfig(found: readonly Inspection[], config: OperatorConfig): readonly Inspection[] {
   const daemon = found.find(({ desired }) => desired.kind === "DaemonSet" && desired.metadata.name === CONFIG_DAEMON);

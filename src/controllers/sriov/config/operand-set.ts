@@ -31,14 +31,14 @@ export interface OperandSetOptions {
 export interface ActiveOperands {
   readonly components: readonly RenderedComponent[];
   readonly generation: number;
-  /** The operands that are left unchanged, by key. */
+  /** The operands that the gate does not allow to be written, by key. */
   readonly holds: ReadonlyMap<string, Hold>;
 }
 
 /**
- * Removed operands are deleted without delay, because a removal comes from the config and not from files that may be half
- * written. Pruning is limited to the operator's namespace: elsewhere, anyone could put an operand's labels on an object to
- * get it deleted. Cluster-scoped operands are deleted by the names in the templates.
+ * The prune policy for operands. They are pruned without delay, because a removal comes from the config and not from files
+ * that may be half written. Pruning is limited to the operator's namespace: elsewhere, anyone could put an operand's labels
+ * on an object to get it deleted. Cluster-scoped operands are not pruned, but deleted by the names in the templates.
  */
 const PRUNE: PrunePolicy = {
   kinds: OPERAND_KINDS.filter((kind) => !CLUSTER_KINDS.has(groupKindKey(kind))),
@@ -88,8 +88,8 @@ export class OperandSet {
   }
 
   /**
-   * Starts the engine with pruning off. It watches nothing until operands are declared, and deletes nothing until they have
-   * passed the gate.
+   * Starts the engine with pruning off. The engine watches nothing until operands are declared, and deletes nothing until
+   * the operands have passed the gate.
    */
   start(signal: AbortSignal): void {
     this.engine.setPrune(false);
@@ -111,7 +111,10 @@ export class OperandSet {
     return this.engine.declare(input);
   }
 
-  /** Renders the operands and reconciles those that the gate passes. `isFresh`: there is no earlier installation to protect. */
+  /**
+   * Renders the operands and reconciles those that pass the gate. Set `isFresh` for a new installation, which has no
+   * existing operands to protect.
+   */
   async declare(context: RenderContext, { client, signal }: Term, isFresh: boolean): Promise<void> {
     const { config } = context;
     const { input, components } = desiredOperands(this.#templates, context);
@@ -124,14 +127,14 @@ export class OperandSet {
     this.#componentOf = new Map(components.flatMap(({ name, keys }) => keys.map((key) => [key, name])));
     for (const key of this.#componentOf.keys()) this.#rendered.add(key);
     const declared = input.declared.filter(({ manifest }) => !holds.has(keyOf(manifest)));
-    // A held or broken component may still use objects that are no longer rendered.
+    // Disable pruning while a component is held or fails to render: it may still use objects that are no longer rendered.
     const isComplete = holds.size === 0 && input.broken.length === 0;
     if (!isComplete) this.engine.setPrune(false);
     await this.engine.declare({ ...input, declared });
     if (this.#isPaused) this.engine.setPauses(undefined);
     this.#isPaused = false;
     this.#active = { components, generation: config.generation, holds };
-    // Enable pruning only after the declaration. Before it, every operand would count as removed.
+    // Enable pruning only after the operands are declared. Before that, the engine would treat every operand as removed.
     this.engine.setPrune(isComplete);
     await this.engine.pass();
   }
@@ -170,14 +173,14 @@ export class OperandSet {
   }
 
   /**
-   * Renders once and discards the result, so that the templates are parsed and the code is compiled before the first
-   * term.
+   * Renders once and discards the result, so that the templates are parsed and the code is compiled before this instance
+   * becomes the leader.
    */
   warmUp(context: RenderContext): void {
     desiredOperands(this.#templates, context);
   }
 
-  /** Whether writes or lookups are pending, in which case a status would soon be outdated. */
+  /** Whether any operand has a pending write or lookup. If so, a status written now would soon be outdated. */
   get isBusy(): boolean {
     const keys = this.#active?.components.flatMap((component) => component.keys) ?? [];
     return keys.some((key) => this.engine.statusOfObject(key).kind === "pending");

@@ -19,8 +19,9 @@ import { withConfigFailingOpen } from "./webhooks.ts";
 const ROLE_LABEL = "machineconfiguration.openshift.io/role";
 
 /**
- * Turns a rendered object into an operand. It adds the set's label, the component's node selector and, in the config's
- * namespace, the owner reference. An empty caBundle is removed, because another controller fills it in.
+ * Turns a rendered object into an operand. Adds the label that marks operands and the component's node selector. A
+ * namespaced object also gets an owner reference to the config. An empty caBundle is removed, because another controller
+ * injects the bundle.
  *
  * @throws KeelsonError InvalidManifest if the object cannot be an operand
  */
@@ -41,7 +42,7 @@ export function toOperand(
   const annotated = inputs && {
     annotations: { ...(isJsonObject(metadata.annotations) && metadata.annotations), ...inputs },
   };
-  // Some upstream templates give a cluster-scoped object a namespace, which the API server drops.
+  // Remove the namespace from a cluster-scoped object. Some upstream templates set one, and the API server would drop it.
   const { namespace: _dropped, ...unplaced } = metadata;
   const marked = { ...tree, metadata: { ...(isClusterScoped ? unplaced : metadata), labels, ...annotated, ...owners } };
   const variables = component.name === "config-daemon" ? context.config.spec.daemonVariables : undefined;
@@ -103,14 +104,17 @@ function adapt(kind: string, object: JsonObject, { manifest, selector }: Adaptat
   }
 }
 
-/** A MachineConfig always keeps its role label, by which its pool selects it. */
+/**
+ * The operand's labels. A MachineConfig also gets the labels of the config's node selector, but always keeps its role
+ * label, because its MachineConfigPool selects it by that label.
+ */
 function labelsOf(kind: string, metadata: JsonObject, { config }: RenderContext): Readonly<Record<string, string>> {
   const rendered = isJsonObject(metadata.labels) ? (metadata.labels as Readonly<Record<string, string>>) : {};
   if (kind !== "MachineConfig.machineconfiguration.openshift.io") return rendered;
   return { ...rendered, ...config.spec.nodeSelector, [ROLE_LABEL]: rendered[ROLE_LABEL] ?? "worker" };
 }
 
-/** Replaces the Pods' node selector as a whole: nothing of the template's is merged in. */
+/** Replaces the node selector in the Pod template. The old and new selectors are not merged. */
 function withNodeSelector(object: JsonObject, nodeSelector: Readonly<Record<string, string>>): JsonObject {
   return mapField(object, "spec", (spec) =>
     mapField(spec, "template", (template) => mapField(template, "spec", (pod) => ({ ...pod, nodeSelector }))),

@@ -2,13 +2,13 @@ import { fieldOf } from "../../../object/index.ts";
 import { Informer } from "../../../runtime/index.ts";
 import { POLICIES, sortPolicies } from "../api/index.ts";
 
-/** The fields of a SriovNetworkNodePolicy that decide its order. */
+/** The fields of a SriovNetworkNodePolicy that determine the order in which policies are merged. */
 export interface PolicyRank {
   readonly name: string;
   readonly priority: number;
 }
 
-/** Watches the namespace's policies, which is cheaper than a list at each reconcile. */
+/** Watches the namespace's policies. A watch is cheaper than listing them in every reconcile. */
 export function policyRanks(namespace: string): Informer<PolicyRank> {
   return new Informer({
     resource: POLICIES,

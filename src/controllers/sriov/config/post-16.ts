@@ -1,12 +1,15 @@
-// The template variables that upstream introduced after 1.6. Without the opt-in they are absent, not empty, so that the digest
-// of a component's inputs stays the same.
+// The template variables that upstream introduced after 1.6. Unless SRIOV_COMPATIBILITY is `post-1.6`, they are omitted
+// rather than set to empty values, so that the digest of a component's inputs does not change.
 import { BLOCK_GATE, lacksBlockGate, type OperatorEnvironment, parseTlsSettings } from "../api/index.ts";
 import type { ComponentName, RenderContext, Variables } from "./components.ts";
 
 const DAEMON_IMAGE = "SRIOV_NETWORK_CONFIG_DAEMON_IMAGE";
 const SERVES_TLS: readonly ComponentName[] = ["injector", "operator-webhook", "metrics-exporter"];
 
-/** Whether the device plugin gets the init container. The gate is on by default, unless the daemon cannot run it. */
+/**
+ * Whether the device plugin gets an init container that waits for the config daemon. The feature gate defaults to on,
+ * unless the daemon's image is too old to run the init container.
+ */
 export function blocksDevicePlugin({ environment, config }: RenderContext): boolean {
   return (
     environment.isPost16 && (config.spec.featureGates[BLOCK_GATE] ?? !lacksBlockGate(environment.text(DAEMON_IMAGE)))

@@ -3,7 +3,7 @@ import { desiredOperands, type Templates } from "./desired.ts";
 import { type InspectOptions, inspectOperands } from "./inspect.ts";
 import { type OperandPlan, operandPlan } from "./stored-plan.ts";
 
-/** What a controller with these templates and variables would write. Uses dry runs only. */
+/** Computes the changes that a controller with these templates and variables would make. Uses only dry runs. */
 export async function previewOperands(
   templates: Templates,
   variables: Environment,

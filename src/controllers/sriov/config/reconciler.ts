@@ -55,7 +55,7 @@ export interface SriovPorts {
   readonly environment: () => Environment;
   /** Receives the engine's metrics. Optional. */
   readonly meter?: EngineMeter | undefined;
-  /** Receives the loops' heartbeats. Optional. */
+  /** Receives heartbeats from the controller's loops. Optional. */
   readonly watchdog?: Watchdog | undefined;
 }
 
@@ -88,7 +88,7 @@ export class SriovOperatorConfigController implements Runnable {
   readonly #writer: ConfigStatusWriter;
   #platform: Platform = { isOpenshift: false, isHypershift: false };
   #isLeading = false;
-  /** The last reconcile of this term found no config. */
+  /** True if the last reconcile in this leadership term found no config. */
   #wasWithoutConfig = false;
 
   /** @throws KeelsonError InvalidFlag that names the missing or malformed variable */
@@ -139,7 +139,8 @@ export class SriovOperatorConfigController implements Runnable {
       onFailure: (_, { message }) => this.#reporter.event("Warning", "ReconcileFailed", `reconcile failed: ${message}`),
       resyncMs,
     });
-    // Policies and ServiceAccounts only appear in the status, so no reconcile waits for their informers.
+    // Add the remaining informers here and not to the reconciler, so that no reconcile waits for them. Policies and
+    // ServiceAccounts are needed only for reporting.
     this.informers = [...this.#reconciler.informers, this.#policies, this.#accounts, this.#rollouts];
   }
 
@@ -155,14 +156,17 @@ export class SriovOperatorConfigController implements Runnable {
     await this.#reconciler.start(ports);
   }
 
-  /** Preloads the operands before this instance leads, so that it does not reapply unchanged operands as the new leader. */
+  /**
+   * Preloads the operands while this instance is a follower, so that it does not reapply unchanged operands when it becomes
+   * the leader.
+   */
   #follow(): void {
     if (!this.#configs.isSynced || this.#operands.active !== undefined) return;
     const config = this.#config;
     this.gates.init(config?.spec.featureGates ?? {});
     const isAbsent = config === undefined || config.isDeleting;
     const declared = isAbsent ? this.#operands.declareNothing() : this.#operands.preload(this.#renderContext(config));
-    // The first reconcile of a term declares the operands again, and reports any error then.
+    // Ignore errors here: the first reconcile as the leader declares the operands again and reports any error.
     declared.catch(() => {});
   }
 
@@ -182,7 +186,7 @@ export class SriovOperatorConfigController implements Runnable {
     await Promise.all([this.#writer.write(term), ignoreFailures(term.client, this.#ports.log, term.signal)]);
   }
 
-  /** Renders the templates again now (SIGHUP). */
+  /** Renders the templates again now, for example on SIGHUP. */
   rescan(): void {
     this.#reconciler.enqueue(CONFIG_NAME);
   }
@@ -198,7 +202,7 @@ export class SriovOperatorConfigController implements Runnable {
     ];
   }
 
-  /** The metrics. Iterates over all objects. */
+  /** Computes the current metric values, which requires iterating over all objects. */
   metricValues(): ControllerMetrics {
     const { components = [] } = this.#operands.active ?? {};
     const faults = components.reduce((sum, { errors }) => sum + errors.length, 0);

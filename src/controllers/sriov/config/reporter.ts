@@ -12,7 +12,7 @@ export interface OperandReporterOptions {
   /** Suppresses a message until it changes. */
   readonly changeLog: ChangeLog;
   readonly recorder: EventRecorder;
-  /** The subject of Events; undefined if there is no config. */
+  /** The config that Events are recorded on; undefined if there is no config. */
   readonly config: () => OperatorConfig | undefined;
   /** The component that an object belongs to. */
   readonly componentOf: (key: string) => string | undefined;
@@ -80,7 +80,10 @@ export class OperandReporter implements EngineListener {
     this.event("Warning", "Fight", note);
   }
 
-  /** Does nothing, because the monitoring CRDs are optional. If an operand needs a missing CRD, that operand is reported. */
+  /**
+   * Ignores a kind that the cluster does not serve, because the monitoring CRDs are optional. An operand that needs a
+   * missing CRD is reported separately.
+   */
   onUnserved(): void {}
 
   onSelfCheckMiss(key: string): void {
@@ -130,7 +133,8 @@ export class OperandReporter implements EngineListener {
   }
 
   /**
-   * Call after a status write. Records an Event when the Ready condition changes, because upstream's CRD has no conditions.
+   * Call after a status write. Records an Event when the Ready condition changes, because upstream's CRD cannot store
+   * conditions.
    */
   status(status: ConfigStatus): void {
     const ready = status.conditions.find(({ type }) => type === "Ready");
@@ -143,7 +147,7 @@ export class OperandReporter implements EngineListener {
       this.event(ready.reason === "Applying" ? "Normal" : "Warning", "NotReady", `${ready.reason}: ${ready.message}`);
   }
 
-  /** An Event about the config. */
+  /** Records an Event on the config. */
   event(type: "Normal" | "Warning", reason: string, note: string): void {
     const config = this.#options.config();
     if (config === undefined) return;

@@ -15,7 +15,7 @@ import { type DesiredOperands, desiredOperands } from "./desired.ts";
 /** Keelson's own templates. */
 export const TEMPLATES: TemplateFolder = new TemplateFolder(join(import.meta.dirname, "../../../../templates/sriov"));
 
-/** The variables of a complete Deployment. */
+/** The environment variables of a fully configured operator Deployment. */
 export const ENVIRONMENT: Environment = {
   NAMESPACE: "sriov",
   RESOURCE_PREFIX: "example.com",
@@ -36,7 +36,7 @@ export const ENVIRONMENT: Environment = {
   ADMISSION_CONTROLLERS_CERTIFICATES_INJECTOR_SECRET_NAME: "injector-cert",
 };
 
-/** The inputs of a rendering. Omitted ones have the samples' defaults. */
+/** The inputs for rendering the operands in a test. Omitted fields use the sample defaults. */
 export interface Setting {
   readonly spec?: JsonObject;
   /** The config's metadata. */
@@ -81,7 +81,10 @@ export function operands(setting: Setting = {}): ReadonlyMap<string, KubeObject>
   );
 }
 
-/** Every field of some objects by its path: `DaemonSet/x: spec.template.spec.hostNetwork`. Lists are numbered. */
+/**
+ * Flattens objects into a map from field path to JSON value. A path starts with the object's name, such as `DaemonSet/x`,
+ * and identifies list items by index.
+ */
 export function paths(objects: ReadonlyMap<string, unknown>): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   const visit = (value: unknown, path: string): void => {

@@ -14,7 +14,7 @@ const STATUS: ConfigStatus = {
   conditions: [],
 };
 
-/** A writer in a leadership term, and the times of its writes in milliseconds. */
+/** Starts a status writer in a leadership term, and records the time of each write in milliseconds. */
 function begun(state: { isSynced: boolean; isBusy: boolean }) {
   const clock = new ManualClock();
   const writes: number[] = [];

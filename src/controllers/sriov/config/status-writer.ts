@@ -22,9 +22,9 @@ export interface ConfigStatusWriterOptions {
 
 /** Changes within this time share one status write. */
 const BATCH_MS = 150;
-/** During a longer burst, the status is written at this interval. */
+/** While operands keep changing, a status write is delayed by at most this time. */
 const MAX_DELAY_MS = 3_000;
-/** The status waits for the initial lists, but no longer than this, because one of them may hang. */
+/** Maximum time that a status write waits for the initial list requests, one of which may hang. */
 const MAX_SYNC_WAIT_MS = 30_000;
 const RETRY = { baseMs: 2_000, maxMs: 60_000 } as const;
 
@@ -35,13 +35,16 @@ const SCHEMAS: readonly (readonly (keyof ConfigStatus)[])[] = [
   ["injector", "operatorWebhook"],
 ];
 
-/** Keeps the config's status current, with one write per burst of changes and none if nothing differs. */
+/**
+ * Keeps the config's status up to date. Batches a burst of changes into one write, and skips the write if the status is
+ * unchanged.
+ */
 export class ConfigStatusWriter {
   readonly burst: Burst;
   readonly #options: ConfigStatusWriterOptions;
   /** Why the next write is delayed, and since when (monotonic milliseconds). */
   #waiting: { readonly isSynced: boolean; readonly since: number } | undefined;
-  /** Index of the first of {@link SCHEMAS} that the API server has not rejected. */
+  /** Index in {@link SCHEMAS} of the first field list that the API server has not rejected. */
   #schema = 0;
   #reported: ConfigStatus | undefined;
 

@@ -41,17 +41,17 @@ export interface ConfigStatusInput {
   readonly engine: Pick<EngineStatus, "unavailable">;
   /** The status of one object, by its key. */
   readonly statusOfObject: (key: string) => ObjectStatus;
-  /** The operands that are left unchanged, by key. */
+  /** The operands that the gate does not allow to be written, by key. */
   readonly holds?: ReadonlyMap<string, Hold>;
-  /** Why the Pods of an operand do not run, by its key. */
+  /** Returns why the Pods of the operand with this key are not running. */
   readonly podProblemOf?: (key: string) => string | undefined;
   /** The namespace's ServiceAccounts; undefined if they are not known. */
   readonly accounts: ReadonlySet<string> | undefined;
   /** Errors outside the components, such as a failed list of policies. */
   readonly errors: readonly KeelsonError[];
-  /** The live `status`, for the transition times of unchanged conditions. */
+  /** The live `status`. A condition that has not changed keeps its `lastTransitionTime` from there. */
   readonly previous: JsonObject;
-  /** Wall clock, milliseconds. */
+  /** The current wall-clock time in milliseconds. */
   readonly now: number;
 }
 
@@ -139,7 +139,10 @@ function podProblems({ keys }: RenderedComponent, { podProblemOf }: ConfigStatus
   });
 }
 
-/** Without its ServiceAccount a DaemonSet gets no Pods, although the DaemonSet itself is in sync. */
+/**
+ * Reports the component's missing ServiceAccounts. A DaemonSet without its ServiceAccount gets no Pods, even if the
+ * DaemonSet itself is in sync.
+ */
 function serviceAccountProblems(
   component: RenderedComponent,
   known: ReadonlySet<string> | undefined,
@@ -205,7 +208,7 @@ function condition(
   return { type, ...verdict, observedGeneration: generation, lastTransitionTime };
 }
 
-/** A condition of the live status. */
+/** Finds the condition of this type in a live status. */
 export function conditionIn(status: JsonObject, type: Condition["type"]): JsonObject | undefined {
   const { conditions } = status;
   if (!Array.isArray(conditions)) return undefined;

@@ -18,7 +18,7 @@ export interface OperandPlan {
  */
 const NAME = "keelson-sriov-plan";
 
-/** Collects the changes and errors of a rendering. */
+/** Builds the plan from the components' rendering errors and the changes and errors in `found`. */
 export function operandPlan(components: readonly RenderedComponent[], found: readonly Hold[]): OperandPlan {
   const errors = components.flatMap(({ name, errors }) => errors.map(({ message }) => `${name}: ${message}`));
   return {
@@ -58,10 +58,13 @@ export async function readStoredPlan(options: InspectOptions): Promise<OperandPl
   throw new KeelsonError("Unreadable", message);
 }
 
-/** How many confirmations are kept. Enough for every operand, so that a second `confirm` does not push out the first. */
+/**
+ * Maximum number of confirmation tokens to keep. Large enough for all operands, so that a second `confirm` does not discard
+ * the tokens of the first.
+ */
 const MAX_CONFIRMATIONS = 64;
 
-/** Confirms held changes by an annotation on the config, which also triggers the reconcile. */
+/** Confirms held changes by adding their tokens to an annotation on the config. That write also triggers a reconcile. */
 export async function confirmOperands(
   changes: readonly OperandChange[],
   { client, config, signal }: InspectOptions,

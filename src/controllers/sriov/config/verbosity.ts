@@ -1,6 +1,9 @@
 import type { LogFields, Logger } from "../../../log/index.ts";
 
-/** Upstream's log levels: 0 is always logged, 1 and 2 only if the config's `spec.logLevel` is at least as high. */
+/**
+ * Implements upstream's log levels. Level 0 is always logged. Levels 1 and 2 are logged only if the config's
+ * `spec.logLevel` is at least that high.
+ */
 export class Verbosity {
   readonly #log: Logger;
   #level = 0;

@@ -3,7 +3,7 @@ import { CONFIGS, textOf } from "../api/index.ts";
 
 const CONFIG_PREFIX = "config.";
 
-/** The entries of a webhook configuration; none for other kinds. */
+/** The `webhooks` entries of a webhook configuration. Empty for any other kind of object. */
 export function webhooksOf({ webhooks }: JsonObject): readonly JsonObject[] {
   return Array.isArray(webhooks) ? webhooks.filter(isJsonObject) : [];
 }
@@ -14,8 +14,9 @@ export function caBundleOf(webhook: JsonObject | undefined): string {
 }
 
 /**
- * Moves the rule for SriovOperatorConfigs into an entry of its own that fails open. Otherwise a webhook without Pods, or
- * with a bad certificate, would reject the edit that disables it. Policies and pools still fail closed. Idempotent.
+ * Moves the rule for SriovOperatorConfigs into a separate webhook entry that fails open. Otherwise, if the webhook had no
+ * Pods or a bad certificate, the API server would reject the config edit that disables the webhook. The rules for policies
+ * and pools still fail closed. Idempotent.
  */
 export function withConfigFailingOpen<T extends JsonObject>(object: T): T {
   if (!Array.isArray(object.webhooks)) return object;
