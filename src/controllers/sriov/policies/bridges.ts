@@ -8,8 +8,8 @@ interface PlannedBridge {
 }
 
 /**
- * `spec.bridges.ovs` of a node state: a software bridge for each NIC whose highest-priority policy asks for one.
- * `policies` must be in merge order. Pure.
+ * Computes `spec.bridges.ovs` of a node state: a software bridge for each NIC whose highest-priority policy requests a
+ * bridge. `policies` must be in merge order. Pure.
  */
 export function computeBridges(
   policies: readonly NodePolicy[],

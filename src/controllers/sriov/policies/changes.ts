@@ -2,7 +2,7 @@ import type { Clock } from "../../../async/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import { type Informer, type Watch, watch } from "../../../runtime/index.ts";
 
-/** Changes within this time are batched, because each new generation makes a config daemon check its NICs. */
+/** Changes within this time are batched, because every write of a node state's spec makes the config daemon check its NICs. */
 const BATCH_MS = 60;
 const MAX_BATCH_WAITS = 15;
 
@@ -16,8 +16,8 @@ export class Changes {
   }
 
   /**
-   * Watches `informer`, and enqueues `key` only if the part of an object that `relevant` returns has changed. This ignores
-   * the status writes that config daemons make twice a minute.
+   * Watches `informer`, and enqueues `key` when the result of `relevant` changes for an object. This filters out the status
+   * writes that config daemons make twice a minute.
    */
   of<R>(informer: Informer<R>, key: string, relevant: (record: R) => unknown = (record) => record): Watch {
     return watch(informer, ({ before, after }) => {
@@ -28,7 +28,7 @@ export class Changes {
     });
   }
 
-  /** Resolves after a short time without changes, or after about a second. */
+  /** Resolves once no change has arrived for `BATCH_MS`, or after about a second at the latest. */
   async quiet(signal: AbortSignal): Promise<void> {
     for (let times = 0, before = -1; before !== this.#count && times < MAX_BATCH_WAITS; times += 1) {
       before = this.#count;

@@ -48,7 +48,7 @@ export interface PolicyControllerOptions {
   readonly isPost16?: boolean;
 }
 
-/** One queue key covers all nodes, because they share a ConfigMap and planning needs no API requests. */
+/** The queue key for all nodes. One key is enough, because the nodes share a ConfigMap and planning needs no API requests. */
 const NODES = "nodes";
 const PLUGINS = "plugins";
 
@@ -72,7 +72,7 @@ export function createPolicyController(options: PolicyControllerOptions): Contro
   });
 }
 
-/** The drain controller's view of upcoming spec writes. */
+/** Lets the drain controller predict which node state specs the policy controller is about to write. */
 export interface PlannedSpecs {
   readonly informers: readonly Informer<unknown>[];
   /** Whether the policy controller is about to write a spec for which this node state needs no drain. */
@@ -110,7 +110,10 @@ function watchesOf(informers: PolicyInformers, changes: Changes): readonly Watch
   ];
 }
 
-/** Undefined if the config is missing or being deleted. Nothing is written or removed then. */
+/**
+ * Collects the planning inputs from the informer caches. Returns undefined if the config is missing or being deleted, in
+ * which case the controller writes and deletes nothing.
+ */
 function clusterOf(
   { informers, namespace, isPost16 }: ClusterOptions,
   nodes: readonly PolicyNode[],

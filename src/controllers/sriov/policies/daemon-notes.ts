@@ -1,4 +1,4 @@
-// The notes of `keelson sriov status` about config daemons.
+// Builds the notes that `keelson sriov status` prints about config daemons.
 import { assertNever } from "../../../errors/index.ts";
 import { fieldOf, isJsonObject, type KubeObject } from "../../../object/index.ts";
 import {
@@ -16,10 +16,10 @@ import { named } from "./lists.ts";
 import type { PolicySurvey } from "./survey.ts";
 import { DAEMON, type Workloads } from "./workloads.ts";
 
-/** On a device plugin Pod, until the config daemon lets it start. */
+/** Present on a device plugin Pod until the config daemon allows the plugin to start. */
 const WAIT_ANNOTATION = `${SRIOV_GROUP}/device-plugin-wait-config`;
 
-/** Describes the config daemons of one survey. Pure. */
+/** Describes the config daemons in a snapshot of the cluster. Pure. */
 export class DaemonNotes {
   readonly #survey: PolicySurvey;
   readonly #pods: readonly KubeObject[];
@@ -28,7 +28,7 @@ export class DaemonNotes {
   /** Nodes whose device plugin waits for the config daemon. */
   readonly #blockedPlugins: ReadonlySet<string | undefined>;
   readonly #gate: ReturnType<typeof gateMismatch>;
-  /** The arguments of kubectl that select every config daemon. */
+  /** The kubectl arguments that select all config daemon Pods. */
   readonly #all: string;
 
   constructor(survey: PolicySurvey, { daemonPods, pluginPods, daemonImage, plugin }: Workloads) {
@@ -43,12 +43,16 @@ export class DaemonNotes {
     this.#all = `-n ${namespace} -l app=${DAEMON}`;
   }
 
-  /** The cause of a node's problem and the next step. `isAwaiting`: its daemon waits for a drain. */
+  /**
+   * Describes the cause of a node's problem and what the user should do. Set `isAwaiting` if the node's config daemon is
+   * waiting for a drain.
+   */
   of(state: KubeObject, isAwaiting: boolean): string | undefined {
     const { name } = state.metadata;
     const node = this.#nodes.get(name);
     const since = node && notReadySince(node);
-    // If the Node is not ready, its status and its Pods' status are stale, and their logs cannot be read.
+    // If the Node is not ready, report only that. The status of the node and its Pods is then stale, and their logs cannot
+    // be read.
     if (since !== undefined && syncProblemOf(state) === "in_progress")
       return `the Node is not ready${since && ` since ${since}`}: if it does not come back, check its console; to give it up, which frees any drain slot, run: kubectl delete node ${name}`;
     const notes = [this.#ofDaemon(state, isAwaiting), this.#ofPlugin(state)];
@@ -56,7 +60,7 @@ export class DaemonNotes {
   }
 
   #ofPlugin({ metadata, spec }: KubeObject): string | undefined {
-    // With a NIC in the spec, the daemon unblocks the device plugin after its sync.
+    // Report a blocked device plugin only if the spec has no NIC. Otherwise the daemon unblocks the plugin after its sync.
     if (!this.#blockedPlugins.has(metadata.name) || itemsOf(spec, "interfaces").length > 0) return undefined;
     return `its device plugin waits for the config daemon, which never unblocks it on a node without VFs to configure: exclude the node from the policies' nodeSelector, or set the feature gate ${BLOCK_GATE} to false`;
   }
@@ -128,8 +132,9 @@ export class DaemonNotes {
   }
 
   /**
-   * Lists the entries that a config daemon may not have read. managedFields have one time per field manager, not per
-   * entry, so this includes every entry of a manager that has written since the daemon started.
+   * Reports the entries of `supported-nic-ids` that a config daemon may not have read. managedFields has one timestamp per
+   * field manager, not per entry, so the report includes every entry of a manager that has written since the daemon
+   * started.
    */
   #unreadEntries(): readonly string[] {
     const edits = (this.#survey.nicList?.metadata.managedFields ?? []).flatMap(({ time = "", fieldsV1 }) => {
@@ -141,7 +146,7 @@ export class DaemonNotes {
     const names = edits.filter(({ time }) => stale.some((pod) => time > startOf(pod))).map(({ name }) => name);
     if (stale.length === 0) return [];
     const where = named(stale.map(({ spec, metadata }) => textOf(spec, "nodeName") || String(metadata.name)));
-    // A daemon that restarts now would crash on a malformed entry.
+    // Tell the user to correct malformed entries first, because a restarted daemon would crash on them.
     const first = this.#survey.cluster.nics.malformed.length > 0 ? "correct the malformed entries, then " : "";
     return [
       `it was edited (${named([...new Set(names)])}) after the config daemons of ${where} started, and they read it only then; ${first}restart them: kubectl delete pod ${this.#all}`,
@@ -156,7 +161,7 @@ function reasonOf(containerState: unknown, phase: "waiting" | "terminated"): str
 interface FailingContainer {
   readonly name: string;
   readonly reason: string;
-  /** A container that has never run has no log. */
+  /** Whether the container has ever run. If not, it has no log. */
   readonly hasRun: boolean;
 }
 

@@ -1,5 +1,5 @@
-// Predicts under which resource the device plugin offers each VF. The plugin assigns a VF to the first resource whose
-// selectors all match, and the resource list starts with the lowest-priority policy.
+// Predicts the resource name under which the device plugin advertises each VF. The plugin assigns a VF to the first
+// resource whose selectors all match. The resource of the lowest-priority policy comes first in the list.
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import {
   type ConditionText,
@@ -18,7 +18,7 @@ import { resourcesOf } from "./retained-resources.ts";
 interface PlannedVf {
   readonly nodeNic: NodeInterface;
   readonly id: number;
-  /** The VF group that it belongs to, if any. */
+  /** The VF group that contains this VF, if any. */
   readonly group: JsonObject | undefined;
 }
 
@@ -26,14 +26,17 @@ interface OfferedVf extends PlannedVf {
   readonly resource: string | undefined;
 }
 
-/** Returns a function that finds the first node on which a policy's resource does not get the policy's VFs. Pure. */
+/**
+ * Returns a function that checks whether a policy's VFs will be advertised under the policy's resource name, and reports
+ * the first node on which they will not. Pure.
+ */
 export function deviceRemarks(
   nics: SupportedNics,
 ): (policy: NodePolicy, nodes: readonly NodePlan[]) => ConditionText | undefined {
-  // Nodes with the same policies and NICs share one spec object.
+  // Cache the result by spec object, which nodes with the same policies and NICs share.
   const offers = new Map<JsonObject, readonly OfferedVf[]>();
   return (policy, nodes) => {
-    // In a virtual machine the NIC itself is the device.
+    // Skip policies that create no VFs, including those for virtual machines, where the plugin advertises the NIC itself.
     if (policy.numVfs === 0 || policy.netFilter !== "") return undefined;
     const judged = new Set<JsonObject>();
     for (const plan of nodes) {
@@ -105,7 +108,7 @@ function matches(selectors: unknown, { nodeNic, id, group }: PlannedVf, nics: Su
   if (Object.entries(values).some(([name, value]) => value !== undefined && listOf(name)?.includes(value) === false))
     return false;
   const pfNames = listOf("pfNames");
-  // The plugin reads only the first entry for a NIC.
+  // Use only the first `pfNames` entry for this NIC, as the device plugin does.
   const entry = pfNames?.find((text) => parsePfName(text)?.name === nodeNic.name);
   return pfNames === undefined || (entry !== undefined && isInRange(id, entry));
 }

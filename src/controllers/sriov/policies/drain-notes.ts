@@ -1,4 +1,4 @@
-// The notes of `keelson sriov status` about drains.
+// Builds the notes that `keelson sriov status` prints about drains.
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
 import {
   conditionedRefOf,
@@ -31,11 +31,11 @@ import type { Workloads } from "./workloads.ts";
 /** The description of a node's drain. */
 export interface DrainNote {
   readonly text: string;
-  /** The config daemon waits for the operator, so its InProgress status is expected. */
+  /** True if the config daemon is waiting for the operator. Its InProgress status is then expected. */
   readonly isAwaited: boolean;
 }
 
-/** Describes the drains of one survey. Pure. */
+/** Describes the drains in a snapshot of the cluster. Pure. */
 export class DrainNotes {
   readonly #workloads: Workloads;
   readonly #namespace: string;
@@ -90,7 +90,7 @@ export class DrainNotes {
     return `to end the drain, add replicas or delete the Pods that block it${this.#revert(state)}; ${lastResort}`;
   }
 
-  /** Offers a revert only if it would end the drain. */
+  /** Suggests reverting the edit if that would end the drain, or explains why the drain cannot be skipped. */
   #revert({ metadata, spec, status }: KubeObject): string {
     if (this.#requests.get(metadata.name) !== DRAIN_REQUIRED || this.#usesSystemd) return "";
     const differences = nicDifferences({ spec, status });

@@ -6,10 +6,10 @@
  * function, and `pass.ts` writes the differences.
  *
  * Invariants: only differences are written, because a new generation makes the config daemon check its NICs; an invalid
- * policy's existing configuration is kept, and the policy blocks no other; changes to a node that another program
+ * policy keeps its existing configuration and does not block other policies; changes to a node that another program
  * configured wait for confirmation; every decision is based on the cluster state, never on in-memory state.
  *
- * It configures no NICs and drains no nodes.
+ * This controller does not configure NICs or drain nodes.
  */
 
 export {

@@ -13,7 +13,7 @@ interface Partition {
   readonly policy: NodePolicy;
 }
 
-/** A NIC with the policies merged so far. */
+/** A NIC's configuration, from the policies that have been merged so far. */
 interface PlannedInterface {
   readonly nodeNic: NodeInterface;
   /** The highest-priority policy so far. It decides every field except `numVfs` and `mtu`. */
@@ -24,7 +24,7 @@ interface PlannedInterface {
   readonly partitions: readonly Partition[];
 }
 
-/** Outside the valid range, so it equals no policy's priority. */
+/** A placeholder outside the valid range of priorities, so that it equals no policy's priority. */
 const NO_PRIORITY = 100;
 
 /**
@@ -35,12 +35,13 @@ export function computeInterfaces(
   policies: readonly NodePolicy[],
   nodeNics: readonly NodeInterface[],
 ): readonly JsonObject[] {
-  // A Map keeps a key's position when its value is replaced.
+  // NICs stay in the order in which they were first selected, because a Map keeps a key's position when its value is
+  // replaced.
   const planned = new Map<string, PlannedInterface>();
   let previous = NO_PRIORITY;
   for (const policy of policies) {
-    // Like upstream, compare with the previous policy even if it selects other NICs. Any other rule would reconfigure
-    // nodes during a migration.
+    // Compare priorities with the previous policy in the list, even if that policy selects other NICs. Upstream does the
+    // same, and any other rule would reconfigure nodes during a migration.
     const isEqual = policy.priority === previous;
     previous = policy.priority;
     if (policy.numVfs === 0) continue;
@@ -57,7 +58,7 @@ function plannedBy(policy: NodePolicy, nodeNic: NodeInterface): PlannedInterface
   return { nodeNic, policy, numVfs, mtu, partitions: [{ policy, range: rangeOf(policy, nodeNic) }] };
 }
 
-/** The range of the first `pfNames` entry for the NIC, ignoring entries that end with `#`. Default: all VFs. */
+/** The VF range in the first `pfNames` entry for the NIC, ignoring entries that end with `#`. Defaults to all VFs. */
 function rangeOf({ pfNames, numVfs }: NodePolicy, { name }: NodeInterface): VfRange {
   const specific = pfNames.filter((text) => !text.endsWith("#"));
   const entry = specific.map(parsePfName).find((each) => each?.name === name);

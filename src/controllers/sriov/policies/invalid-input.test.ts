@@ -23,7 +23,7 @@ interface Written {
   readonly hasResources?: boolean | undefined;
 }
 
-/** The plan for a node that currently has `live`. */
+/** Plans one node, whose current configuration is `live`. */
 function reconcile(
   { policies, config, pool = {}, nics = { intel: "8086 158b 154c" } }: Inputs,
   live: Written = {},

@@ -5,7 +5,7 @@ export function objectsOf(value: unknown): readonly JsonObject[] {
   return Array.isArray(value) ? value.filter(isJsonObject) : [];
 }
 
-/** Sorts items in the order of the live list, with new items last. Even a reordering would restart the device plugin. */
+/** Sorts items in the order of the live list, with new items last. A change of order alone would restart the device plugin. */
 export function inLiveOrder(
   items: readonly JsonObject[],
   live: readonly JsonObject[],

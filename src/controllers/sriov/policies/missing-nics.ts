@@ -1,5 +1,6 @@
-// A NIC can drop out of a config daemon's report for a while, for example during a firmware reset. Its spec entry is kept
-// meanwhile. Removing the entry would cause a drain if the NIC returns with its VFs, and two reboots in systemd mode.
+// A NIC can be missing from a config daemon's report for a while, for example during a firmware reset. The NIC's spec entry
+// is kept meanwhile. Removing the entry would cause a drain if the NIC returns with its VFs, and two reboots in systemd
+// mode.
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import { type NodePolicy, parsePfName, textOf, withoutEmptyContainers } from "../api/index.ts";
 import { inLiveOrder, objectsOf } from "./lists.ts";
@@ -9,7 +10,10 @@ interface Input extends Pick<NodeSpecInput, "policies" | "nodeNics" | "managesBr
   readonly live: JsonObject;
 }
 
-/** Adds the live entries and bridges of NICs that are no longer reported, as long as a policy still asks for them. Pure. */
+/**
+ * Copies the live spec entries and bridges of NICs that are no longer reported into `desired`, as long as a policy still
+ * selects those NICs. Pure.
+ */
 export function retainMissingNics(desired: JsonObject, input: Input): JsonObject {
   const { live, managesBridges } = input;
   const [planned, before] = [objectsOf(desired.interfaces), objectsOf(live.interfaces)];

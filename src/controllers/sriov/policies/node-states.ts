@@ -39,7 +39,7 @@ export function nodeStatePatch(plan: NodePlan, config: OperatorConfig, isHeld: b
   return { metadata: { uid: state.uid, ...guard, ...metadata }, ...(isSpecDue ? { spec: parts } : {}) };
 }
 
-/** Sends a patch of {@link nodeStatePatch} or {@link leavingStep}. */
+/** Sends a patch that {@link nodeStatePatch} or {@link leavingStep} has returned. */
 export async function patchNodeState(
   { client }: Term,
   namespace: string,
@@ -55,11 +55,14 @@ const MINUTE_MS = 60_000;
 /** What to do with the node state of a node that is deleted or no longer selected. */
 export type LeavingStep =
   | { readonly kind: "delete" }
-  /** Its spec stays: the node may come back, and its VFs may be in use. */
+  /** Set a deletion deadline, and keep the spec until then: the node may come back, and its VFs may be in use. */
   | { readonly kind: "keep"; readonly patch: JsonObject }
   | { readonly kind: "wait"; readonly ms: number };
 
-/** Decides when to delete the node state of an unselected node. A valid deadline is never changed. Pure. */
+/**
+ * Decides when to delete the node state of a node that is no longer selected. Never changes a valid deadline that is
+ * already set. Pure.
+ */
 export function leavingStep(state: PolicyNodeState, delayMinutes: number, now: number): LeavingStep {
   if (delayMinutes === 0) return { kind: "delete" };
   const until = Date.parse(state.keepUntil ?? "");

@@ -29,7 +29,7 @@ export interface PolicyPassOptions {
 /** How many writes run at once. */
 const CONCURRENCY = 16;
 
-/** Reconciles all nodes with the policies in one pass. A node that is in sync costs no request. */
+/** Reconciles all nodes with the policies in one pass. Makes no API request for a node that is in sync. */
 export class PolicyPass {
   readonly #options: PolicyPassOptions;
   readonly #limiter: Limiter = new Limiter(CONCURRENCY);
@@ -46,7 +46,8 @@ export class PolicyPass {
     const { config } = cluster;
     reporter.planned(plan, { verdicts, held, config });
     const failures: unknown[] = [];
-    // The device plugin's configuration comes first, because a config daemon restarts the plugin right after its sync.
+    // Write the device plugin's configuration before the node states, because a config daemon restarts the plugin right
+    // after its sync.
     await this.#writePlugins(cluster, { plan, held }, term).catch((error: unknown) => {
       // These errors mean that the cache is stale, so abort the pass. It will be retried.
       if (isKeelsonError(error, "Conflict", "AlreadyExists")) throw error;
@@ -54,7 +55,8 @@ export class PolicyPass {
     });
     const staying = new Set([...plan.nodes, ...held].map(({ node }) => node.name));
     const leaving = [...cluster.states.values()].filter(({ name, isDeleting }) => !staying.has(name) && !isDeleting);
-    // A device plugin must not start before its configuration is written.
+    // If the ConfigMap write failed, do not enable the device plugin on a node whose configuration is outdated. The plugin
+    // must not start before its configuration is written.
     const canLabel = (node: NodePlan): boolean =>
       !held.has(node) &&
       (failures.length === 0 || node.plugin?.hasResources !== true || node.livePlugin === node.plugin.text);
@@ -67,8 +69,8 @@ export class PolicyPass {
     const waits = await Promise.all(
       tasks.map((task) => this.#limiter.run(task).catch((error: unknown) => void failures.push(error))),
     );
-    // Prefer a transient error: the thrown error decides when the pass is retried, and a permanent one would delay the
-    // retry.
+    // Throw a transient error if there is one. The thrown error decides when the pass is retried, and a permanent error
+    // would delay the retry.
     if (failures.length > 0) throw failures.find(isTransient) ?? failures[0];
     const next = Math.min(...waits.filter((ms) => ms !== undefined));
     return Number.isFinite(next) ? { requeueAfterMs: next } : undefined;
@@ -102,7 +104,7 @@ export class PolicyPass {
   ): Promise<undefined> {
     const { state } = plan;
     if (state === undefined) await createNodeState(term, isHeld ? { ...plan, spec: {} } : plan, config);
-    // A terminating node state is recreated once it is gone.
+    // Do not patch a new or terminating node state. A terminating one is recreated once it is gone.
     if (state === undefined || state.isDeleting) return;
     const patch = nodeStatePatch(plan, config, isHeld);
     if (patch !== undefined) await patchNodeState(term, config.namespace, { state, patch });
@@ -131,12 +133,18 @@ function isTransient(error: unknown): boolean {
   return error instanceof KeelsonError && error.disposition === "transient";
 }
 
-/** Whether the spec could be compared with the node. That needs the node's reported NICs, unless the spec is empty. */
+/**
+ * Whether the desired spec is known, so that it can be compared with the live one. That requires the node to have reported
+ * its NICs, unless the spec is empty.
+ */
 function isCompared({ state, spec }: NodePlan): boolean {
   return state?.nodeNics !== undefined || Object.keys(spec).length === 0;
 }
 
-/** Whether Keelson must restart the device plugin. If the node state changes too, the config daemon does that. */
+/**
+ * Whether Keelson must restart the device plugin. If the node state's spec changes too, the config daemon restarts the
+ * plugin instead.
+ */
 function needsRestart(plan: NodePlan): boolean {
   return (
     plan.state?.nodeNics !== undefined &&

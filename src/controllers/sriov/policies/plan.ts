@@ -33,7 +33,7 @@ export interface PolicyCluster {
   readonly policies: readonly NodePolicy[];
   readonly pools: readonly NodePool[];
   readonly nics: SupportedNics;
-  /** Undefined if the ConfigMap does not exist yet. */
+  /** The device plugin's ConfigMap; undefined if it does not exist yet. */
   readonly pluginMap: PluginMap | undefined;
   readonly isPost16?: boolean | undefined;
 }
@@ -43,13 +43,13 @@ export interface NodePlan {
   readonly node: PolicyNode;
   /** Undefined if the node has no node state yet. */
   readonly state: PolicyNodeState | undefined;
-  /** The desired `spec` of its node state. It equals the live one until the node has reported its NICs. */
+  /** The desired `spec` of the node state. Equal to the live spec until the node has reported its NICs. */
   readonly spec: JsonObject;
-  /** Undefined if it cannot be computed until the node has reported its NICs. */
+  /** The desired device plugin configuration. Undefined if it depends on NICs that the node has not reported yet. */
   readonly plugin: PluginConfig | undefined;
   /** Why a part of the spec cannot be computed. That part keeps its live value. */
   readonly problem: string | undefined;
-  /** Whether the config selects the node. If not, it loses its device plugin. */
+  /** Whether the config selects the node. If not, the device plugin is removed from the node. */
   readonly isSelected: boolean;
   /** The node's entry in the device plugin's ConfigMap, and who manages it. */
   readonly livePlugin: string | undefined;
@@ -143,7 +143,7 @@ type Computation = (
   input: Omit<PluginInput, "nics"> & { readonly rdmaMode: string },
 ) => Pick<NodePlan, "spec" | "plugin">;
 
-/** Caches the result, because most nodes have the same policies and NICs. */
+/** Returns a {@link Computation} that caches its results, because most nodes have the same policies and NICs. */
 function cachedComputation({
   nics,
   isPost16,
@@ -200,8 +200,8 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
     plugin = retainResources(plugin, { live: live.livePlugin, groups: groupsOf(live.spec), invalid, unresolved });
   }
   if (plugin?.hasResources === false) {
-    // Include the policies with an invalid resource name, so that the entry matches upstream's. This is harmless, because
-    // the device plugin does not run on this node.
+    // If the node has no resources, add those of the policies with an invalid resource name, so that the ConfigMap entry
+    // matches what upstream writes. This is harmless, because the device plugin does not run on this node.
     const misnamed = inputs.invalid.filter(
       (each) => selects(each) && errorOfResourceName(each.resourceName) !== undefined,
     );
@@ -212,7 +212,10 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
   return { ...live, spec, plugin, problem, isSelected: true };
 }
 
-/** Whether an invalid policy may have configured the node. The invalid edit may have changed its nodeSelector too. */
+/**
+ * Whether a policy that is now invalid may have configured the node earlier. Also looks for the policy in the node's VF
+ * groups, because the invalid edit may have changed the nodeSelector.
+ */
 function mayHaveConfigured({ name, isEdited, nodeSelector }: NodePolicy, { node, spec }: NodePlan): boolean {
   if (isEdited && matchLabelSelector({ matchLabels: nodeSelector }, node.labels) !== false) return true;
   return groupsOf(spec).some(({ policyName }) => policyName === name);

@@ -14,13 +14,13 @@ export interface PluginInput {
   /** The node's NICs. Undefined until the config daemon has reported them. */
   readonly nodeNics: readonly NodeInterface[] | undefined;
   readonly nics: SupportedNics;
-  /** Behaves as upstream after 1.6: omits the driver selector and duplicate names. */
+  /** If true, omit the driver selector and duplicate `pfNames`, as upstream does after 1.6. */
   readonly isPost16?: boolean | undefined;
 }
 
 /** A node's entry in the device plugin's ConfigMap. */
 export interface PluginConfig {
-  /** Compared byte by byte, because a change restarts the plugin. */
+  /** The configuration as JSON. The exact bytes matter, because a change restarts the device plugin. */
   readonly text: string;
   readonly hasResources: boolean;
 }
@@ -35,7 +35,7 @@ interface PluginResource {
   readonly vdpaType: string;
 }
 
-/** In the order of the JSON output. */
+/** The names of the selector lists, in the order in which they appear in the JSON output. */
 const LISTS = ["vendors", "devices", "drivers", "pciAddresses", "pfNames", "rootDevices", "linkTypes"] as const;
 
 type SelectorLists = Readonly<Record<(typeof LISTS)[number], readonly string[]>>;
@@ -56,7 +56,7 @@ export function computePluginConfig(input: PluginInput): PluginConfig | undefine
   return pluginConfigOf([...resources.values()].map(renderResource));
 }
 
-/** The configuration with these resources. Pure. */
+/** Builds a device plugin configuration from a list of resources. Pure. */
 export function pluginConfigOf(list: readonly JsonObject[]): PluginConfig {
   const text = escapeHtml(JSON.stringify({ resourceList: list.length === 0 ? null : list }));
   return { text, hasResources: list.length > 0 };
@@ -84,7 +84,10 @@ function given(text: string | undefined): readonly string[] {
   return text === undefined || text === "" ? [] : [text];
 }
 
-/** A later policy extends the selector lists and sets `excludeTopology`. The first policy decides all other fields. */
+/**
+ * Merges two policies' entries for the same resource name. The later policy extends the selector lists and sets
+ * `excludeTopology`. The first policy decides all other fields.
+ */
 function joinResources(first: PluginResource, later: PluginResource): PluginResource {
   const lists = Object.fromEntries(
     LISTS.map((name) => [name, union(first.lists[name], later.lists[name])]),
@@ -119,7 +122,7 @@ export function compactPluginText(text: string): string {
   return escapeHtml(JSON.stringify(JSON.parse(text), (_key, value) => (isHeld(value) ? value : undefined)));
 }
 
-/** Whether two texts mean the same to the device plugin. Pure. */
+/** Whether two JSON texts are equivalent device plugin configurations. Pure. */
 export function isSamePluginConfig(one: string, other: string): boolean {
   if (one === other) return true;
   try {
@@ -130,7 +133,7 @@ export function isSamePluginConfig(one: string, other: string): boolean {
   }
 }
 
-/** The policies whose settings are overridden by another policy of the same resource. Pure. */
+/** The policies whose settings are overridden by another policy with the same resource name. Pure. */
 export function contradictionsOf(
   policies: readonly NodePolicy[],
 ): readonly { readonly policy: NodePolicy; readonly text: string }[] {
@@ -149,5 +152,5 @@ export function contradictionsOf(
   });
 }
 
-/** The fields that the first policy of a resource decides. */
+/** If several policies have the same resource name, these fields are taken from the first policy. */
 const SHARED = ["isRdma", "needVhostNet", "vdpaType"] as const;

@@ -18,11 +18,11 @@ export const PLUGIN_MAP = "device-plugin-config";
 /** The live ConfigMap. */
 export interface PluginMap {
   readonly uid: string;
-  /** The uid of its controller; "" if it has none. */
+  /** The uid of the ConfigMap's controller owner; "" if there is none. */
   readonly owner: string;
   /** The device plugin configuration of each node, by node name. */
   readonly texts: Readonly<Record<string, string>>;
-  /** Who manages the entries that are not ours, by node. */
+  /** By node name: who manages the node's entry. Entries that Keelson manages are not listed. */
   readonly claims: Readonly<Record<string, Claim>>;
   /** The value of {@link RESTARTS_ANNOTATION}. */
   readonly restarts: string;
@@ -51,14 +51,17 @@ export function projectPluginMap(object: KubeObject): PluginMap {
   };
 }
 
-/** The token of each node whose device plugin has to restart. */
+/** The pending device plugin restarts, as a map from node name to restart token. */
 export function restartsOf(map: PluginMap | undefined): Map<string, string> {
   return new Map(
     [...(map?.restarts ?? "").matchAll(/([^,=]+)=([^,]*)/g)].map(([, node = "", token = ""]) => [node, token]),
   );
 }
 
-/** The `metadata` of a merge patch that replaces the pending restarts of this version of the ConfigMap. */
+/**
+ * The `metadata` of a merge patch that replaces the list of pending restarts. The patch fails if the ConfigMap has changed
+ * since it was read.
+ */
 export function restartsPatch({ resourceVersion }: PluginMap, restarts: ReadonlyMap<string, string>): object {
   const value = [...restarts].map((pair) => pair.join("=")).join(",");
   return { resourceVersion, annotations: { [RESTARTS_ANNOTATION]: value === "" ? null : value } };
@@ -68,8 +71,8 @@ export function restartsPatch({ resourceVersion }: PluginMap, restarts: Readonly
 const MOST_BYTES = 1_048_576;
 
 /**
- * The changes that give every node its `wanted` text. If the texts exceed the size limit, their empty fields are
- * omitted. Pure.
+ * Computes the ConfigMap changes that turn the `known` entries into the `wanted` entries. If the entries exceed the size
+ * limit, their empty fields are omitted. Pure.
  *
  * @throws KeelsonError Refused if they are still too large; the ConfigMap then stays as it is
  */

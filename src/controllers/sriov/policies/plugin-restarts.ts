@@ -8,7 +8,9 @@ import { PLUGIN_MAP, type PluginMap, restartsOf, restartsPatch } from "./plugin-
 
 /** The label of the device plugin's Pods. */
 const PLUGIN_PODS = "app=sriov-device-plugin";
-/** A node offers no VFs while its plugin restarts, so at most a third of the nodes restart at once. */
+/**
+ * At most one in this many nodes restarts its device plugin at a time, because a node advertises no VFs during the restart.
+ */
 const SHARE = 3;
 const POLL_MS = 1_000;
 /** After this time, a Pod that has not come back no longer delays the other restarts. */
@@ -29,9 +31,9 @@ export interface PluginRestartsOptions {
 }
 
 /**
- * Restarts device plugins, which read their configuration only when they start
- * (k8snetworkplumbingwg/sriov-network-device-plugin#276). Pending restarts are listed on the ConfigMap; a new leader
- * repeats those that were under way.
+ * Restarts device plugins, because they read their configuration only at startup
+ * (k8snetworkplumbingwg/sriov-network-device-plugin#276). Pending restarts are listed in an annotation on the ConfigMap.
+ * After a failover, the new leader repeats the restarts that were in progress.
  */
 export class PluginRestarts {
   readonly #options: PluginRestartsOptions;
@@ -97,7 +99,8 @@ export class PluginRestarts {
     try {
       await client.delete(PODS, { namespace: this.#options.namespace, name }, { uid });
     } catch (error) {
-      // The Pod is gone or replaced. A replacement has started after the change, so it needs no restart.
+      // Ignore the error if the Pod is gone or was replaced. A replacement Pod starts with the new configuration, so it
+      // needs no restart.
       if (!isKeelsonError(error, "NotFound", "Conflict")) throw error;
     }
     this.#restarted.set(node, { uid, token, since: this.#options.now() });

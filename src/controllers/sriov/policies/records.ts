@@ -38,23 +38,26 @@ export const CONDITION = "PoliciesApplied";
 export interface PolicyNodeState {
   readonly name: string;
   readonly uid: string;
-  /** Its condition {@link CONDITION}; undefined if there has never been a problem. */
+  /** The node state's {@link CONDITION} condition; undefined if there has never been a problem. */
   readonly applied: ConditionedRef["condition"];
   readonly isDeleting: boolean;
-  /** The spec without empty objects and lists, because one program writes `{}` where another omits the field. */
+  /** The spec without empty objects and lists, so that `{}` compares equal to an omitted field. */
   readonly spec: JsonObject;
   /** The node's NICs. Undefined until the config daemon has reported them. */
   readonly nodeNics: readonly NodeInterface[] | undefined;
   /** The config's uid if the config is the only owner; otherwise "". */
   readonly owner: string;
-  /** The raw deadline for its deletion; undefined if its node is selected. */
+  /** The time after which the node state is deleted, as unparsed text. Undefined if the node is selected. */
   readonly keepUntil: string | undefined;
   /** Who manages the spec; undefined if no operator has written it. */
   readonly claim: Claim | undefined;
   readonly resourceVersion: string;
   /** The node reports a VF that is bound to vfio-pci. */
   readonly hasVfio?: boolean;
-  /** The sync in progress. Absent between syncs and with an external drainer, to avoid caching the large lists of VFs. */
+  /**
+   * The config daemon's sync in progress. Omitted between syncs, and if an external drainer is used, to avoid caching the
+   * large lists of VFs.
+   */
   readonly sync?: RunningSync;
 }
 
@@ -125,7 +128,7 @@ const SPEC_FIELDS: Readonly<Record<string, ManagedPath>> = {
   system: ["f:spec", "f:system", "f:rdmaMode"],
 };
 
-/** The fields that a spec sets. */
+/** The managedFields paths of the fields that a spec sets. */
 export function specFieldsOf(spec: JsonObject): readonly ManagedPath[] {
   return Object.keys(spec).map((part) => SPEC_FIELDS[part] ?? ["f:spec", `f:${part}`]);
 }

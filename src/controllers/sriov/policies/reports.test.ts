@@ -40,7 +40,7 @@ const written = (time: string, fieldsV1: object): JsonObject => ({
   managedFields: [{ manager: MANAGER, time, fieldsV1 }],
 });
 
-/** Nodes n1, n2 and so on. */
+/** Builds a cluster snapshot with one node per entry of `scenes`, named n1, n2 and so on. */
 function survey(scenes: readonly NodeScene[] = [{}], more: Partial<PolicyCluster> = {}): PolicySurvey {
   const nodes = scenes.map(({ request = "Idle", labels = WORKER, ready = "True" }, at) =>
     object(

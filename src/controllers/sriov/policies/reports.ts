@@ -21,7 +21,7 @@ import { isHeldBack } from "./takeover.ts";
 import { verdictsOf } from "./verdicts.ts";
 import type { Workloads } from "./workloads.ts";
 
-/** What policies would change now. */
+/** The changes that applying the current policies would make to nodes. */
 export interface SriovPlanReport {
   readonly nodes: readonly SriovNodeChange[];
   readonly problems: readonly SriovProblem[];
@@ -51,7 +51,7 @@ export interface SriovPolicyStatus {
   readonly name: string;
   readonly priority: number;
   readonly resource: string;
-  /** How many nodes it selects. */
+  /** How many nodes the policy selects. */
   readonly nodes: number;
 }
 
@@ -143,11 +143,11 @@ export function statusReport(survey: PolicySurvey, workloads: Workloads): SriovS
   };
 }
 
-/** A NIC that is asked for more VFs than it supports now. */
+/** A NIC for which policies request more VFs than it currently supports. */
 interface Excess {
   readonly node: string;
   readonly message: string;
-  /** The config daemon raises the limit, so this is no error. */
+  /** True if the config daemon will raise the firmware's VF limit. The request is then not an error. */
   readonly isRaised: boolean;
 }
 
@@ -158,7 +158,7 @@ function excessOf({ node, spec }: NodePlan, state: KubeObject | undefined, canSe
   return itemsOf(spec, "interfaces").flatMap((asked) => {
     const nodeNic = nodeNics.get(textOf(asked, "pciAddress"));
     const [name, wanted, most] = [textOf(asked, "name"), numberOf(asked, "numVfs"), numberOf(nodeNic, "totalvfs")];
-    // 0: the NIC reports no limit.
+    // A `totalvfs` of 0 means that the NIC reports no limit.
     if (most === 0 || wanted <= most) return [];
     const isRaised =
       canSetFirmware && nodeNic?.vendor === MELLANOX && asked.externallyManaged !== true && wanted <= MELLANOX_MAX_VFS;

@@ -1,5 +1,6 @@
-// A config daemon requests a drain for the spec that it read, even if that spec is replaced a moment later. The write that
-// replaces the spec also adds an annotation, so that the drain controller can set DrainComplete without evicting Pods.
+// A config daemon requests a drain for the spec that it has read, even if that spec is replaced a moment later. If the new
+// spec needs no work, the same write also adds the `spec-restored` annotation. The drain controller then sets DrainComplete
+// without evicting Pods.
 import type { JsonObject } from "../../../object/index.ts";
 import {
   CURRENT_ANNOTATION,
@@ -12,20 +13,20 @@ import {
 } from "../api/index.ts";
 import type { NodePlan } from "./plan.ts";
 
-/** Whether writing the planned spec removes the reason for a drain that the daemon has requested, or is about to. Pure. */
+/** Whether the planned spec makes a drain unnecessary that the config daemon has requested or is about to request. Pure. */
 export function restoresSpec(plan: NodePlan): boolean {
   const { state } = plan;
   if (state?.sync === undefined || state.sync.isDrained) return false;
   return remainingWork({ spec: state.spec, status: state.sync.status }) !== undefined && leavesNoWork(plan);
 }
 
-/** The annotations to patch together with the planned spec, so that the daemon never sees one without the other. Pure. */
+/** The annotations to write in the same patch as the planned spec, so that the daemon sees both changes together. Pure. */
 export function restorationPatch(plan: NodePlan): JsonObject {
   if (restoresSpec(plan)) return { [RESTORED_ANNOTATION]: "true" };
   return { ...(leavesReboot(plan) && { [MAY_REBOOT_ANNOTATION]: "true" }), ...withdrawal(plan) };
 }
 
-/** The annotation changes that withdraw a DrainComplete that is not valid for the planned spec. */
+/** The annotation changes that revoke DrainComplete if the completed or skipped drain is not valid for the planned spec. */
 function withdrawal(plan: NodePlan): JsonObject {
   const sync = plan.state?.sync;
   if (sync?.isRestored === true) {
@@ -33,8 +34,8 @@ function withdrawal(plan: NodePlan): JsonObject {
       ? {}
       : { [RESTORED_ANNOTATION]: null, ...(sync.isDrained && { [CURRENT_ANNOTATION]: IDLE }) };
   }
-  // The daemon has finished and the node is about to be uncordoned. Set Draining, so that the daemon waits for the
-  // uncordon.
+  // If the daemon has finished and the node is about to be uncordoned, set Draining. The daemon then waits for the uncordon
+  // before it applies the new spec.
   return sync?.isDrained === true && !sync.isRequesting ? { [CURRENT_ANNOTATION]: DRAINING } : {};
 }
 

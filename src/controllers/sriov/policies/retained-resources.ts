@@ -1,10 +1,11 @@
-// Device plugin resources that stay in a node's configuration while their policy or the NIC list is invalid.
+// Keeps a resource in a node's device plugin configuration while the resource's policy or the list of supported NICs is
+// invalid.
 import { fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts";
 import { errorOfResourceName, type NodePolicy, textOf, withoutEmpty } from "../api/index.ts";
 import { inLiveOrder, objectsOf } from "./lists.ts";
 import { type PluginConfig, pluginConfigOf } from "./plugin-config.ts";
 
-/** The inputs of {@link retainResources}, besides the result of the valid policies. */
+/** The inputs from which {@link retainResources} decides which resources to keep. */
 export interface ResourceRetention {
   /** The node's entry in the ConfigMap. */
   readonly live: string | undefined;
@@ -27,8 +28,8 @@ export function retainResources(desired: PluginConfig, retention: ResourceRetent
   const kept = invalid.flatMap(({ name, resourceName }) => {
     const own = groups.filter(({ policyName }) => policyName === name).map(nameOf);
     if (own.length > 0) return own;
-    // A policy without VF groups has a resource too. If the invalid edit may have renamed that resource, keep every live
-    // resource that belongs to no valid policy or VF group.
+    // The policy has no VF groups, but still has a resource: keep the live resource with that name. If there is none, the
+    // invalid edit may have renamed it, so keep every live resource that belongs to no valid policy or VF group.
     return live.has(resourceName) ? [resourceName] : unattributed;
   });
   for (const { resourceName } of unresolved) {

@@ -1,6 +1,6 @@
-// The configuration that a policy applied to a node is kept if the policy becomes invalid. Each VF group of the live node
-// state names its policy, so this needs no in-memory state, and also works for node states that the upstream operator
-// wrote.
+// Keeps the configuration that a policy has applied to a node if the policy becomes invalid. Each VF group in the live node
+// state names its policy. No in-memory state is therefore needed, and node states that the upstream operator wrote work
+// too.
 import { equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
 import {
   type NodePolicy,
@@ -13,7 +13,7 @@ import {
 import { inLiveOrder, objectsOf } from "./lists.ts";
 import type { NodeSpecInput } from "./node-spec.ts";
 
-/** The inputs of {@link retainSpec}, besides the result of the valid policies. */
+/** The inputs from which {@link retainSpec} decides which parts of the live spec to keep. */
 export interface SpecRetention extends NodeSpecInput {
   readonly live: JsonObject;
   /** Names of the invalid policies. */
@@ -47,8 +47,8 @@ function retainInterface(
 ): JsonObject | undefined {
   const kept = keptGroups(live, invalid);
   if (kept.length === 0) {
-    // Do not lower numVfs or mtu. Even without a VF group of its own, the invalid policy may have raised them for another
-    // policy of equal priority.
+    // Do not lower numVfs or mtu. Policies of equal priority share the highest values, so the invalid policy may have
+    // raised them even though it has no VF group on this NIC.
     return desired !== undefined && equalJson(live.vfGroups, desired.vfGroups) ? atLeast(desired, [live]) : desired;
   }
   const beside = objectsOf(desired?.vfGroups).filter((group) => kept.every((other) => isBeside(group, other)));
@@ -71,7 +71,10 @@ function isBeside(one: JsonObject, other: JsonObject): boolean {
   return one.resourceName !== other.resourceName && (last < otherFirst || otherLast < first);
 }
 
-/** Bridges do not name their policy. So a bridge is updated only if all policies that configure its uplink are valid. */
+/**
+ * Keeps a live bridge unless all policies that configure its uplink NIC are valid. The check uses the uplink because a
+ * bridge does not name its policy.
+ */
 function retainBridges(
   desired: JsonObject,
   { live, invalid, policies, nodeNics }: SpecRetention,

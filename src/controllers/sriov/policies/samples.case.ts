@@ -26,7 +26,7 @@ export function policy(name: string, spec: JsonObject = {}): NodePolicy {
   });
 }
 
-/** A `nicSelector` by names. */
+/** A policy spec whose `nicSelector` has these `pfNames`. */
 export function pf(...pfNames: readonly string[]): JsonObject {
   return { nicSelector: { pfNames } };
 }

@@ -20,7 +20,7 @@ import type { PolicyCluster } from "./plan.ts";
 import { PLUGIN_MAP, projectPluginMap } from "./plugin-map.ts";
 import { projectPolicyNode, projectPolicyNodeState } from "./records.ts";
 
-/** One read of the cluster, for commands. */
+/** A snapshot of the cluster, as CLI commands read it. */
 export interface PolicySurvey {
   readonly cluster: PolicyCluster;
   readonly nodes: readonly KubeObject[];

@@ -1,4 +1,5 @@
-// The confirmation gate for nodes. A node's state, device plugin configuration and label are held or adopted together.
+// Decides which nodes need `keelson sriov confirm` before Keelson changes them. The node state, the device plugin
+// configuration and the label of a node are held or adopted together.
 import { KeelsonError } from "../../../errors/index.ts";
 import { fencedClient, type KubeClient, type RequestOptions } from "../../../kube/index.ts";
 import { equalJson, fieldOf } from "../../../object/index.ts";
@@ -9,21 +10,25 @@ import { PLUGIN_MAP } from "./plugin-map.ts";
 import { type PolicyNodeState, projectPolicyNodeState, specFieldsOf } from "./records.ts";
 import type { PolicySurvey } from "./survey.ts";
 
-/** Whether a part of a node's configuration exists and is not ours yet. */
+/** Whether a part of a node's configuration exists and Keelson has not adopted it yet. */
 export function isForeign(claim: Claim | undefined): boolean {
   return claim === "upstream" || claim === "other";
 }
 
-/** Whether the policies would change a node that another program configured. That waits for `keelson sriov confirm`. */
+/**
+ * Whether the policies would change a node that another program configured. Such a change waits for `keelson sriov
+ * confirm`.
+ */
 export function isHeldBack(plan: NodePlan): boolean {
   const claims = [plan.state?.claim, plan.pluginClaim];
-  // Once Keelson manages the node state or the device plugin entry, another client's edit of the other one is only drift.
+  // Do not hold the node if Keelson manages its node state or its device plugin entry, unless the upstream operator manages
+  // the other of the two. An edit by any other client is treated as drift.
   if (claims.includes("ours") && !claims.includes("upstream")) return false;
   if (!claims.some(isForeign)) return plan.isSelected && plan.state !== undefined && losesPlugin(plan);
   return isDifferent(plan) || isPluginDifferent(plan) || losesPlugin(plan);
 }
 
-/** The nodes that wait for confirmation, selected or not. */
+/** The nodes that wait for confirmation, including those that the config does not select. */
 export function heldNodes({ nodes, departing }: PolicyPlan): readonly NodePlan[] {
   return [...nodes, ...departing].filter(isHeldBack);
 }
@@ -58,7 +63,8 @@ export async function adoptPluginEntries(
 }
 
 /**
- * Allows the held changes of these nodes, or of all if none is named. It only adopts; the controller makes the changes.
+ * Confirms the held changes of `nodes`, or of all nodes if the list is empty. This function only adopts the objects. The
+ * controller then makes the changes.
  *
  * @throws KeelsonError NotFound, before any write, if a named node is not held
  */

@@ -11,7 +11,10 @@ import { deviceRemarks } from "./devices.ts";
 import type { NodePlan, PolicyPlan } from "./plan.ts";
 import { contradictionsOf } from "./plugin-config.ts";
 
-/** The condition reasons for a valid policy that selects nothing. This may be intended: nodes and NICs can be added later. */
+/**
+ * The condition reasons for a valid policy that selects no node or no NIC. The user may intend that, because nodes and NICs
+ * can be added later.
+ */
 export const IDLE_REASONS: ReadonlySet<string> = new Set(["NoNodeSelected", "NoCardSelected"]);
 
 /** How many NICs a message names. The others are only counted. */
@@ -20,7 +23,7 @@ const MAX_NAMED = 4;
 /** The result of checking one policy. */
 export interface PolicyVerdict {
   readonly policy: NodePolicy;
-  /** Its condition `Accepted`; undefined if the policy is valid and configures a NIC. */
+  /** The policy's `Accepted` condition; undefined if the policy is valid and configures a NIC. */
   readonly remark: ConditionText | undefined;
 }
 
@@ -65,7 +68,7 @@ function remarkOnRanges({ pfNames, numVfs }: NodePolicy): ConditionText | undefi
   return undefined;
 }
 
-/** Lists the NICs that exist, so that the user can correct the selector. */
+/** Reports a policy that selects no NIC. The message lists the NICs of one node, so that the user can correct the selector. */
 function remarkOnNics(policy: NodePolicy, nodes: readonly NodePlan[]): ConditionText | undefined {
   const first = nodes.find(({ state }) => state?.nodeNics !== undefined);
   if (first?.state?.nodeNics === undefined) return undefined;

@@ -1,17 +1,17 @@
-// The Pods and DaemonSets that explain why a node is stuck. They are read directly, because the operator reports this
-// information in conditions, which upstream's CRDs do not have.
+// Reads the Pods and DaemonSets that explain why a node is stuck. The operator reports the same information in conditions,
+// but upstream's CRDs cannot store conditions.
 import { isKeelsonError } from "../../../errors/index.ts";
 import { type ApiResource, defineResource, type KubeClient, type RequestOptions } from "../../../kube/index.ts";
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
 import { CURRENT_ANNOTATION, DAEMON_SETS, isUnavailable, itemsOf, listObjects, PODS, textOf } from "../api/index.ts";
 import type { PolicySurvey } from "./survey.ts";
 
-/** The config daemon's DaemonSet, and the label `app` of its Pods. */
+/** The name of the config daemon's DaemonSet, and the value of the `app` label on its Pods. */
 export const DAEMON = "sriov-network-config-daemon";
 const PLUGIN = "sriov-device-plugin";
 const BUDGETS = defineResource("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
 
-/** A list is empty if the caller lacks the RBAC permission to read it. */
+/** The objects that explain why a node is stuck. A list is empty if the caller lacks the RBAC permission to read that kind. */
 export interface Workloads {
   readonly daemonPods: readonly KubeObject[];
   readonly pluginPods: readonly KubeObject[];
