@@ -2,7 +2,7 @@ import type { ApiResource } from "../../../kube/index.ts";
 import { type KubeObject, managersOf, stringifyJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 
-/** The field manager of all drain writes. Ending a drain reverts only the fields that it owns. */
+/** The field manager of all drain writes. Ending a drain reverts only the fields that this manager owns. */
 export const DRAIN_MANAGER = "keelson-sriov-drain";
 
 /** An annotation to write. */

@@ -44,11 +44,11 @@ export interface NodeSnapshot {
 /** One leader process. `dieAfter` kills it after a number of writes. */
 export interface Leader {
   readonly drainer: Drainer;
-  /** Refreshes its caches, as a watch would. */
+  /** Refreshes the leader's caches, as a watch would. */
   readonly sync: () => Promise<void>;
   readonly dieAfter: (writes: number) => void;
   readonly isDead: () => boolean;
-  /** How many round trips it has waited for. Concurrent requests count as one. */
+  /** How many sequential round trips to the API server the leader has made. Concurrent requests count as one. */
   readonly rounds: () => number;
 }
 
@@ -84,7 +84,7 @@ class Rounds {
   }
 }
 
-/** A cluster on the embedded API server. The test plays the config daemons, and there are no PodDisruptionBudgets. */
+/** A cluster on the embedded API server. The test acts as the config daemons, and there are no PodDisruptionBudgets. */
 export class Cluster {
   readonly client: KubeClient;
   readonly term: Term;
@@ -137,7 +137,7 @@ export class Cluster {
     });
   }
 
-  /** Adds a Pod that uses a VF. With finalizers, it stays after its eviction. */
+  /** Adds a Pod that uses a VF. If `finalizers` is not empty, the Pod keeps terminating after its eviction. */
   async addPod(nodeName: string, finalizers: readonly string[] = []): Promise<void> {
     const resources = { requests: { [`${RESOURCE_PREFIX}/vf`]: "1" }, limits: { [`${RESOURCE_PREFIX}/vf`]: "1" } };
     await this.#post(`/api/v1/namespaces/${NAMESPACE}/pods`, {

@@ -14,8 +14,8 @@ const TYPE = "Draining";
 const NOTHING: ConditionText = { status: "False", reason: "Idle", message: "no drain is pending" };
 
 /**
- * The condition `Draining` of node states. It is written only when a drain waits or is blocked, and when that ends. The
- * annotations show normal progress.
+ * Writes the `Draining` condition of node states. The condition is set only while a drain is waiting or blocked, and is
+ * reset afterwards. Normal progress shows only in the annotations.
  */
 export class DrainingCondition {
   readonly #condition: ConditionWriter;

@@ -33,9 +33,9 @@ export interface DrainControllerOptions {
   readonly recorder: EventRecorder;
   readonly namespace: string;
   readonly resourcePrefix: string;
-  /** OpenShift with a Machine Config Operator, which also drains and reboots nodes. */
+  /** True on OpenShift with a Machine Config Operator, which also drains and reboots nodes. */
   readonly hasMachineConfigs: boolean;
-  /** The specs that this process's policy controller is about to write. */
+  /** Predicts which node state specs the policy controller in this process is about to write. */
   readonly specs?: {
     readonly informers: readonly Informer<unknown>[];
     readonly isRestoreDue: (state: KubeObject) => boolean;
@@ -44,10 +44,13 @@ export interface DrainControllerOptions {
 
 /** How many nodes are reconciled at once. */
 const CONCURRENCY = 8;
-/** A special queue key that cannot be a Node's name. It reconciles every waiting node when a drain slot may be free. */
+/**
+ * A special queue key that cannot be a Node's name. Queued when a drain slot may have become free, to reconcile every
+ * waiting node.
+ */
 const SLOTS = "";
 
-/** The controller that drains nodes for their config daemons. */
+/** Creates the controller that drains a node when its config daemon requests a drain. */
 export function createDrainController(options: DrainControllerOptions): Controller {
   const { nodes, nodeStates, pools, configs } = options.informers;
   const view = viewOf(options);
@@ -122,7 +125,10 @@ function buildDrainer(options: DrainControllerOptions, view: DrainView, term: Te
   return new Drainer({ ...options, ...term, view, reporter, isRestoreDue: options.specs?.isRestoreDue });
 }
 
-/** Builds new state for each leadership term, because another leader may have acted in between. */
+/**
+ * Caches the result of `build` for one leadership term. Each term starts with new state, because another leader may have
+ * acted in between.
+ */
 function perTerm<T>(build: (term: Term) => T): (term: Term) => T {
   const built = new WeakMap<Term, T>();
   return (term) => {

@@ -21,13 +21,15 @@ export interface LoadOptions extends Term {
   readonly view: { recordOf(name: string): CachedAnswer | undefined };
 }
 
-/** If a watch has not delivered a write after this time, it is broken, or etcd was restored from an earlier backup. */
+/**
+ * If the watch has not delivered a write within this time, assume that the watch is broken or that etcd was restored from a
+ * backup, and list again.
+ */
 const WATCH_LAG_MS = 10_000;
 
 /**
- * Tracks the drain state of every node, as current as a fresh list. The informer may lag behind the previous leader's
- * writes, so this class lists the node states once per leadership term. It may also lag behind our own writes, so this
- * class records their responses.
+ * Tracks the current drain state of every node, even if the informer's cache lags. To see the previous leader's writes,
+ * this class lists the node states once per leadership term. To see our own writes, it records the API server's responses.
  */
 export class DrainStates {
   readonly #clock: Clock;
@@ -42,7 +44,7 @@ export class DrainStates {
   /** Lists all node states, unless an earlier list is still valid. */
   async load({ client, signal, namespace, view }: LoadOptions): Promise<void> {
     if (this.#isListed && !this.#isLate(view)) return;
-    // Set before the list, so that a write that fails meanwhile causes another list.
+    // Set the flag before listing, so that a write that fails during the list can clear it and cause another list.
     this.#isListed = true;
     this.#ahead.clear();
     try {

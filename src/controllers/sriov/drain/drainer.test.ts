@@ -13,7 +13,7 @@ afterAll(() => cluster.stop());
 const LIMIT = 1;
 const POOLS: readonly NodePool[] = [{ name: "all", nodeSelector: undefined, maxUnavailable: LIMIT, rdmaMode: "" }];
 const NAMES = ["n1", "n2", "n3"];
-/** Cordoned by an administrator. */
+/** The node that an administrator has cordoned. */
 const CORDONED = "n3";
 
 /** One random action. With `writes`, the leader dies after that many writes. */
@@ -63,7 +63,7 @@ class Play {
     await this.#check(move.kind === "recreate" ? move.name : undefined);
   }
 
-  /** Serves every request, and expects all nodes to end in their initial state. */
+  /** Completes every requested drain, and expects all nodes to end in their initial state. */
   async settle(): Promise<void> {
     for (let round = 0; round < 4 * NAMES.length && !(await this.#isQuiet()); round += 1) {
       await this.#do({ kind: "sync" });
@@ -86,7 +86,7 @@ class Play {
       case "sync":
         return this.#leader.sync();
       case "ask":
-        // A config daemon changes its request only until the operator has responded.
+        // Skip the request if the operator has already responded: a config daemon does not change its request after that.
         return this.#mayAsk(move.name, move.request) ? cluster.ask(move.name, move.request) : undefined;
       case "finish":
         return this.#last.get(move.name)?.current === "DrainComplete" ? cluster.ask(move.name, "Idle") : undefined;
@@ -112,7 +112,7 @@ class Play {
     } catch (error) {
       if (!isKeelsonError(error, "NotLeader", "Conflict")) throw error;
     }
-    // The next process starts with a fresh list.
+    // If the leader has died, start a new one with freshly listed caches.
     if (!this.#leader.isDead()) return;
     this.#leader = cluster.lead(POOLS);
     await this.#leader.sync();
@@ -131,7 +131,8 @@ class Play {
       const before = this.#last.get(each)?.current ?? "Idle";
       if (each !== recreated) expect(STEPS[before], `${each}: ${before} to ${current}`).toContain(current);
       if (current === "Idle") expect(isCordoned, `${each} is cordoned as before`).toBe(each === CORDONED);
-      // A daemon that requests Idle has finished, and its node may already be uncordoned.
+      // Check only nodes whose daemon is working. A daemon that requests Idle has finished, so its node may already be
+      // uncordoned.
       if (current !== "DrainComplete" || request === "Idle") continue;
       expect(isCordoned, `${each} is cordoned while its daemon works`).toBe(true);
       expect(await cluster.countPods(each), `Pods on ${each}`).toBe(0);

@@ -34,7 +34,7 @@ export interface DrainerOptions extends Term {
   /** The namespace of the operator and its node states. */
   readonly namespace: string;
   readonly resourcePrefix: string;
-  /** OpenShift with a Machine Config Operator, which also drains and reboots nodes. */
+  /** True on OpenShift with a Machine Config Operator, which also drains and reboots nodes. */
   readonly hasMachineConfigs: boolean;
   /** Whether a node state is about to get a spec that needs no drain. */
   readonly isRestoreDue?: ((state: KubeObject) => boolean) | undefined;
@@ -49,11 +49,14 @@ interface Running {
   /** The Node's uid. */
   readonly uid: string | undefined;
   readonly eviction: Eviction;
-  /** Monotonic milliseconds. */
+  /** The time at which the eviction started, in monotonic milliseconds. */
   readonly since: number;
 }
 
-/** Used for a node that we have already cordoned: it keeps its slot, even if its node state was recreated. */
+/**
+ * The slot check's result for a node that we have already cordoned. Such a node keeps its drain slot, even if its node
+ * state was recreated.
+ */
 const FREE: Slot = { kind: "free" };
 const UNMARKED = { [RESTORED_ANNOTATION]: null };
 const BUSY: Requeue = { requeueAfterMs: 5_000 };
@@ -77,14 +80,17 @@ export class Drainer {
     this.#ignored = new IgnoredDrainStates(options);
   }
 
-  /** Once per term: resumes MachineConfigPools whose last draining node was deleted while there was no leader. */
+  /**
+   * Unpauses MachineConfigPools whose last draining node was deleted while there was no leader. Runs once per leadership
+   * term.
+   */
   async recover(): Promise<undefined> {
     if (this.#isRecovered) return;
     await this.#resumePools();
     this.#isRecovered = true;
   }
 
-  /** Takes the next step for a node. If there is none, it makes no request. */
+  /** Runs the next step of a node's drain. Makes no API request if there is nothing to do. */
   async reconcile(name: string): Promise<Requeue | undefined> {
     const { view, reporter } = this.#options;
     const record = view.recordOf(name);
@@ -110,7 +116,7 @@ export class Drainer {
     return this.#advance(name);
   }
 
-  /** Takes the next step, based on a fresh read. */
+  /** Reads the Node and its node state from the API server, then runs the next step. */
   async #advance(name: string): Promise<Requeue | undefined> {
     const subject = await readSubject(name, this.#options);
     return subject === undefined ? undefined : this.#go(subject);
@@ -174,7 +180,7 @@ export class Drainer {
     }
   }
 
-  /** Takes a slot and starts the drain with the objects that were just read. */
+  /** Takes a drain slot if one is free, then starts the drain without reading the Node and its node state again. */
   async #claim(name: string): Promise<Requeue | undefined> {
     const { signal, reporter } = this.#options;
     const claim = await this.#lock.run(() => this.#takeSlot(name), signal);
@@ -186,15 +192,15 @@ export class Drainer {
   }
 
   /**
-   * Tries to take a drain slot; undefined if the node is gone. Runs under the lock, so that no other node takes a slot
-   * between the count and the write.
+   * Tries to take a drain slot. Returns undefined if the node is gone. Runs under the lock, so that no other node takes a
+   * slot between counting the free slots and writing the drain state.
    */
   async #takeSlot(name: string): Promise<{ readonly subject: Subject; readonly slot: Slot } | undefined> {
     const [subject] = await Promise.all([readSubject(name, this.#options), this.#slots.load()]);
     if (subject === undefined) return undefined;
     const step = this.#stepOf(subject);
     if (step.kind === "claim" && !isRaised(subject.node, CORDON)) this.#slots.holders.delete(name);
-    // The request has changed, or the node already has a slot.
+    // Take no slot if the fresh read shows that the drain request has changed, or that the node already has a slot.
     if (step.kind !== "claim") return { subject, slot: FREE };
     const slot = isRaised(subject.node, CORDON) ? FREE : this.#slots.judge(name);
     if (slot.kind !== "free") return { subject, slot };
@@ -237,7 +243,7 @@ export class Drainer {
   }
 
   async #complete({ name, state }: Subject): Promise<undefined> {
-    // Keep the field manager that began the drain: it shows whose cordon to remove at the end.
+    // Write as the field manager that began the drain. When the drain ends, that name identifies whose cordon to remove.
     const manager = writerOf(state, CURRENT_ANNOTATION);
     // Fail if the object changed: the daemon may have requested a reboot since the Pods to evict were chosen.
     await this.#slots.answer(state, DRAIN_COMPLETE, { manager, along: UNMARKED, isGuarded: true });
@@ -279,7 +285,10 @@ export class Drainer {
     await reporter.restored(stateRefOf(state));
   }
 
-  /** The Node or its node state is gone. A drain continues only if a config daemon still requests it. */
+  /**
+   * Cleans up after a Node or its node state is deleted. The node's drain continues only if a config daemon still requests
+   * it.
+   */
   async #forget(name: string): Promise<undefined> {
     const { view } = this.#options;
     this.#running.delete(name);
@@ -298,7 +307,8 @@ export class Drainer {
   async #abandon(name: string, request: string | undefined): Promise<void> {
     const node = await findObject(this.#options.client, NODES, { namespace: "", name });
     if (node === undefined || node.metadata.annotations?.[REQUEST_ANNOTATION] !== request) return;
-    // Reset the request, because no config daemon is left to do so. It would otherwise keep the MachineConfigPool paused.
+    // Reset the drain request, because no config daemon is left to reset it. A leftover request would keep the
+    // MachineConfigPool paused.
     if (request !== IDLE)
       await annotate(node, { key: REQUEST_ANNOTATION, value: IDLE }, { ...this.#options, resource: NODES });
     await this.#resumePools();

@@ -38,7 +38,7 @@ describe("the eviction of a node's Pods while it is being cordoned", () => {
       finish = resolve;
     });
     const term = watching(async () => {
-      // Allow time for an eviction that wrongly does not wait for the cordon.
+      // Make an extra request, so that an eviction that fails to wait for the cordon has time to happen.
       await cluster.snapshot();
       before = await cluster.countPods("n1");
       finish();

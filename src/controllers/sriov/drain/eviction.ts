@@ -14,21 +14,21 @@ export interface EvictionOptions {
 export interface RemainingPod {
   /** `namespace/name`. */
   readonly pod: string;
-  /** Why its eviction was rejected; undefined if it is terminating. */
+  /** Why the Pod's eviction was rejected; undefined if the Pod is terminating. */
   readonly heldBy: string | undefined;
 }
 
 /**
- * Drains one node over several reconciles. It evicts only the Pods that exist when the node is cordoned. A Pod that arrives
- * later must tolerate the cordon, so it would be recreated and evicted forever.
+ * Drains one node over several reconciles. Evicts only the Pods that exist when the node is cordoned. A Pod that is
+ * scheduled later tolerates the cordon, so after every eviction it would come back to the node.
  */
 export class Eviction {
   readonly #options: EvictionOptions;
   /** Whether to evict a Pod, by uid. */
   readonly #verdicts: Map<string, boolean> = new Map();
-  /** The Pods have been listed since the cordon. */
+  /** True once the Pods have been listed after the node was cordoned. */
   #isComplete = false;
-  /** Pods whose eviction has had a conflict, by uid. */
+  /** The uids of the Pods whose eviction has already failed with a conflict. */
   readonly #conflicts: Set<string | undefined> = new Set();
   readonly #staying: string[] = [];
 
@@ -40,7 +40,10 @@ export class Eviction {
     return this.#options.scope;
   }
 
-  /** `namespace/name` of the DaemonSet Pods that keep running while their VFs are reconfigured. A reboot restarts them. */
+  /**
+   * `namespace/name` of the DaemonSet Pods that keep running while their VFs are reconfigured. Empty for a drain before a
+   * reboot, because the reboot restarts those Pods.
+   */
   get stayingWithVfs(): readonly string[] {
     return this.scope === "virtual-functions" ? this.#staying : [];
   }
@@ -58,7 +61,7 @@ export class Eviction {
     return this.#ask(await this.#podsInScope(term), { isCordoned: true, term });
   }
 
-  /** `isCordoned`: the node was cordoned before these Pods were listed. */
+  /** Evicts the Pods and returns those that remain. Set `isCordoned` if the node was cordoned before `pods` was listed. */
   async #ask(
     pods: readonly KubeObject[],
     { isCordoned, term }: { readonly isCordoned: boolean; readonly term: Term },
@@ -102,7 +105,7 @@ export function pollDelayOf(elapsedMs: number, remaining: readonly RemainingPod[
 
 /**
  * Waits until both promises have settled, then returns the result of `answer`. Returning earlier could leave `write`
- * running after its reconcile, and it could then undo the next reconcile's work.
+ * running after the reconcile has ended, and that late write could undo the next reconcile's work.
  */
 async function during<T>(write: Promise<unknown> | undefined, answer: Promise<T>): Promise<T> {
   const [written] = await Promise.allSettled([write, answer]);
@@ -122,7 +125,10 @@ async function isOfLiveDaemonSet(pod: KubeObject, { client, signal }: Term): Pro
   }
 }
 
-/** Evicts a Pod. Returns undefined if the Pod is gone. As in `kubectl drain`, only a 404 response proves that. */
+/**
+ * Evicts a Pod. Returns undefined if the Pod is gone. As in `kubectl drain`, the Pod counts as gone only after a 404
+ * response.
+ */
 async function evict(
   { metadata }: KubeObject,
   conflicts: Set<string | undefined>,
@@ -144,7 +150,8 @@ async function evict(
   } catch (error) {
     if (isKeelsonError(error, "NotFound")) return undefined;
     if (isKeelsonError(error, "Conflict") && !conflicts.has(uid)) {
-      // The Pod was replaced, or it or its PodDisruptionBudget was updated meanwhile. The next list shows which.
+      // Treat the first conflict as temporary. Either the Pod was replaced, or the Pod or its PodDisruptionBudget was
+      // updated meanwhile. The next list of Pods shows whether the Pod still exists.
       conflicts.add(uid);
       return { pod, heldBy: undefined };
     }

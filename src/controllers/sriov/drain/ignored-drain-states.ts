@@ -1,6 +1,6 @@
-// Works around a bug in the 1.6 config daemon. The daemon ignores a generation that it has already applied, but a recreated
-// node state starts again at generation 1. If the node state reaches the applied generation during a drain request, the
-// daemon never sees DrainComplete. Any new generation unblocks the daemon.
+// Works around a bug in the 1.6 config daemon. The daemon ignores a node state whose generation it has already applied, but
+// a recreated node state starts again at generation 1. If the new node state reaches that same generation while a drain is
+// requested, the daemon never sees DrainComplete. Any further change of the generation unblocks the daemon.
 import type { Clock } from "../../../async/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, stringifyJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
@@ -9,15 +9,18 @@ import { DRAIN_MANAGER } from "./annotate.ts";
 import type { DrainRecord } from "./view.ts";
 
 /**
- * How long the daemon has to react to DrainComplete. With nothing to configure, it only restarts the device plugin, which
- * takes a few seconds.
+ * How long to wait for the config daemon to react to DrainComplete. A daemon with nothing to configure only restarts the
+ * device plugin, which takes a few seconds.
  */
 const ANSWER_WITHIN_MS = 30_000;
 
 interface Wait {
   /** uid and generation of the node state. */
   readonly version: string;
-  /** When to bump the generation, in monotonic milliseconds. Undefined after the bump, so that it is not repeated. */
+  /**
+   * The time at which to bump the generation, in monotonic milliseconds. Set to undefined afterwards, so that the bump is
+   * not repeated.
+   */
   readonly until: number | undefined;
 }
 
@@ -70,8 +73,8 @@ export class IgnoredDrainStates {
 }
 
 /**
- * A spec patch that changes the generation but not the meaning: it adds or removes an empty `bridges` or `system`.
- * Undefined if both fields have content.
+ * A spec patch that increments the generation without changing the configuration: it adds or removes an empty `bridges` or
+ * `system`. Undefined if both fields have content.
  */
 function neutralPatch(spec: unknown): JsonObject | undefined {
   const used = withoutEmptyContainers(isJsonObject(spec) ? spec : {});

@@ -19,7 +19,10 @@ afterEach(async () => {
   await cluster.removeNode(NODE).catch(() => {});
 });
 
-/** Each test needs its own MachineConfig, which is garbage-collected with its pool. */
+/**
+ * A counter for unique MachineConfig names. Each test needs its own MachineConfig, which is garbage-collected with its
+ * pool.
+ */
 let made = 0;
 
 interface Start {

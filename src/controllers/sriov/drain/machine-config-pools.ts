@@ -19,14 +19,15 @@ const PAUSED = "Paused";
 
 /**
  * Pauses the node's MachineConfigPool, so that the Machine Config Operator does not drain or reboot its nodes
- * meanwhile. Returns false if the pool is being updated. Must not overlap with itself or {@link resumePools}.
+ * meanwhile. Returns false if the pool is being updated. Calls must not run concurrently with each other or with
+ * {@link resumePools}.
  *
  * @throws KeelsonError NotFound if the node is in no pool
  */
 export async function pausePoolOf(node: KubeObject, term: Term): Promise<boolean> {
   const pool = await poolOfNode(node, term);
   if (pool.metadata.annotations?.[REQUEST_ANNOTATION] === PAUSED) {
-    // An administrator may have unpaused it meanwhile.
+    // Pause the pool again, in case an administrator has unpaused it meanwhile.
     if (isSettled(pool)) await raiseFlag(pool, PAUSE, term);
     return true;
   }
@@ -40,8 +41,8 @@ export async function pausePoolOf(node: KubeObject, term: Term): Promise<boolean
 }
 
 /**
- * Unpauses every pool that has no drain left, even if its nodes are gone. Drain requests of nodes for which `isAbandoned`
- * is true are ignored, because they will never be served.
+ * Unpauses every pool in which no node requests a drain any more, even if the pool's nodes are gone. Ignores the request of
+ * a node for which `isAbandoned` is true, because that node will never be drained.
  */
 export async function resumePools(term: Term, isAbandoned: (node: string) => boolean = () => false): Promise<void> {
   const pools = await listObjects(term.client, MACHINE_CONFIG_POOLS, { signal: term.signal });
@@ -64,7 +65,7 @@ async function resume(pool: KubeObject, term: Term): Promise<void> {
   await mark(pool, IDLE, term);
 }
 
-/** The field manager that paused the pool for a drain, which is the one that annotated it. */
+/** The field manager that paused the pool for a drain, identified as the writer of the pool's annotation. */
 function raiserOf(pool: KubeObject): string {
   return writerOf(pool, REQUEST_ANNOTATION);
 }

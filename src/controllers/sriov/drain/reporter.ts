@@ -52,7 +52,7 @@ export class DrainReporter {
     await this.#end(state, SKIPPED);
   }
 
-  /** Warns of DaemonSet Pods that use VFs: they are not evicted, and nothing restarts them. */
+  /** Warns about DaemonSet Pods that use VFs. These Pods are not evicted or restarted, so they may lose their VFs. */
   losingVfs(state: ConditionedRef, pods: readonly string[]): void {
     if (pods.length === 0) return;
     const note = `DaemonSet Pods are not evicted and may lose their VFs; delete them once the node is uncordoned: ${pods.join(", ")}`;
@@ -65,7 +65,7 @@ export class DrainReporter {
     await this.#end(state, RESTORED);
   }
 
-  /** The pool has no free slot, or allows no drain at all. */
+  /** Reports that the node must wait, because its pool has no free drain slot or allows no drain at all. */
   async waits(state: ConditionedRef, slot: Exclude<Slot, { readonly kind: "free" }>): Promise<void> {
     if (slot.kind === "refused") this.#warn(state, `no drain: ${slot.reason}`);
     await this.#report(state, { status: "False", reason: "WaitingForSlot", message: slot.reason });
@@ -88,9 +88,9 @@ export class DrainReporter {
     await this.#report(state, { status: "True", reason: "EvictionRefused", message });
   }
 
-  /** A step failed and will be tried again. */
+  /** Reports a drain step that failed and will be retried. */
   async failed(state: ConditionedRef, step: DrainStep, error: unknown): Promise<void> {
-    // These errors are transient and need no action from the user.
+    // Do not report transient errors, which need no action from the user.
     if (isAborted(error) || isKeelsonError(error, "Conflict", "NotLeader", "Unreachable", "Timeout")) return;
     const isUndo = step.kind === "undo";
     this.#record(NODE_STATES, state, isUndo ? NOT_RESTORED : FAILED);
@@ -103,7 +103,7 @@ export class DrainReporter {
     this.#warn(state, `the config daemon asks for "${request}", which is neither Drain_Required nor Reboot_Required`);
   }
 
-  /** Clears the node's log state and its condition. */
+  /** Forgets the last message logged for the node, and resets the `Draining` condition. */
   async clear(state: ConditionedRef): Promise<void> {
     this.#options.changeLog.clear(state.name);
     await this.#options.condition.clear(state, this.#options);
@@ -139,7 +139,7 @@ export class DrainReporter {
   #record(resource: ApiResource, { name, uid }: ConditionedRef, { type, note }: EventText): void {
     const { recorder, namespace } = this.#options;
     const isNode = resource === NODES;
-    // Like the kubelet's, these Events have the Node's name in place of its uid.
+    // For a Node, use its name as the uid, as the kubelet does in its Events.
     const place = isNode ? { namespace: "", uid: name } : { namespace, uid };
     const regarding = { apiVersion: apiVersionOf(resource), kind: resource.kind, name, ...place };
     recorder.record({ regarding, type, reason: REASON, note, action: "Drain" });

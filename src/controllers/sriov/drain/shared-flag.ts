@@ -5,8 +5,8 @@ import { MACHINE_CONFIG_POOLS, NODES, UPSTREAM_MANAGER } from "../api/index.ts";
 import { DRAIN_MANAGER } from "./annotate.ts";
 
 /**
- * A boolean field of `spec` that other clients may set too. managedFields record who has set it, and it stays true until
- * the last field manager gives up ownership.
+ * A boolean field of `spec` that other clients may set too. managedFields records every field manager that has set the
+ * field, and the field stays true until the last of them gives up ownership.
  */
 export interface SharedFlag {
   readonly resource: ApiResource;
@@ -23,7 +23,7 @@ export function isRaised(object: KubeObject, { field }: SharedFlag): boolean {
   return fieldOf(object.spec, field) === true && managersOf(object, ["spec", field]).includes(DRAIN_MANAGER);
 }
 
-/** Sets a flag, or becomes a co-owner if it is set. Returns the updated object. */
+/** Sets the flag to true, or becomes its co-owner if it is already true. Returns the updated object. */
 export async function raiseFlag(object: KubeObject, flag: SharedFlag, term: Term): Promise<KubeObject> {
   return isRaised(object, flag) ? object : applyFlag(object, flag, { spec: { [flag.field]: true }, ...term });
 }
@@ -44,7 +44,10 @@ export async function lowerFlag(
   else if (owners.includes(DRAIN_MANAGER)) await applyFlag(object, flag, term);
 }
 
-/** The uid keeps the apply from recreating an object that was deleted meanwhile. */
+/**
+ * Writes the flag with server-side apply. Includes the uid, so that the apply cannot recreate an object that was deleted
+ * meanwhile.
+ */
 async function applyFlag(
   { metadata }: KubeObject,
   { resource }: SharedFlag,

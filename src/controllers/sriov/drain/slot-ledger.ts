@@ -12,9 +12,12 @@ interface Options extends Term {
   readonly namespace: string;
 }
 
-/** Knows which nodes have a drain slot during one leadership term, even if the informers lag. */
+/** Tracks which nodes have a drain slot during one leadership term. Stays correct even if the informer caches lag. */
 export class SlotLedger {
-  /** Nodes that have taken a slot in this term. Needed if a node state is deleted before the informer shows our cordon. */
+  /**
+   * Nodes that have taken a slot in this term. This set keeps a node counted if its node state is deleted before the
+   * informer shows our cordon.
+   */
   readonly holders: Set<string> = new Set();
   readonly #options: Options;
   readonly #answers: DrainStates;
@@ -29,7 +32,10 @@ export class SlotLedger {
     return this.#answers.load(this.#options);
   }
 
-  /** Call with a node's cached record. Drops the recorded writes that the informer now has. */
+  /**
+   * Call with a node's record from the informer cache. Forgets our own write of the drain state once the cache includes
+   * that write.
+   */
   confirm(record: DrainRecord): void {
     this.#answers.confirm(record);
   }

@@ -4,13 +4,13 @@ import { DRAIN_COMPLETE, DRAIN_REQUIRED, type DrainScope, IDLE, REBOOT_REQUIRED 
 export interface DrainMarks {
   /** The config daemon's drain request. The daemon withdraws a request only by writing `Idle`. */
   readonly request: string | undefined;
-  /** The copy of the request on the node state, which the daemon writes second. */
+  /** The node state's copy of the request. The daemon writes the copy after it has annotated the Node. */
   readonly desired: string | undefined;
   /** The drain state that the operator has set in response to the request. */
   readonly current: string | undefined;
-  /** We have cordoned the Node. Unlike `current`, the cordon survives the deletion of the node state. */
+  /** True if we have cordoned the Node. Unlike `current`, the cordon survives the deletion of the node state. */
   readonly isCordoned?: boolean;
-  /** The config no longer selects the node, so it has no config daemon. */
+  /** True if the config no longer selects the node, which therefore has no config daemon. */
   readonly hasLeft?: boolean;
   /** The Node is not ready. */
   readonly isDown?: boolean;
@@ -54,7 +54,7 @@ export type DrainStep =
   | { readonly kind: "unmark" }
   /** Uncordon the node and set Idle. */
   | { readonly kind: "undo" }
-  /** Undo the drain of a node that has lost its config daemon. The request stays, in case the daemon returns. */
+  /** Undo the drain of a node that has lost its config daemon. Keep the drain request, in case the daemon returns. */
   | { readonly kind: "release" }
   | { readonly kind: "unknown"; readonly request: string };
 
@@ -67,7 +67,7 @@ const SCOPES: ReadonlyMap<string, DrainScope> = new Map([
 export function nextStep(marks: DrainMarks, settings: DrainSettings): DrainStep {
   const { request, desired, current, isCordoned = false, isExternal = false, restoration } = marks;
   if (request === undefined || desired === undefined || current === undefined) return { kind: "initialise" };
-  // A drain that Keelson has begun is finished even with an external drainer.
+  // Leave the node to the external drainer, unless Keelson has already cordoned it and must finish its own drain.
   if (isExternal && !isCordoned) return { kind: "rest" };
   if (request === IDLE && (current !== IDLE || isCordoned)) return { kind: "undo" };
   if (request === IDLE) return { kind: restoration === "outdated" ? "unmark" : "rest" };
@@ -75,7 +75,7 @@ export function nextStep(marks: DrainMarks, settings: DrainSettings): DrainStep 
   return answerTo(request, marks, settings);
 }
 
-/** A node that may be rebooting keeps its slot, even without a config daemon. */
+/** Whether the node may be rebooting. If so, it keeps its drain slot even though it has no config daemon. */
 function mayBeRebooting({ current, restoration, isDown = false }: DrainMarks): boolean {
   return isDown || (current === DRAIN_COMPLETE && restoration === undefined);
 }
@@ -85,7 +85,8 @@ function answerTo(request: string, marks: DrainMarks, settings: DrainSettings): 
   const { isDisabled, isOnlyNode, usesSystemd = false } = settings;
   // The Node and the node state are read at slightly different times, so honour a reboot request on either object.
   const requested = request === DRAIN_REQUIRED && desired === REBOOT_REQUIRED ? desired : request;
-  // A daemon that has requested a reboot may already have changed the host. It reboots even if the spec has changed since.
+  // Never skip the drain before a reboot. A daemon that has requested a reboot may already have changed the host, and
+  // reboots even if the spec has changed since.
   const isRestorable = requested === DRAIN_REQUIRED && !usesSystemd;
   const canSkip = isRestorable && restoration === "done";
   if (current === DRAIN_COMPLETE && restoration !== undefined && !canSkip) return { kind: "withdraw" };
@@ -95,7 +96,8 @@ function answerTo(request: string, marks: DrainMarks, settings: DrainSettings): 
   if (canSkip) return { kind: "skip" };
   if (isRestorable && restoration === "due" && !isDisabled) return { kind: "wait" };
   if (current === IDLE) return { kind: isDisabled ? "rest" : "claim" };
-  // The drain state is Draining or an unknown value. The daemon waits for it to change, even with disableDrain.
+  // Here the drain state is Draining or an unknown value. With disableDrain, set DrainComplete, because the daemon still
+  // waits for the state to change.
   if (isDisabled) return { kind: "complete" };
   return { kind: "drain", scope: isOnlyNode && scope === "node" ? "nothing" : scope };
 }

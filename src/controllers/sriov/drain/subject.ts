@@ -38,12 +38,15 @@ export async function readSubject(
   }
 }
 
-/** The drain state in the annotations of both objects. */
+/** Reads the drain state from a Node and its node state. */
 export function marksOf({ node, state }: Pick<Subject, "node" | "state">): DrainMarks {
   return { ...projectNodeState(state), ...projectNode(node) };
 }
 
-/** Adds the missing annotations. The config daemon waits for all three. */
+/**
+ * Adds the drain annotations that are missing from the Node and its node state. The config daemon waits until all three
+ * exist.
+ */
 export async function initialise(subject: Subject, term: Term): Promise<void> {
   const { request, desired, current } = marksOf(subject);
   const { node, state } = subject;
@@ -52,7 +55,8 @@ export async function initialise(subject: Subject, term: Term): Promise<void> {
   if (request === undefined) await annotate(node, { key: REQUEST_ANNOTATION, value: IDLE }, onNode);
   if (desired === undefined) {
     const inherited = current === undefined ? await inheritedRequest(subject, term) : IDLE;
-    // The specs that caused the request were lost with the old node state, so the drain must not be skipped.
+    // If a drain request is copied from the Node, mark the drain so that it is not skipped. The specs that caused the
+    // request were lost with the old node state, and may have required a reboot.
     const along = inherited === IDLE ? {} : { [MAY_REBOOT_ANNOTATION]: "true" };
     await annotate(state, { key: DESIRED_ANNOTATION, value: inherited, along, isGuarded: true }, onState);
   }

@@ -26,9 +26,9 @@ import type { DrainMarks, DrainSettings } from "./state-machine.ts";
 export interface DrainNode {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** Its config daemon's request. */
+  /** The drain request of the node's config daemon. */
   readonly request: string | undefined;
-  /** Cordoned by the drain's field manager. */
+  /** True if the drain's field manager has cordoned the Node. */
   readonly isCordoned: boolean;
   /** The Node is not ready. */
   readonly isDown: boolean;
@@ -39,7 +39,7 @@ export interface DrainNodeState
   extends ConditionedRef,
     Omit<DrainMarks, "request" | "isCordoned" | "isDown" | "hasLeft"> {
   readonly resourceVersion: string;
-  /** The drain state that counts against the pool's limit: `current`, or Idle if the drain was skipped. */
+  /** The drain state to use when counting a pool's unavailable nodes: `current`, or Idle if the drain was skipped. */
   readonly slotState: string | undefined;
   /** A SriovOperatorConfig owns the node state, which means that the config selects the node or once did. */
   readonly isOwned: boolean;
@@ -50,7 +50,7 @@ export interface DrainNodeState
 /** A Node together with its node state. */
 export interface DrainRecord extends DrainNodeState, DrainMarks {}
 
-/** The informer caches behind a view. */
+/** The informer caches that a {@link DrainView} reads. */
 export interface DrainSources {
   readonly node: (name: string) => DrainNode | undefined;
   readonly nodes: () => Iterable<DrainNode>;
@@ -111,7 +111,7 @@ export class DrainView {
     this.#sources = sources;
   }
 
-  /** Call when Nodes, their labels or pools change. */
+  /** Discards the cached pool membership. Call when Nodes, Node labels or pools change. */
   regroup(): void {
     this.#groups = undefined;
   }
@@ -142,7 +142,7 @@ export class DrainView {
     return this.#sources.hasDaemon(node);
   }
 
-  /** The nodes with which this node shares a pool's limit. */
+  /** The node's pool and the pool's members. */
   groupOf(name: string): SlotGroup {
     this.#groups ??= this.#group();
     return this.#groups.get(name) ?? { kind: "unclear", reason: "the Node is not known yet" };

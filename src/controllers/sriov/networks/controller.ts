@@ -19,15 +19,15 @@ export interface NetworkControllerOptions extends RenderSettings {
   readonly recorder: EventRecorder;
 }
 
-/** A special queue key for the networks in other namespaces. It cannot be a network's name. */
+/** A special queue key for reporting the networks outside the operator's namespace. It cannot be a network's name. */
 const ELSEWHERE = "";
 const AT_ONCE = 16;
 /** Watched because a network's target namespace may be created later. */
 export const NAMESPACES: ApiResource = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
 
 /**
- * The controller that turns networks into NetworkAttachmentDefinitions. It reconciles all networks of one name
- * together, because two of different kinds may ask for the same NetworkAttachmentDefinition.
+ * Creates the controller that turns networks into NetworkAttachmentDefinitions. Networks with the same name are reconciled
+ * together, because networks of different kinds may claim the same NetworkAttachmentDefinition.
  */
 export function createNetworkController(options: NetworkControllerOptions): Controller {
   const caches = networkCaches(options);
@@ -58,7 +58,7 @@ interface NetworkCaches {
   readonly namespaces: Informer<boolean>;
 }
 
-/** The only namespace whose networks are reconciled; undefined: all. */
+/** The only namespace whose networks are reconciled. Undefined if networks in all namespaces are reconciled. */
 export function onlyNamespaceOf({ namespace, isPost16 }: RenderSettings): string | undefined {
   return isPost16 === true ? undefined : namespace;
 }
@@ -126,7 +126,8 @@ class NetworkKeeper {
       await writeStep(step, { client: term.client, fieldManager: managerOf(this.#options.namespace) });
     } catch (error) {
       const owner = "content" in step ? step.content.owner : undefined;
-      // Conflict and AlreadyExists come from a stale cache. They are retried, and not reported in the condition.
+      // Report the error in the network's condition, except for Conflict and AlreadyExists. Those two come from a stale
+      // cache and are only retried.
       if (owner !== undefined && !isKeelsonError(error, "Conflict", "AlreadyExists"))
         await this.#ready?.set(owner, { reason: "InvalidNetwork", note: messageOf(error) }, term);
       throw error;

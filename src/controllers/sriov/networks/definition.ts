@@ -12,7 +12,7 @@ export const DEFINITIONS: ApiResource = defineResource(
 /** On a NetworkAttachmentDefinition: the device plugin resource that provides its VFs. */
 export const RESOURCE_NAME = "k8s.v1.cni.cncf.io/resourceName";
 
-/** On a NetworkAttachmentDefinition, after 1.6: the network that owns it. */
+/** On a NetworkAttachmentDefinition: names the network that owns the object. Upstream introduced this annotation after 1.6. */
 export const OWNER_REF = "sriovnetwork.openshift.io/owner-ref";
 
 const SPEC: ManagedPath = ["f:spec", "."];
@@ -32,7 +32,7 @@ export interface Definition {
   /** The value of {@link OWNER_REF}, or "". */
   readonly owner: string;
   readonly claim: Claim;
-  /** We have created or adopted it, not just overwritten it. */
+  /** True if Keelson has created or adopted the object. Overwriting its content alone does not count. */
   readonly isAdopted: boolean;
   /**
    * The time (RFC 3339) at which another program wrote the current `config`. Undefined if Keelson wrote it, or if the other
@@ -41,7 +41,10 @@ export interface Definition {
   readonly inheritedAt: string | undefined;
 }
 
-/** The field manager includes the namespace, so that two operators in a cluster do not claim each other's objects. */
+/**
+ * The field manager for NetworkAttachmentDefinitions. Its name includes the operator's namespace, so that two operators in
+ * a cluster do not claim each other's objects.
+ */
 export function managerOf(operatorNamespace: string): string {
   return `keelson-sriov/${operatorNamespace}`;
 }

@@ -1,6 +1,6 @@
 import type { Informer } from "../../../runtime/index.ts";
 
-/** The objects of an informer by name, whatever their namespace. */
+/** Indexes an informer's objects by name, across all namespaces. */
 export class NameIndex<R> {
   readonly #byName: Map<string, Map<string, R>> = new Map();
 

@@ -9,7 +9,7 @@ export interface NetworkSetting {
   readonly spec?: JsonObject;
   /** `networkNamespace`. */
   readonly to?: string;
-  /** The namespace in which its NetworkAttachmentDefinition was last created. */
+  /** The namespace in which the network's NetworkAttachmentDefinition was last created. */
   readonly last?: string;
   readonly isHeld?: boolean;
   readonly isDeleting?: boolean;

@@ -12,7 +12,7 @@ import {
 } from "../api/index.ts";
 import { managerOf } from "./definition.ts";
 
-/** Keeps a network until its NetworkAttachmentDefinition is deleted. */
+/** The finalizer that blocks the deletion of a network until its NetworkAttachmentDefinition is deleted. */
 export const FINALIZER = "netattdef.finalizers.sriovnetwork.openshift.io";
 /** On a network: the namespace in which its NetworkAttachmentDefinition was last created. */
 export const LAST_NAMESPACE = "operator.sriovnetwork.openshift.io/last-network-namespace";
@@ -20,28 +20,28 @@ export const LAST_NAMESPACE = "operator.sriovnetwork.openshift.io/last-network-n
 /** The condition that reports whether a network's NetworkAttachmentDefinition is in sync. */
 export const READY = "Ready";
 
-/** The kinds of networks. If two networks of equal age conflict, the earlier kind wins. */
+/** The kinds of networks. If two conflicting networks were created at the same time, the kind listed first wins. */
 export const NETWORK_KINDS: readonly ApiResource[] = [SRIOV_NETWORKS, IB_NETWORKS, OVS_NETWORKS];
 
 /** A SriovNetwork, SriovIBNetwork or OVSNetwork. */
 export interface Network extends ConditionedRef {
   readonly resource: ApiResource;
   readonly namespace: string;
-  /** It is outside the operator's namespace, so it may affect only its own namespace. */
+  /** True if the network is outside the operator's namespace. Such a network may affect only its own namespace. */
   readonly isOutside: boolean;
   readonly generation: number;
   readonly resourceVersion: string;
-  /** When a user last changed the spec (RFC 3339). */
+  /** The time at which a user last changed the spec (RFC 3339). */
   readonly editedAt: string;
-  /** RFC 3339, so timestamps can be compared as strings. */
+  /** The creation time in RFC 3339, which can be compared as a string. */
   readonly created: string;
   readonly isDeleting: boolean;
   readonly finalizers: readonly string[];
-  /** The namespace that {@link LAST_NAMESPACE} names; "" without it. */
+  /** The value of the {@link LAST_NAMESPACE} annotation; "" if the annotation is missing. */
   readonly lastNamespace: string;
   /** True if Keelson, and not a previous operator, wrote the {@link LAST_NAMESPACE} annotation. */
   readonly isNotedByUs: boolean;
-  /** The namespace of its NetworkAttachmentDefinition. */
+  /** The namespace in which the network's NetworkAttachmentDefinition belongs. */
   readonly target: string;
   readonly spec: JsonObject;
 }

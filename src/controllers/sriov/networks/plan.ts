@@ -3,18 +3,18 @@ import type { Definition } from "./definition.ts";
 import { FINALIZER, NETWORK_KINDS, type Network, ownerRefOf } from "./network.ts";
 import type { Rendering } from "./render.ts";
 
-/** The reconciled networks and the NetworkAttachmentDefinitions that share one name, in all namespaces. */
+/** All reconciled networks and NetworkAttachmentDefinitions with the same name, across all namespaces. */
 export interface Namesakes {
   readonly networks: readonly Network[];
   readonly definitions: readonly Definition[];
 }
 
-/** The other inputs of {@link planNetworks}. */
+/** Options of {@link planNetworks}. */
 export interface PlanOptions {
   readonly render: (network: Network) => Rendering;
   /** Whether the namespace exists and is not terminating. */
   readonly isReady: (namespace: string) => boolean;
-  /** The only namespace whose networks are reconciled; undefined: all. */
+  /** The only namespace whose networks are reconciled. Undefined if networks in all namespaces are reconciled. */
   readonly onlyNamespace?: string | undefined;
 }
 
@@ -39,7 +39,7 @@ export type Overwrite = Extract<NetworkStep, { kind: "correct" | "delete" }>;
 
 export type Content = Extract<Rendering, { kind: "rendered" }>;
 
-/** Why a network has no NetworkAttachmentDefinition. */
+/** Why a network's NetworkAttachmentDefinition cannot be created or updated. */
 export interface Complaint {
   readonly network: Network;
   readonly reason: "InvalidNetwork" | "NameTaken" | "NamespaceMissing" | "AwaitsConfirmation" | "UnsupportedNamespace";
@@ -86,8 +86,8 @@ function isHeld({ finalizers }: Network): boolean {
 }
 
 /**
- * Whether the NetworkAttachmentDefinition's owner is a network that this controller does not reconcile, and that may
- * therefore still exist.
+ * Whether the NetworkAttachmentDefinition belongs to a network that this controller does not reconcile. The controller
+ * cannot see such a network, so it must assume that the network still exists.
  */
 function isOfUnknownNetwork({ owner, claim }: Definition, same: Namesakes, { onlyNamespace }: PlanOptions): boolean {
   if (owner === "" || same.networks.some((network) => ownerRefOf(network) === owner)) return false;
@@ -96,14 +96,14 @@ function isOfUnknownNetwork({ owner, claim }: Definition, same: Namesakes, { onl
 
 interface Leaving {
   readonly network: Network;
-  /** Its spec cannot be applied, so its NetworkAttachmentDefinition stays as it is. */
+  /** True if the network's spec cannot be applied. Its NetworkAttachmentDefinition is then left unchanged. */
   readonly isBlocked: boolean;
 }
 
 /**
- * The NetworkAttachmentDefinitions to delete: those whose network is terminating, has moved to another target namespace, or
- * no longer exists (if Keelson wrote them). The last case occurs because a SriovNetwork has no finalizer while the operator
- * is stopped.
+ * The NetworkAttachmentDefinitions to delete: those whose network is terminating or has moved to another target namespace,
+ * and those that Keelson wrote for a network that no longer exists. A SriovNetwork can disappear without cleanup, because
+ * it has no finalizer while the operator is stopped.
  */
 function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): readonly Definition[] {
   const wanted = new Set<string>();
@@ -112,7 +112,8 @@ function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): 
     (network.isDeleting ? left : wanted).add(network.target);
     (isBlocked ? wanted : left).add(network.lastNamespace);
   }
-  // A blocked network may lack the annotation that locates its NetworkAttachmentDefinition.
+  // While any network is blocked, keep the NetworkAttachmentDefinitions that no network refers to. One of them may belong
+  // to the blocked network, which may lack the annotation that records the namespace.
   const isCertain = all.every(({ isBlocked }) => !isBlocked);
   return definitions.filter(
     ({ namespace, claim }) => !wanted.has(namespace) && (left.has(namespace) || (claim === "ours" && isCertain)),
@@ -171,8 +172,8 @@ function planNetwork(network: Network, same: Namesakes, options: PlanOptions): N
 }
 
 /**
- * If several networks want the same NetworkAttachmentDefinition, its current owner wins, or else the oldest. Otherwise
- * they would overwrite each other forever (sriov-network-operator#897).
+ * Chooses one of the networks that want the same NetworkAttachmentDefinition: the current owner, or else the oldest
+ * network. Without a single winner, the networks would overwrite the object in turn forever (sriov-network-operator#897).
  */
 function ownerOf(
   target: string,
@@ -215,8 +216,8 @@ function correction({ network, definition, content }: Comparison): readonly Netw
 }
 
 /**
- * Whether the config differs only in whitespace, which the upstream operator strips from `ipam`. That difference is not
- * corrected until the network is edited.
+ * Whether the live CNI config differs from the rendered one only in whitespace, which the upstream operator strips from
+ * `ipam`. Keelson does not correct that difference until the network is edited.
  */
 function isOnlyRespaced({ network, definition, content }: Comparison): boolean {
   const withoutBlanks = (text: string): string => text.replace(/\s/g, "");

@@ -70,7 +70,7 @@ async function listNetworks(client: KubeClient, namespace: string): Promise<read
   return (await Promise.all(lists)).flat();
 }
 
-/** Undefined if the CRD is not installed. */
+/** Lists the objects of a kind. Returns undefined if the CRD is not installed. */
 function listServed(client: KubeClient, resource: ApiResource): Promise<readonly KubeObject[] | undefined> {
   return listObjects(client, resource).catch((error: unknown) => {
     if (!isKeelsonError(error, "NoMatch")) throw error;

@@ -5,7 +5,10 @@ import { managerOf } from "./definition.ts";
 import { NETWORK_KINDS, type Network, READY } from "./network.ts";
 import type { Complaint } from "./plan.ts";
 
-/** Uses the same text as upstream, so that a migration does not rewrite any condition. */
+/**
+ * The condition of a network that is in sync. Its text matches upstream's, so that a migration does not rewrite any
+ * condition.
+ */
 const IN_SYNC: ConditionText = {
   status: "True",
   reason: "NetworkReady",

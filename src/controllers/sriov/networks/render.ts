@@ -3,13 +3,13 @@ import { errorOfPost16Network, IB_NETWORKS, OVS_NETWORKS, SRIOV_NETWORKS, textOf
 import { jsonError, layOutJson } from "./json-layout.ts";
 import type { Network } from "./network.ts";
 
-/** The content of a network's NetworkAttachmentDefinition, or why it has none. */
+/** The content of a network's NetworkAttachmentDefinition, or the reason why it cannot be rendered. */
 export type Rendering =
   | {
       readonly kind: "rendered";
       readonly resourceName: string;
       readonly config: string;
-      /** After 1.6, a NetworkAttachmentDefinition names its network. */
+      /** The network to record as the owner of the NetworkAttachmentDefinition. Set only in post-1.6 mode. */
       readonly owner?: Network;
     }
   /** A field of the network is invalid. */
@@ -23,7 +23,7 @@ const text: Form = (value) => (typeof value === "string" && value !== "" ? JSON.
 const numberOrZero: Form = (value) => (isNumber(value) ? String(value) : "0");
 const number: Form = (value) => (isNumber(value) ? String(value) : undefined);
 const numberButZero: Form = (value) => (value === 0 ? undefined : number(value));
-/** The user's text, which is already JSON. */
+/** Passes through a string field that already contains JSON. */
 const json: Form = (value) => (typeof value === "string" && value !== "" ? value : undefined);
 const jsonOrEmpty: Form = (value) => json(value) ?? "{}";
 
@@ -106,7 +106,7 @@ export interface RenderSettings {
   readonly isPost16?: boolean | undefined;
 }
 
-/** {@link renderDefinition}, with the rules of the upstream version that the settings name. Pure. */
+/** Calls {@link renderDefinition}, and also applies upstream's newer rules if `isPost16` is set. Pure. */
 export function renderNetwork(network: Network, { namespace, resourcePrefix, isPost16 }: RenderSettings): Rendering {
   const rendering = renderDefinition(network, resourcePrefix);
   if (isPost16 !== true || rendering.kind === "invalid") return rendering;
@@ -119,7 +119,10 @@ export function renderNetwork(network: Network, { namespace, resourcePrefix, isP
 }
 
 const NAMESPACE_NAME = /^(?:[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?)?$/;
-/** Accepts more names than a policy does, because the resource may belong to another device plugin. */
+/**
+ * The valid resource names of a network. Less strict than for a policy, because the resource may belong to another device
+ * plugin.
+ */
 const RESOURCE = /^[-\w.]{1,63}$/;
 
 function errorOfNames(spec: JsonObject): string | undefined {

@@ -17,7 +17,7 @@ export class NetworkReporter {
     this.#changeLog = new ChangeLog(log);
   }
 
-  /** Reports why networks of this name have no NetworkAttachmentDefinition. */
+  /** Reports the current problems of the networks with this name, and clears the problems that are resolved. */
   report(name: string, complaints: readonly Complaint[]): void {
     const keys = complaints.map((complaint) => this.#warn(complaint));
     for (const key of this.#current.get(name) ?? []) if (!keys.includes(key)) this.#changeLog.clear(key);
@@ -36,7 +36,7 @@ export class NetworkReporter {
     }
   }
 
-  /** Returns the warning's key. */
+  /** Reports one problem, and returns its key in the change log. */
   #warn({ network, reason, note }: Complaint): string {
     const { resource, namespace, name, uid } = network;
     const key = `${resource.kind} ${network.isOutside ? `${namespace}/` : ""}${name}`;

@@ -34,7 +34,7 @@ export async function writeStep(step: NetworkStep, writer: NetworkWriter): Promi
   }
 }
 
-/** Adopts a NetworkAttachmentDefinition unchanged. Later changes to it need no confirmation. */
+/** Adopts a NetworkAttachmentDefinition without changing its content. Later changes to the object need no confirmation. */
 export function adoptDefinition(definition: Definition, { client, fieldManager }: NetworkWriter): Promise<void> {
   return adopt(client, {
     resource: DEFINITIONS,
@@ -103,8 +103,9 @@ function annotationsOf({ resourceName, owner }: Content): Readonly<Record<string
 }
 
 /**
- * The owner references of a NetworkAttachmentDefinition. Its network replaces any earlier network as the owner, but is
- * added only if both are in the same namespace, because owner references cannot cross namespaces.
+ * The owner references of a NetworkAttachmentDefinition. References to earlier networks are removed. A reference to the
+ * current network is added only if both objects are in the same namespace, because owner references cannot cross
+ * namespaces.
  */
 function ownersOf({ owner }: Content, live: readonly OwnerReference[] = []): object {
   if (owner === undefined) return {};

@@ -8,7 +8,7 @@ export interface YieldingElectorOptions extends InformerPorts {
   readonly log: Logger;
   readonly elector: LeaderElector;
   readonly pods: Informer<OriginalPod>;
-  /** Whether to yield to a running Pod. */
+  /** Whether this running Pod must prevent Keelson from leading. */
   readonly isRival: (pod: OriginalPod) => boolean;
 }
 
@@ -28,7 +28,8 @@ export class YieldingElector implements LeaderElector {
     const { state } = elector;
     if (state.kind !== "leading") return state;
     if (!pods.isSynced) {
-      // Without permission to list Pods, the administrator must make sure that the upstream operator is stopped.
+      // Skip the check if we lack the permission to list Pods. The administrator must then make sure that the upstream
+      // operator is stopped.
       if (isKeelsonError(pods.error, "Forbidden")) return state;
       return { kind: "unknown", reason: "still checking whether the upstream operator is running" };
     }

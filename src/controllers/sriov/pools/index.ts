@@ -2,7 +2,7 @@
  * # controllers/sriov/pools: hardware offload for MachineConfigPools
  *
  * On OpenShift, a SriovNetworkPoolConfig that names a MachineConfigPool enables Open vSwitch hardware offload on its
- * nodes, through one MachineConfig. The same kind also sets drain limits, which `drain` handles.
+ * nodes, through one MachineConfig. Pool configs also set drain limits, which the drain controller handles.
  *
  * Invariants: a MachineConfig is written only if it differs, because each write reboots nodes; a write that the
  * previous operator left undone waits for confirmation; MachineConfigs are read by name, never listed or watched.

@@ -5,7 +5,7 @@ import { MACHINE_CONFIG_GROUP, MACHINE_CONFIGS } from "../api/index.ts";
 export const MANAGER = "keelson-sriov-pools";
 
 const ROLE_LABEL = `${MACHINE_CONFIG_GROUP}/role`;
-/** Changing this text reboots every node of the pool. */
+/** The systemd drop-in that enables hardware offload. Changing this text reboots every node of the pool. */
 const DROP_IN = "[Service]\nExecStartPre=/bin/ovs-vsctl --no-wait set Open_vSwitch . other_config:hw-offload=true\n";
 const IGNITION_VERSION = "3.4.0";
 const SYSTEMD: JsonObject = {

@@ -15,7 +15,7 @@ import {
 } from "../api/index.ts";
 import { differenceOf, MANAGER, machineConfigName, withOffload } from "./machine-config.ts";
 
-/** Keeps a pool config until its MachineConfig is deleted. */
+/** The finalizer that blocks the deletion of a pool config until its MachineConfig is deleted. */
 export const FINALIZER: FinalizerOptions = {
   resource: POOLS,
   finalizer: "poolconfig.finalizers.sriovnetwork.openshift.io",
@@ -34,7 +34,9 @@ export interface OffloadPool extends Finalizable {
   readonly isDeleting: boolean;
   /** The name of the MachineConfigPool; "" if the pool config does not enable hardware offload. */
   readonly machineConfigPool: string;
-  /** The whole object, if its finalizer shows that the previous operator reconciled it and we have not adopted it. */
+  /**
+   * The full pool config. Set only if the previous operator added the finalizer and Keelson has not adopted the object yet.
+   */
   readonly inherited: KubeObject | undefined;
 }
 
@@ -51,7 +53,7 @@ export interface OffloadWrite {
   readonly live: KubeObject | undefined;
   /** Undefined to delete the MachineConfig. */
   readonly desired: KubeObject | undefined;
-  /** The previous operator did not make this write, so it waits for `keelson sriov confirm`. */
+  /** True if the previous operator left this write undone. The write then waits for `keelson sriov confirm`. */
   readonly isHeld: boolean;
 }
 
@@ -128,7 +130,7 @@ export async function adoptOffload(
   }
 }
 
-/** What a write does, for Events and the plan. */
+/** Describes a write, for Events and for `keelson sriov plan`. */
 export function describeWrite({ machineConfigPool }: OffloadPool, { live, desired }: OffloadWrite): string {
   const verb = live === undefined ? "creating" : desired === undefined ? "deleting" : "changing";
   return `${verb} MachineConfig ${machineConfigName(machineConfigPool)} reboots the nodes of ${machineConfigPool}`;

@@ -29,7 +29,7 @@ export async function previewOffload(
     const step = await planOffload(client, pool, pools);
     const object = `MachineConfig ${machineConfigName(pool.machineConfigPool)}`;
     if (step.kind === "blocked") problems.push({ object: `${POOLS.kind} ${pool.name}`, message: step.note });
-    // Several pool configs may ask for the same MachineConfig. A write that is not held takes precedence.
+    // If several pool configs need the same MachineConfig, list it once, and prefer a write that needs no confirmation.
     if (step.kind === "write" && writes.get(object)?.step.isHeld !== false) writes.set(object, { pool, step });
   }
   return {

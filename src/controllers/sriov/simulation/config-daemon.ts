@@ -16,14 +16,17 @@ import type { SimulatedHost } from "./node.ts";
 /** How a config daemon interrupts the Pods of its node. */
 export type Disruption = "virtual-functions" | "reboot";
 
-/** `retry`: the sync failed, and the failure appears only in the log. `reboot`: the node rebooted, which ended the process. */
+/**
+ * The result of a sync. `retry`: the sync failed, and the failure appears only in the log. `reboot`: the node rebooted,
+ * which ended the daemon's process.
+ */
 export type SyncOutcome = "retry" | "reboot" | undefined;
 
 /** The writes and reads of a simulated config daemon. */
 export interface DaemonPorts {
   /** Merges fields into the node state's status. */
   report(status: JsonObject): Promise<void>;
-  /** Annotates the Node, then the node state. */
+  /** Writes a drain request to the Node, then to the node state. */
   request(request: string): Promise<void>;
   /** Deletes the node's device plugin Pod, and waits until it is gone. */
   restartPlugin(): Promise<void>;
@@ -51,7 +54,7 @@ interface Handshake {
 
 type Settings = Pick<ConfigSpec, "disableDrain" | "usesSystemd">;
 
-/** One process of upstream's config daemon, as the operator sees it. */
+/** Simulates one process of upstream's config daemon, limited to the behaviour that the operator can observe. */
 export class SimulatedDaemon {
   readonly #host: SimulatedHost;
   readonly #traits: DaemonTraits;
@@ -59,7 +62,7 @@ export class SimulatedDaemon {
   /** In systemd mode: the spec that the host last booted with. */
   #booted: unknown = [];
   #hasFailed = false;
-  /** Set by the first spec with vfio-pci that this process reads, and never cleared. */
+  /** Set once this process has read a spec that uses vfio-pci. Never cleared. */
   #wantsIommu = false;
 
   constructor(host: SimulatedHost, traits: DaemonTraits = {}) {
@@ -76,7 +79,7 @@ export class SimulatedDaemon {
       return undefined;
     }
     if (textOf(state.status, "syncStatus") !== "InProgress" || !this.#isReported(state)) {
-      // An earlier error stays until the sync ends.
+      // Do not clear `lastSyncError` here: an earlier error stays in the status until the sync ends.
       await ports.report({ ...this.#host.status, syncStatus: "InProgress" });
     }
     this.#wantsIommu ||= usesVfio(state.spec);
@@ -108,7 +111,7 @@ export class SimulatedDaemon {
     if (this.#traits.escalates === true && isEscalation) return IDLE;
     if (current === DRAINING) return desired;
     if (current === DRAIN_COMPLETE || disableDrain) return undefined;
-    // A config daemon never withdraws a request.
+    // Keep an earlier request even if no drain is needed any more, because a config daemon never withdraws a request.
     return needed ?? (desired === IDLE ? undefined : desired);
   }
 

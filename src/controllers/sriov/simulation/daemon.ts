@@ -26,9 +26,9 @@ export interface SimulationOptions {
   readonly log: Logger;
   /** The operator's namespace. */
   readonly namespace: string;
-  /** How many nodes: `worker-1` and so on. */
+  /** The number of nodes to create. They are named `worker-1`, `worker-2` and so on. */
   readonly nodes: number;
-  /** Called once per node for its hardware. Default: a two-port NIC. */
+  /** Creates the simulated hardware of a node. Called once per node. Default: a two-port NIC. */
   readonly hostOf?: (node: string) => SimulatedHost;
   readonly traits?: DaemonTraits;
   /** Called before a daemon changes VFs that exist, or reboots its node. */

@@ -3,8 +3,8 @@ import { itemsOf, numberOf, textOf } from "../api/index.ts";
 import type { Nic } from "./node.ts";
 
 /**
- * The VFs (`NIC#ID`) that upstream's device plugin offers for a node's configuration, by resource name. Each goes to the first
- * resource whose selectors all match.
+ * The VFs (`NIC#ID`) that upstream's device plugin advertises for a node's configuration, by resource name. Each VF is
+ * assigned to the first resource whose selectors all match.
  */
 export function offeredDevices(config: string, nics: readonly Nic[]): ReadonlyMap<string, readonly string[]> {
   const resources = itemsOf(JSON.parse(config), "resourceList");
@@ -31,7 +31,7 @@ function matches(selectors: Selectors, nic: Nic, vf: JsonObject): boolean {
   };
   if (Object.entries(values).some(([name, value]) => selectors[name]?.includes(String(value)) === false)) return false;
   if (selectors.pfNames === undefined) return true;
-  // Only the first entry for a NIC counts.
+  // Use only the first `pfNames` entry for this NIC, as the device plugin does.
   const entry = selectors.pfNames.map((text) => text.split("#")).find(([name]) => name === nic.name);
   const [first = 0, last = Number.POSITIVE_INFINITY] = entry?.[1]?.split("-").map(Number) ?? [];
   return entry !== undefined && first <= numberOf(vf, "vfID") && numberOf(vf, "vfID") <= last;

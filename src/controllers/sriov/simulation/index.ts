@@ -5,7 +5,8 @@
  * daemon, `node.ts` is the hardware, and `device-plugin.case.ts` has the device plugin's matching rule. The simulation shares
  * no comparison logic with the controllers, so that tests can use it as their oracle.
  *
- * Deviations: there are no bridges; `supported-nic-ids` is not read; in systemd mode the daemon outlives its reboot; and the
- * 1.6 daemon's bugs are opt-in traits. Under `simulateNodes` a node is back from a reboot after half a second.
+ * Differences from a real node: there are no bridges; `supported-nic-ids` is not read; the reboot that systemd mode
+ * requires does not restart the simulated daemon; and the 1.6 daemon's bugs must be enabled through `DaemonTraits`. With
+ * `simulateNodes`, a reboot takes half a second.
  */
 export { type SimulationOptions, simulateNodes } from "./daemon.ts";

@@ -34,11 +34,14 @@ export const MELLANOX_NICS: readonly Nic[] = NICS.map((nic, port) => ({
 /** The kernel arguments that a config daemon manages. */
 export interface KernelArguments {
   readonly hasIommu: boolean;
-  /** Empty if the argument is absent, which the kernel reports as `shared`. */
+  /** Empty if the kernel argument is absent. The kernel then reports the mode as `shared`. */
   readonly rdmaMode: string;
 }
 
-/** The NICs and the kernel of one simulated node. They outlive its node state and its config daemon. */
+/**
+ * The NICs and the kernel of one simulated node. Their state is kept if the node state is recreated or the config daemon
+ * restarts.
+ */
 export class SimulatedHost {
   #blank: readonly Nic[];
   #nics: readonly Nic[];
@@ -68,7 +71,7 @@ export class SimulatedHost {
     return this.#isKernelFixed && (rdmaMode !== rdmaModeOf(spec) || (wantsIommu && !hasIommu));
   }
 
-  /** Whether the spec needs another number of VFs in the firmware of a Mellanox NIC. */
+  /** Whether the spec requires a different VF limit in the firmware of a Mellanox NIC. */
   lacksFirmware(spec: unknown): boolean {
     return this.#nics.some((nic) => firmwareFor(nic, spec) !== nic.totalvfs);
   }
@@ -80,12 +83,15 @@ export class SimulatedHost {
     this.#nics = this.#blank;
   }
 
-  /** Whether the spec changes a NIC that has VFs. The first VFs of a NIC need no drain. */
+  /** Whether the spec changes a NIC that has VFs. Creating VFs on a NIC that has none needs no drain. */
   needsDrain(spec: unknown): boolean {
     return this.#nics.some((nic) => numberOf(nic, "numVfs") > 0 && differs(nic, entryFor(nic, spec)));
   }
 
-  /** The drift check between syncs. It covers only the NICs in the spec, so it misses leftover VFs on other NICs. */
+  /**
+   * The config daemon's drift check between syncs. It covers only the NICs in the spec, so it misses leftover VFs on other
+   * NICs.
+   */
   hasDrifted(spec: unknown): boolean {
     return this.#nics.some((nic) => entryFor(nic, spec) !== undefined && differs(nic, entryFor(nic, spec)));
   }
@@ -111,7 +117,10 @@ function rdmaModeOf(spec: unknown): string {
   return textOf(fieldOf(spec, "system"), "rdmaMode");
 }
 
-/** The ports of a Mellanox NIC share one limit, which the daemon sets to the highest number that the spec asks for. */
+/**
+ * The firmware's VF limit for this spec. The ports of a Mellanox NIC share one limit, which the daemon sets to the highest
+ * `numVfs` among them.
+ */
 function firmwareFor({ vendor, pciAddress, totalvfs }: Nic, spec: unknown): unknown {
   const ports = itemsOf(spec, "interfaces").filter((each) =>
     textOf(each, "pciAddress").startsWith(pciAddress.slice(0, -1)),

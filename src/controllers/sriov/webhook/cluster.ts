@@ -24,7 +24,7 @@ export interface AdmissionCluster {
   nodes(): Promise<readonly KubeObject[]>;
 }
 
-/** Reads without a cache, because reviews are rare and must not use stale data. */
+/** Reads the cluster without a cache, because admission requests are rare and must not be validated against stale data. */
 export function admissionCluster(client: KubeClient, namespace: string): AdmissionCluster {
   const list = (resource: ApiResource): Promise<readonly KubeObject[]> =>
     listObjects(client, resource, resource.namespaced ? { namespace } : {});

@@ -17,7 +17,10 @@ const PARTS = [
   ["netFilter", "netFilter"],
 ] as const;
 
-/** Explains why a selector does not match the closest NICs. `reported`: the NICs of each selected node. Pure. */
+/**
+ * Explains why a selector matches no NIC, using the NICs that come closest to matching. `reported` has the NICs of each
+ * selected node. Pure.
+ */
 export function explainMismatch(
   selector: NicSelector,
   reported: ReadonlyMap<string, readonly NodeInterface[]>,

@@ -84,7 +84,10 @@ function errorOnNic(policy: NodePolicy, nodeNic: JsonObject): string | undefined
   return policy.externallyManaged ? errorOfExternal(policy, nodeNic, name) : undefined;
 }
 
-/** A policy may use externally managed VFs, but not change them. */
+/**
+ * Returns an error message if the policy would need to change an externally managed NIC. A policy may only use such a NIC's
+ * VFs.
+ */
 function errorOfExternal(policy: NodePolicy, nodeNic: JsonObject, name: string): string | undefined {
   const { numVfs, mtu, linkType } = policy;
   const [vfs, nicMtu, nicLink] = [numberOf(nodeNic, "numVfs"), numberOf(nodeNic, "mtu"), textOf(nodeNic, "linkType")];

@@ -23,10 +23,10 @@ export function mutatePolicy({ metadata, spec }: KubeObject): readonly MutationO
   return operations;
 }
 
-/** The inputs of the rules that check a policy without its nodes. */
+/** The inputs of the validation rules that do not depend on nodes. */
 export interface PolicyRules {
   readonly nics: SupportedNics;
-  /** DEV_MODE is TRUE, so every NIC is supported. */
+  /** True if DEV_MODE is TRUE. Every NIC then counts as supported. */
   readonly isDevMode: boolean;
 }
 

@@ -46,7 +46,7 @@ export async function respondToReview(body: string, review: Reviewer): Promise<J
 async function judge(request: JsonObject, uid: string, review: Reviewer): Promise<AdmissionVerdict> {
   const operation = String(request.operation ?? "");
   const kind = String(fieldOf(request.kind, "kind") ?? "");
-  // A delete has no new object (sriov-network-operator, openshift#403).
+  // For a DELETE, review the old object, because the request has no new one (sriov-network-operator, openshift#403).
   const object = operation === "DELETE" ? request.oldObject : request.object;
   if (!isJsonObject(object) || !isJsonObject(object.metadata)) {
     return {

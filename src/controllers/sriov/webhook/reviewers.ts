@@ -8,7 +8,7 @@ import { type AdmissionRequest, type AdmissionVerdict, ALLOWED, type Reviewer } 
 
 /** The inputs of all reviewers. */
 export interface AdmissionContext extends Omit<PolicyRules, "nics"> {
-  /** The supported NICs as they are now. */
+  /** Reads the current list of supported NICs. */
   readonly readNics: () => Promise<PolicyRules["nics"]>;
   /** The operator's namespace. */
   readonly namespace: string;
@@ -27,7 +27,8 @@ export function reviewers(context: AdmissionContext): Readonly<Record<string, Re
 }
 
 async function validate(request: AdmissionRequest, context: AdmissionContext): Promise<AdmissionVerdict> {
-  // An invalid object must be deletable, which includes the update that removes its finalizer.
+  // Allow every delete, and every update of a terminating object, so that an invalid object can be deleted and its
+  // finalizer removed.
   if (
     request.operation === "DELETE" ||
     (request.operation === "UPDATE" && request.object.metadata.deletionTimestamp !== undefined)

@@ -11,7 +11,7 @@ import type { TlsSettings } from "../api/index.ts";
 import { type Reviewer, respondToReview } from "./review.ts";
 
 export interface AdmissionServerOptions {
-  /** 0: any free port. */
+  /** The port to listen on. 0 selects any free port. */
   readonly port: number;
   readonly certFile: string;
   readonly keyFile: string;
@@ -35,8 +35,8 @@ const MAX_BODY_BYTES = 8 * 1024 * 1024;
 const TIMEOUT_MS = 30_000;
 
 /**
- * Serves reviews over HTTPS until `signal` fires. A renewed certificate is loaded without a restart, once its key
- * matches.
+ * Serves reviews over HTTPS until `signal` fires. A renewed certificate is loaded without a restart, as soon as the
+ * key file matches the certificate.
  *
  * @throws KeelsonError Unreadable if the certificate is unusable at startup, or the port cannot be bound
  */
@@ -77,7 +77,8 @@ async function watchPair(
     try {
       const pair = readPair(options);
       if (pair.cert === current.cert) continue;
-      // The key may stay the same, or be replaced a moment later.
+      // Wait until the private key matches the new certificate. The key file may stay the same, or be replaced a moment
+      // later.
       if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key))) continue;
       createSecureContext(pair);
       server.setSecureContext({ ...pair, ...tlsOptions(options.tls) });
@@ -99,7 +100,7 @@ function tlsOptions(tls: TlsSettings | undefined): SecureContextOptions {
   return { minVersion, ...(ciphers !== "" && { ciphers }), ...(ecdhCurve !== "" && { ecdhCurve }) };
 }
 
-/** Older versions of OpenSSL lack the post-quantum groups. */
+/** Whether OpenSSL supports this key exchange group. Older versions lack the post-quantum groups. */
 function isSupportedCurve(ecdhCurve: string): boolean {
   try {
     return createSecureContext({ ecdhCurve }) !== undefined;
@@ -161,7 +162,7 @@ async function answer(
   send(response, 200, JSON.stringify(review));
 }
 
-/** Undefined if the body is too large. */
+/** Reads the request body. Returns undefined if the body is too large. */
 async function readBody(request: IncomingMessage): Promise<string | undefined> {
   const chunks: Buffer[] = [];
   let bytes = 0;

@@ -5,12 +5,12 @@ import { admissionCluster, supportedNicsReader } from "./cluster.ts";
 import { reviewers } from "./reviewers.ts";
 import { type AdmissionServerOptions, serveAdmission } from "./server.ts";
 
-/** The server's options, and the webhook's own. */
+/** Options of {@link runAdmissionWebhook}. */
 export interface WebhookOptions extends Omit<AdmissionServerOptions, "reviewers" | "tls"> {
   /** The values of the `--tls-*` flags. */
   readonly tls?: Readonly<Record<keyof TlsSettings, string>> | undefined;
   readonly client: KubeClient;
-  /** NAMESPACE and DEV_MODE are read. */
+  /** The environment variables. Only NAMESPACE and DEV_MODE are used. */
   readonly environment: Environment;
 }
 
