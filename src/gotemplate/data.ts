@@ -35,7 +35,8 @@ function numberToGo(value: number): Value {
   if (Number.isSafeInteger(value)) return intOf(value);
   if (!Number.isInteger(value) || Math.abs(value) > INT64_LIMIT) return floatOf(value);
   // Beyond the safe integer range, use the digits that JSON would print instead of the exact binary value, because the
-  // author wrote those digits. For the smallest int64 they are out of range, so it becomes a float.
+  // author wrote those digits. The printed digits of the smallest int64 are outside the int64 range, so that number becomes
+  // a float.
   const shown = BigInt(String(value));
   return shown === BigInt.asIntN(64, shown) ? intOf(shown) : floatOf(value);
 }
@@ -49,7 +50,7 @@ function containerToGo(data: readonly TemplateData[] | { readonly [key: string]:
   return mapOf(entries);
 }
 
-/** Array.isArray does not narrow readonly arrays. */
+/** A type guard for lists. Needed because Array.isArray does not narrow readonly arrays. */
 function isList(data: readonly TemplateData[] | object): data is readonly TemplateData[] {
   return Array.isArray(data);
 }

@@ -10,12 +10,12 @@ import { valueRequests } from "../../tools/gotemplate-oracle/values.ts";
 import { isKeelsonError } from "../errors/index.ts";
 import { parseTemplate, type TemplateData } from "./index.ts";
 
-/** KEELSON_TEMPLATES extends a run; KEELSON_SEED chooses other templates. */
+/** The number of random templates. Set KEELSON_TEMPLATES to run more, and KEELSON_SEED to generate different ones. */
 const RUNS: number = Number(process.env.KEELSON_TEMPLATES ?? 4000);
 /** Go's results for the listed templates, for machines without Go. KEELSON_RECORD=1 regenerates the file. */
 const RECORDED: string = join(import.meta.dirname, "testdata/recorded.golden.json");
 
-/** Renders as the oracle does: output, or error text. */
+/** Renders a template, and returns the output or error text in the same format as the Go reference program. */
 function render(request: OracleRequest): OracleAnswer {
   try {
     const options = { functions: request.functions, missingKey: request.missingkey };

@@ -13,7 +13,10 @@ import { SPRIG } from "./sprig/index.ts";
 
 /** A custom function that the caller adds to the built-in template functions. */
 export interface ExtraFunction {
-  /** Go types of the parameters, such as `string`, `int` or `interface {}`: they decide Go's error texts. */
+  /**
+   * The Go types of the parameters, such as `string`, `int` or `interface {}`. The types appear in error messages, as in
+   * Go.
+   */
   readonly params: readonly GoType[];
   /** The element type of a variadic last parameter. */
   readonly rest?: GoType;
@@ -30,7 +33,7 @@ export interface ParseOptions {
   readonly extra?: Readonly<Record<string, ExtraFunction>>;
 }
 
-/** Go's recursion limit. Here, the JavaScript stack overflows earlier. */
+/** Go's recursion limit. Used only in the error message, because the JavaScript stack overflows earlier. */
 const MAX_DEPTH = 100_000;
 
 /** A parsed template, with the templates that its text defines. Immutable: executions are independent. */
@@ -47,7 +50,7 @@ export class Template {
     this.#functions = functions;
   }
 
-  /** The names that the text defines, this template's included. */
+  /** The names of all templates that the source text defines, including this template. */
   names(): readonly string[] {
     return [...this.#source.trees.keys()];
   }
@@ -107,7 +110,7 @@ interface FunctionTable {
 /**
  * Parses a template with Go's text/template syntax.
  *
- * @param name What error texts call it, usually a file's path.
+ * @param name The template's name in error messages, usually a file path.
  * @throws KeelsonError InvalidTemplate `template: NAME:LINE: …`, Go's text; its object is NAME:LINE
  */
 export function parseTemplate(name: string, text: string, options: ParseOptions = {}): Template {

@@ -26,7 +26,7 @@ import { escapeHtml, escapeJs, escapeQuery } from "./escape.ts";
 /** The functions that every template has, as Go's package text/template defines them. */
 export const BUILTINS: ReadonlyMap<string, GoFunction> = new Map(
   Object.entries({
-    // `and`, `or` and `call` are special cases of the evaluator; only their signatures are used.
+    // The evaluator implements `and`, `or` and `call` itself, and uses only the signatures from these entries.
     and: reflected((args) => args.at(-1) ?? NIL),
     or: reflected((args) => args.at(-1) ?? NIL),
     call: reflected((args) => callValue("", args)),
@@ -59,7 +59,7 @@ export const BUILTINS: ReadonlyMap<string, GoFunction> = new Map(
   } satisfies Record<string, GoFunction>),
 );
 
-/** A function of one or more arguments of any type, which are unboxed. */
+/** Defines a function that takes one or more arguments of any type. The arguments are unboxed before `call` receives them. */
 function reflected(call: (args: readonly Value[]) => Value): GoFunction {
   return {
     params: [REFLECT_VALUE],
@@ -122,7 +122,10 @@ function byteAt(item: StringValue, at: number): number {
   return toBytes(item.value)[at] ?? outOfRange("string");
 }
 
-/** The panic of Go's reflect package. Go's `index` wrongly accepts an index that equals the length. */
+/**
+ * Throws the panic message of Go's reflect package. Go's `index` causes this panic for an index that equals the length,
+ * which its own bounds check wrongly accepts.
+ */
 function outOfRange(kind: "slice" | "string"): never {
   throw failure(`reflect: ${kind} index out of range`);
 }
@@ -192,7 +195,7 @@ function lengthOf(ref: Ref): number {
   }
 }
 
-/** Go dereferences a pointer before it reports the type. */
+/** The value's type without a leading `*`, because Go dereferences a pointer before it reports the type. */
 function pointedType(value: Value): GoType {
   return typeOf(value).replace(/^\*/, "");
 }

@@ -18,7 +18,10 @@ function isHexadecimal(text: string): boolean {
   return /^0[xX]./.test(text) && !/[pP]/.test(text);
 }
 
-/** Converts a constant node to a parameter's type. Fails if the node is not a constant, or if the type has no constants. */
+/**
+ * Converts a constant node to a parameter's type. Fails if the node is not a constant, or if a constant cannot have that
+ * type.
+ */
 export function typedConstant(state: State, node: OperandNode, type: GoType): Value {
   switch (type) {
     case "bool":

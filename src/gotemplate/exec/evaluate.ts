@@ -35,7 +35,7 @@ import type { State } from "./state.ts";
 /** The result of the preceding command in the pipeline; undefined if there is none. */
 type Final = Ref | undefined;
 
-/** A call's words: the function itself, then its arguments. */
+/** The operands of a call: the function itself, then its arguments. */
 type Words = readonly OperandNode[];
 
 /** A call in progress. */
@@ -115,10 +115,10 @@ function rejectArguments(state: State, args: Words, final: Final): void {
   }
 }
 
-/** The context of a word that may be a call: dot, the words after it, and the piped value. */
+/** The context for evaluating an operand that may be a call: dot, the command's operands, and the piped value. */
 interface Application {
   readonly dot: Ref;
-  /** Empty if the word is itself an argument. */
+  /** Empty if the operand is itself an argument of another call. */
   readonly args: Words;
   readonly final: Final;
 }
@@ -238,7 +238,10 @@ function invoke(state: State, plan: Call, values: readonly Ref[]): Value {
   return plan.spec.call(values, state.session.scope);
 }
 
-/** The callee's name in `call`'s errors: as written, or the piped value as reflect prints it. */
+/**
+ * The name that error messages of the builtin `call` use for the function: the source text of the first argument, or else
+ * the piped value as Go's reflect package prints it.
+ */
 function calleeName(plan: Call): string {
   const [first] = plan.args;
   if (first !== undefined) return nodeText(first);
@@ -319,7 +322,7 @@ function constant(state: State, node: OperandNode, type: GoType | undefined): Re
   }
 }
 
-/** Checks that a value can be passed as a type, and unboxes an interface whose content fits. */
+/** Checks that a value can be passed to a parameter of this type. Unboxes an interface value whose content has that type. */
 function assignable(state: State, value: Ref, type: GoType | undefined): Ref {
   if (type === undefined || type === REFLECT_VALUE) return value;
   if (value.kind === "nil") return canBeNil(type) ? zeroOf(type) : state.fail(`invalid value; expected ${type}`);

@@ -17,7 +17,7 @@ export interface FoundFunction {
   readonly isBuiltin: boolean;
 }
 
-/** What all templates of one execution share. */
+/** The state that all templates share during one execution. */
 export interface Session {
   readonly source: ParsedText;
   readonly missingKey: MissingKey;
@@ -25,7 +25,7 @@ export interface Session {
   readonly scope: CallScope;
   /** The output so far. `include` swaps in its own buffer while it runs. */
   out: string[];
-  /** The most recent template call, at which a stack overflow is reported. */
+  /** The most recent template call. A stack overflow is reported at this position. */
   deepest: { readonly state: State; readonly node: TemplateNode } | undefined;
 }
 
@@ -47,7 +47,7 @@ export class State {
     this.#variables = [{ name: "$", value: dot }];
   }
 
-  /** Sets the current node. Go's errors always name the most recent one. */
+  /** Sets the node at which errors are reported. As in Go, an error names the node that was evaluated last. */
   at(node: Node): void {
     this.#node = node;
   }
@@ -98,7 +98,7 @@ export class State {
   }
 }
 
-/** NAME:LINE:COLUMN as Go counts: lines from 1, columns from 0 and in bytes. */
+/** Formats a position as NAME:LINE:COLUMN. As in Go, lines count from 1, and columns count bytes from 0. */
 function locate(source: ParsedText, at: number): { readonly location: string; readonly place: string } {
   const before = source.text.slice(0, at);
   const lineStart = before.lastIndexOf("\n") + 1;

@@ -5,7 +5,7 @@ import type { BranchNode, ListNode, StatementNode, TemplateNode } from "../parse
 import { evaluatePipeline } from "./evaluate.ts";
 import { State } from "./state.ts";
 
-/** How a statement ends: normally, or by leaving the innermost range's body. */
+/** How a statement ends: normally, or with a `break` or `continue` for the innermost `range`. */
 type Flow = "next" | "break" | "continue";
 
 /** What an action prints for nil. */

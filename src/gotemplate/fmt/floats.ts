@@ -30,7 +30,7 @@ export function formatFloatVerb(value: number, verb: string, flags: Flags): stri
   return padNumber(number, shownSign, flags);
 }
 
-/** An infinity always has a sign, and NaN only if a flag requests one. */
+/** Formats an infinity or NaN. An infinity always has a sign. NaN has a sign only with the `+` or space flag. */
 function specialValue(name: string, sign: string, flags: Flags): string {
   return name === "NaN" && !flags.space && !flags.plus ? name : sign + name;
 }

@@ -44,7 +44,7 @@ function digits(value: bigint, form: { readonly base: number; readonly verb: str
   return padBlank(sign + prefix(text, form, flags) + text, flags);
 }
 
-/** `%.3d` and `%03d` set a minimum number of digits. An explicit precision disables the zero flag. */
+/** The minimum number of digits, as `%.3d` or `%03d` sets it. An explicit precision disables the zero flag. */
 function leadingZeros(flags: Flags, isNegative: boolean): number {
   if (flags.precision !== undefined) return flags.precision;
   if (!flags.zero || flags.minus || flags.width === undefined) return 0;

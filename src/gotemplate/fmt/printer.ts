@@ -14,7 +14,7 @@ import { formatFloatVerb } from "./floats.ts";
 import { formatHexadecimal, formatInteger } from "./integers.ts";
 import { formatString, plainString } from "./strings.ts";
 
-/** An argument as a format verb prints it. */
+/** Formats one argument for a format verb. */
 export function formatArgument(value: Value, verb: string, flags: Flags): string {
   if (value.kind === "nil") return verb === "T" || verb === "v" ? pad("<nil>", flags) : badVerb(value, verb, flags);
   if (verb === "T") return plainString(typeOf(value), flags);
@@ -105,14 +105,16 @@ export function sortedEntries(map: MapValue): readonly (readonly [string, Value]
   return [...map.entries].sort(([left], [right]) => compareStrings(left, right));
 }
 
-/** A constant stands in for a pointer's address. Go's addresses differ between runs, so no template can depend on them. */
+/**
+ * Prints a constant in place of a pointer's address. Go's addresses differ between runs, so no template can depend on them.
+ */
 function address(flags: Flags): string {
   return pad(flags.sharp ? "c000000000" : "0xc000000000", flags);
 }
 
 /**
- * The error text for `%w`, which is valid only in Errorf. Other verbs are applied to each item, but `%w` fails for the
- * whole value.
+ * The error text for `%w` with a slice, map or object. `%w` is valid only in Errorf. Go reports any other bad verb once per
+ * element, but reports `%w` once for the whole value.
  */
 function badErrorVerb(value: SliceValue | MapValue | ObjectValue, flags: Flags): string {
   const text = value.kind === "object" ? formatStruct(value, "v", flags) : formatValue(value, "v", flags);

@@ -187,7 +187,10 @@ const FLAG_NAMES: ReadonlyMap<string, FlagName> = new Map<string, FlagName>([
   ["0", "zero"],
 ]);
 
-/** `%+v` and `%#v` are separate formats: their flag does not apply to the numbers inside the value. */
+/**
+ * Converts the flags for `%v`. In `%+v` and `%#v`, the flag selects a different format and does not apply to the numbers
+ * inside the value.
+ */
 function valueFlags(flags: Flags): Flags {
   return { ...flags, plusV: flags.plus, sharpV: flags.sharp, plus: false, sharp: false };
 }

@@ -1,6 +1,6 @@
 /**
- * The code points assigned in Unicode 15.0, which Go uses up to at least 1.26. Each Node.js has a different, newer
- * version. To Go, later characters are not letters, symbols or printable.
+ * The code points assigned in Unicode 15.0, which Go uses up to at least 1.26. Node.js uses a newer Unicode
+ * version, which varies by release. Go does not treat characters added after 15.0 as letters, symbols or printable.
  *
  * Each range has two base-36 numbers: the code points skipped since the previous range, and its length. Generated from
  * Go's tables for the categories L, M, N, P, S, Z, Cc, Cf and Co.
@@ -38,7 +38,7 @@ a.4u 1k.t d.18 4.9 7.2 e.6 4a.rc 4.h 3.d 3.3b 4.2n 6.c 4.1 f.c 4.1k 8.a 6.14 8.u
 1e6o.1eke 2.1eke
 `;
 
-/** The boundaries between assigned and unassigned ranges. The first range, from 0, is assigned. */
+/** The code points at which an assigned range starts or ends, in ascending order. The first assigned range starts at 0. */
 const TURNS: readonly number[] = turnsOf(ASSIGNED.trim().split(/\s+/));
 
 function turnsOf(ranges: readonly string[]): readonly number[] {

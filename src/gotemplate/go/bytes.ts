@@ -85,14 +85,17 @@ export function byteSlice(text: string, from: number, to: number): string {
   return isAscii(text) ? text.slice(from, to) : fromBytes(toBytes(text).slice(from, to));
 }
 
-/** Go's string order: by bytes, which is not JavaScript's order of UTF-16 units beyond the basic plane. */
+/**
+ * Compares strings by their UTF-8 bytes, as Go does. JavaScript compares UTF-16 code units, which gives a different order
+ * for characters above U+FFFF.
+ */
 export function compareStrings(left: string, right: string): number {
   if (left === right) return 0;
   if (isAscii(left) && isAscii(right)) return left < right ? -1 : 1;
   return Math.sign(Buffer.compare(toBytes(left), toBytes(right)));
 }
 
-/** Joins characters that were written in pieces, and replaces the remaining invalid bytes with U+FFFD. */
+/** Reassembles characters whose UTF-8 bytes were written separately, and replaces the remaining invalid bytes with U+FFFD. */
 export function repairText(text: string): string {
   return STRAY_BYTE.test(text) ? wellFormed(fromBytes(toBytes(text))) : text;
 }

@@ -1,7 +1,10 @@
 import { isAssigned } from "./assigned.ts";
 import { wellFormed } from "./bytes.ts";
 
-/** Character classes and case mappings as in Go's `unicode` package: one character maps to one, without locale or context. */
+/**
+ * Character classes and case mappings as in Go's `unicode` package. A case mapping always turns one character into one
+ * character, regardless of locale or context.
+ */
 
 const LETTER = /^\p{L}$/u;
 const DIGIT = /^\p{Nd}$/u;
@@ -59,7 +62,7 @@ export function isPrintable(character: string): boolean {
   return PRINTABLE.test(character) && isAssigned(character);
 }
 
-/** Letters, digits and the underscore: what a template's identifier is made of. */
+/** Whether the character may appear in a template's identifier: a letter, a digit or an underscore. */
 export function isAlphaNumeric(character: string): boolean {
   const code = character.charCodeAt(0);
   if (code < 0x80) {
@@ -68,7 +71,10 @@ export function isAlphaNumeric(character: string): boolean {
   return isLetter(character) || isDigit(character);
 }
 
-/** Unicode's simple mapping: if JavaScript's result has several characters (ß), Go leaves the character unchanged. */
+/**
+ * Converts to upper case with Unicode's simple mapping, as Go does. A character that JavaScript would expand to several
+ * characters, such as ß, stays unchanged.
+ */
 export function toUpperCharacter(character: string): string {
   const upper = character.toUpperCase();
   if (!isOneCharacter(upper)) return withIota(character);
@@ -85,7 +91,10 @@ function withIota(character: string): string {
   return code === 0x1fb3 || code === 0x1fc3 || code === 0x1ff3 ? String.fromCharCode(code + 9) : character;
 }
 
-/** Title case is upper case, except for digraphs, which have their own form, and Georgian, which has none. */
+/**
+ * Converts to title case. Same as upper case, except that digraphs have a separate title form and Georgian letters stay
+ * unchanged.
+ */
 export function toTitleCharacter(character: string): string {
   const digraph = DIGRAPHS.find((group) => group.includes(character));
   if (digraph !== undefined) return digraph[1] ?? character;
@@ -93,7 +102,8 @@ export function toTitleCharacter(character: string): string {
 }
 
 export function toLowerCharacter(character: string): string {
-  // U+0130 (I with a dot) is the one character whose full lower-case mapping is longer than its simple one.
+  // Handle U+0130 (I with a dot) separately: it is the only character that JavaScript lower-cases to several characters. Go
+  // maps it to `i`.
   const lower = character === "\u0130" ? "i" : character.toLowerCase();
   return isOneCharacter(lower) && isAssigned(character) && isAssigned(lower) ? lower : character;
 }

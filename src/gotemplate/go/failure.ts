@@ -1,6 +1,9 @@
 import { KeelsonError } from "../../errors/index.ts";
 
-/** A Go function's error or panic, with Go's text. The evaluator adds the position. */
+/**
+ * Creates the error for a failed Go function. `message` is the text of Go's error or panic. The evaluator adds the
+ * position.
+ */
 export function failure(message: string): KeelsonError {
   return new KeelsonError("InvalidTemplate", message);
 }

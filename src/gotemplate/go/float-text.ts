@@ -82,14 +82,14 @@ function scientific(decimal: Decimal, precision: number, letter: "e" | "E"): str
   return `${first}${fraction}${letter}${sign}${String(Math.abs(exponent)).padStart(2, "0")}`;
 }
 
-/** The fewest digits that read back as the same number: what toExponential() without an argument gives. */
+/** The fewest digits that parse back to the same number, taken from toExponential() without an argument. */
 function shortest(value: number): Decimal {
   if (value === 0) return { digits: "", point: 0 };
   const [mantissa = "", exponent = "0"] = value.toExponential().split("e");
   return { digits: mantissa.replace(".", ""), point: Number(exponent) + 1 };
 }
 
-/** The exact decimal expansion; every binary fraction has a finite one. */
+/** The number's exact decimal expansion, which is finite for every float64. */
 function exact(value: number): Decimal {
   if (value === 0) return { digits: "", point: 0 };
   const { mantissa, exponent } = decompose(value);
@@ -149,7 +149,8 @@ function binaryFloat(value: number): string {
 function hexFloat(value: number, precision: number): string {
   let { mantissa, exponent } = decompose(value);
   if (mantissa === 0n) return `0x0${precision > 0 ? `.${"0".repeat(precision)}` : ""}p+00`;
-  // Go shifts the leading one up to bit 60: one hexadecimal digit before the point and fifteen behind it.
+  // Shift the leading 1 bit up to bit 60, as Go does. That leaves one hexadecimal digit before the point and fifteen after
+  // it.
   while (mantissa < 1n << 60n) {
     mantissa <<= 1n;
     exponent -= 1;

@@ -43,7 +43,7 @@ function splitPrefix(text: string): { readonly radix: number; readonly digits: s
   return { radix: 8, digits: text.slice(1) };
 }
 
-/** An underscore must stand between digits; a base prefix counts as a digit. */
+/** Whether every underscore is between two digits. A base prefix counts as a digit. */
 function areUnderscoresPlaced(text: string): boolean {
   let rest = text.replace(/^[-+]/, "");
   let last = "^";
@@ -95,7 +95,10 @@ function hexadecimalFloat(match: RegExpExecArray): number | undefined {
   return sign === "-" ? -magnitude : magnitude;
 }
 
-/** mantissa × 2^exponent in two steps, because the power alone may overflow or underflow. The first step is exact. */
+/**
+ * Computes mantissa × 2^exponent with two multiplications, because 2^exponent alone may overflow or underflow. The first
+ * multiplication is exact.
+ */
 function scale(mantissa: bigint, exponent: number): number {
   const last = Math.sign(exponent) * Math.min(Math.abs(exponent), 200);
   return Number(mantissa) * 2 ** (exponent - last) * 2 ** last;

@@ -128,7 +128,7 @@ export function unquote(literal: string): string {
     text += String.fromCodePoint(character.isByte ? 0xdc00 + character.code : character.code);
     index = character.next;
   }
-  // Byte escapes next to each other may spell a character: "\xc3\xa9" is é.
+  // Decode the bytes again, because adjacent byte escapes may form one character: "\xc3\xa9" is é.
   return hasBytes ? fromBytes(toBytes(text)) : text;
 }
 

@@ -41,7 +41,10 @@ export interface ComplexValue {
   readonly imaginary: number;
 }
 
-/** A slice: a window on a shared backing array, because `slice (slice .x 0 1) 0 3` may extend a slice beyond its length. */
+/**
+ * A Go slice: a range of a shared backing array. The whole array is kept because a template can extend a slice beyond its
+ * length, as in `slice (slice .x 0 1) 0 3`.
+ */
 export interface SliceValue {
   readonly kind: "slice";
   readonly element: GoType;
@@ -59,11 +62,11 @@ export interface MapValue {
   readonly isNil: boolean;
 }
 
-/** A value of a named Go type that is only known by its methods, such as `*semver.Version`. */
+/** A value of a named Go type that templates access only through methods, such as `*semver.Version`. */
 export interface ObjectValue {
   readonly kind: "object";
   readonly type: GoType;
-  /** What its String method returns. */
+  /** The result of the value's String method. */
   readonly text: string;
   /** The fields of the struct, printed by format verbs that do not apply to strings. */
   readonly fields: readonly (readonly [name: string, value: Value])[];
@@ -95,7 +98,7 @@ export interface Boxed {
 /** The equivalent of reflect.Value in Go's evaluator. */
 export type Ref = Value | Boxed;
 
-/** Lets a function run another template of the set (`include`). */
+/** Lets a function such as `include` render another named template. */
 export interface CallScope {
   readonly render: (name: string, data: Value) => string;
 }
@@ -108,8 +111,9 @@ export interface GoFunction {
   readonly rest?: GoType;
   readonly result: GoType;
   /**
-   * Receives arguments that fit the signature. A KeelsonError that it throws becomes the Go function's error. Only
-   * parameters of type reflect.Value receive boxed values: `slice .x .n` fails in Go because its indexes stay boxed.
+   * Called with arguments that match the signature. A thrown KeelsonError becomes the Go function's error. Only parameters
+   * of type reflect.Value receive boxed values. This reproduces Go, where `slice .x .n` fails because the index is still
+   * boxed.
    */
   readonly call: (args: readonly Ref[], scope: CallScope) => Value;
 }
@@ -156,7 +160,7 @@ export function itemsOf(slice: SliceValue): readonly Value[] {
     : slice.backing.slice(slice.start, slice.start + slice.length);
 }
 
-/** How far a slice may be re-sliced. */
+/** The slice's capacity, like Go's `cap`. */
 export function capacityOf(slice: SliceValue): number {
   return slice.backing.length - slice.start;
 }
@@ -178,7 +182,7 @@ export function elementRef(value: Value, element: GoType): Ref {
   return element === ANY ? box(value) : value;
 }
 
-/** The type's text; `<nil>` for an invalid value, which Go has no type for. */
+/** The name of the value's Go type. Returns `<nil>` for nil, which has no type in Go. */
 export function typeOf(ref: Ref): GoType {
   switch (ref.kind) {
     case "interface":
@@ -220,10 +224,10 @@ export function canBeNil(type: GoType): boolean {
   return type === ANY || type === REFLECT_VALUE || type.startsWith("[]") || type.startsWith("map[") || type[0] === "*";
 }
 
-/** The parameter type of Go's builtins that look at values by reflection. */
+/** The parameter type of the Go builtins that inspect their arguments with reflection. */
 export const REFLECT_VALUE = "reflect.Value";
 
-/** The zero value of a type, as an untyped reference. */
+/** The zero value of a Go type. */
 export function zeroOf(type: GoType): Ref {
   if (type.startsWith("[]")) return nilSlice(type.slice(2));
   if (type.startsWith("map[string]")) {

@@ -6,7 +6,7 @@ const LEFT = "{{";
 const RIGHT = "}}";
 const LEFT_COMMENT = "/*";
 const RIGHT_COMMENT = "*/";
-/** A trim marker is a minus and the required space next to it. */
+/** The length of a trim marker: a minus sign and the required space next to it. */
 const MARKER_LENGTH = 2;
 const TERMINATORS: ReadonlySet<string> = new Set(["", ".", ",", "|", ":", ")", "("]);
 
@@ -43,7 +43,7 @@ export class Lexer {
     return token;
   }
 
-  /** Drops what was read since the last token. */
+  /** Discards the input that was read since the last token. */
   #skip(): void {
     for (let at = this.#input.indexOf("\n", this.#start); at >= 0 && at < this.#position; ) {
       this.#line += 1;
@@ -172,7 +172,7 @@ export class Lexer {
     return this.#token("space");
   }
 
-  /** A token that is identified by its first character: a string, number or name. */
+  /** Reads a string, number or name that starts with `character`. Returns undefined for any other token. */
   #literal(character: string): Token | undefined {
     switch (character) {
       case '"':
@@ -240,7 +240,10 @@ export class Lexer {
     }
   }
 
-  /** Whether a name may end here: without this, `$x+2` and `.x.y-z` would be read in pieces. */
+  /**
+   * Whether the next character may end a name. Without this check, `$x+2` and `.x.y-z` would be split into several tokens
+   * instead of being rejected.
+   */
   #isAtTerminator(): boolean {
     const next = this.#peek();
     return TERMINATORS.has(next) || isBlank(next) || this.#input.startsWith(RIGHT, this.#position);

@@ -1,7 +1,7 @@
 import { quote } from "../go/quote.ts";
 import type { BranchNode, CommandNode, ListNode, Node, PipeNode, TemplateNode } from "./nodes.ts";
 
-/** A node as Go prints it in error texts: normalised blanks, strings as written. */
+/** Prints a node as Go does in error messages. White space is normalised, and string literals keep their source text. */
 export function nodeText(node: Node): string {
   switch (node.kind) {
     case "text":

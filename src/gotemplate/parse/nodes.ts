@@ -1,7 +1,7 @@
 import type { NumberConstant } from "./number-constant.ts";
 
 /**
- * The syntax tree, with the shapes and positions of Go's package text/template/parse: error texts print nodes and name
+ * The syntax tree. Its nodes and positions match Go's package text/template/parse, because error messages print nodes and
  * their columns. A position is an index into the template's text.
  */
 
@@ -49,7 +49,7 @@ export interface PipeNode extends Positioned {
   readonly commands: readonly CommandNode[];
 }
 
-/** A word and its arguments. */
+/** One command of a pipeline: an operand, followed by its arguments. */
 export interface CommandNode extends Positioned {
   readonly kind: "command";
   readonly args: readonly [OperandNode, ...OperandNode[]];
@@ -100,7 +100,7 @@ export interface NumberNode extends Positioned {
 
 export interface StringNode extends Positioned {
   readonly kind: "string";
-  /** As written, with its quotes. */
+  /** The literal's source text, including the quotes. */
   readonly quoted: string;
   readonly text: string;
 }
@@ -121,13 +121,13 @@ export type StatementNode = TextNode | ActionNode | BranchNode | TemplateNode | 
 
 export type Node = StatementNode | ListNode | CommandNode | OperandNode;
 
-/** One template of a set: its name and its body. */
+/** One named template and its body. */
 export interface Tree {
   readonly name: string;
   readonly root: ListNode;
 }
 
-/** Everything that one text defines. */
+/** A source text and all the templates that it defines. */
 export interface ParsedText {
   /** The name of the top-level template, used in error messages. */
   readonly name: string;
@@ -135,7 +135,10 @@ export interface ParsedText {
   readonly trees: ReadonlyMap<string, Tree>;
 }
 
-/** Whether a body contains only white space. Such a definition never replaces another. */
+/**
+ * Whether a template body contains only white space. An empty definition never replaces an existing template of the same
+ * name.
+ */
 export function isEmptyList(list: ListNode): boolean {
   return list.nodes.every((node) => node.kind === "text" && node.text.trim() === "");
 }

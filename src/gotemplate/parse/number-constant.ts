@@ -3,13 +3,13 @@ import { parseFloat64, parseInteger, parseUnsigned } from "../go/number-text.ts"
 import { quote, unquoteCharacter } from "../go/quote.ts";
 
 /**
- * The value of a number constant in each type that can represent it. If the context requires no type, the constant's syntax
- * selects one.
+ * The value of a number constant in each type that can represent it. If the context requires no particular type, the
+ * constant's syntax decides the type.
  */
 export interface NumberConstant {
-  /** Its value as a signed integer, if it has one. */
+  /** The value as an int64; undefined if int64 cannot represent it. */
   readonly int: bigint | undefined;
-  /** Its value as an unsigned integer, if it has one. A constant beyond int64 is still valid. */
+  /** The value as a uint64; undefined if uint64 cannot represent it. A constant that fits only uint64 is still valid. */
   readonly uint: bigint | undefined;
   readonly float: number | undefined;
   readonly complex: { readonly real: number; readonly imaginary: number } | undefined;

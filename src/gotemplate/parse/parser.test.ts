@@ -13,7 +13,7 @@ function tokensOf(text: string): readonly Token[] {
   }
 }
 
-/** The template as its tree prints. */
+/** Parses the text, and prints the syntax tree back as a template. */
 function reprinted(text: string): string {
   const tree = parseText("t", text, () => true).trees.get("t");
   return tree === undefined ? "" : nodeText(tree.root);

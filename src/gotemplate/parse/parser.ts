@@ -16,12 +16,12 @@ import { PipelineParser } from "./pipeline-parser.ts";
 import { TokenStream } from "./token-stream.ts";
 import { type Token, type TokenType, tokenText } from "./tokens.ts";
 
-/** What ends a list of statements. */
+/** The action that ends a list of statements: `{{end}}` or `{{else}}`. */
 type EndNode = { readonly kind: "end"; readonly at: number } | { readonly kind: "else"; readonly at: number };
 
 type Parsed = StatementNode | EndNode;
 
-/** What all definitions of one text share while it is parsed. */
+/** The parser state that all template definitions in one text share. */
 interface ParseContext {
   readonly name: string;
   readonly lexer: Lexer;
@@ -101,7 +101,10 @@ class TreeParser {
     this.#parseBody(place, this);
   }
 
-  /** Parses the body up to its `end`. Any other terminator is reported by `blamed`, the enclosing parser. */
+  /**
+   * Parses the body up to its `{{end}}`. If the body ends with `{{else}}` instead, the error is reported through `blamed`,
+   * the enclosing parser.
+   */
   #parseBody(place: string, blamed: TreeParser): void {
     const { list, end } = this.#itemList();
     if (end.kind !== "end") blamed.#fail(`unexpected {{${end.kind}}} in ${place}`);
@@ -202,7 +205,7 @@ class TreeParser {
     return { kind: "else", at: this.#expect("rightDelim", "else").at };
   }
 
-  /** A block is a definition and a call in one. */
+  /** Parses `{{block}}`, which both defines a template and calls it. */
   #block(): TemplateNode {
     const place = "block clause";
     const token = this.#tokens.nextNonSpace();
@@ -246,7 +249,7 @@ class TreeParser {
     throw new KeelsonError("InvalidTemplate", repairText(`template: ${place}: ${message}`), { object: place });
   }
 
-  /** A stack overflow is reported as an error in the template. Go also limits nesting, at a depth of 10,000. */
+  /** Runs `parse`, and reports a stack overflow as a template error. Go also limits nesting, at a depth of 10,000. */
   #reportingErrors(parse: () => void): void {
     try {
       parse();

@@ -28,7 +28,7 @@ const OPERAND_STARTS: ReadonlySet<TokenType> = new Set<TokenType>([
   "leftParen",
 ]);
 
-/** Only the first command of a pipeline may be a plain value. */
+/** The operand kinds that are plain values. Only the first command of a pipeline may start with a plain value. */
 const NOT_EXECUTABLE: ReadonlySet<OperandNode["kind"]> = new Set<OperandNode["kind"]>([
   "bool",
   "dot",
@@ -49,7 +49,7 @@ export class PipelineParser {
     this.#host = host;
   }
 
-  /** Marks the variables of the enclosing scope; {@link release} drops those declared since. */
+  /** Returns a marker for the current scope. Pass it to {@link release} to drop the variables declared after this call. */
   mark(): number {
     return this.#variables.length;
   }
@@ -75,7 +75,7 @@ export class PipelineParser {
     }
   }
 
-  /** Runs `read`, and adds the current position to its error. */
+  /** Runs `read`, and adds the current position to any error that it throws. */
   located<T>(read: () => T): T {
     try {
       return read();
@@ -94,7 +94,10 @@ export class PipelineParser {
     });
   }
 
-  /** `$x :=`, `$x =` and, in a range, `$i, $x :=`; anything else that starts with a variable is a command. */
+  /**
+   * Parses a leading `$x :=`, `$x =` or, in a range, `$i, $x :=`. Anything else that starts with a variable is left to be
+   * parsed as a command.
+   */
   #declarations(place: string): {
     readonly declared: readonly VariableNode[];
     readonly isAssign: boolean;
@@ -102,7 +105,8 @@ export class PipelineParser {
     const declared: VariableNode[] = [];
     while (this.#tokens.peekNonSpace().type === "variable") {
       const variable = this.#tokens.next();
-      // White space is a token. For `$x foo`, push the space back too, or `$x` and `foo` would be read as one operand.
+      // Remember the next token, which may be a space. If this is no declaration (`$x foo`), the space must be pushed back
+      // too, or `$x` and `foo` would be read as one operand.
       const following = this.#tokens.peek();
       const next = this.#tokens.peekNonSpace();
       if (next.type === "assign" || next.type === "declare") {
@@ -162,7 +166,7 @@ export class PipelineParser {
     }
   }
 
-  /** A term with the fields that follow it without a blank. */
+  /** Parses a term and any fields that directly follow it, as in `$x.A.B`. */
   #operand(): OperandNode | undefined {
     const node = this.#term();
     const at = this.#tokens.peek().at;

@@ -44,11 +44,11 @@ export type TokenType =
 
 export interface Token {
   readonly type: TokenType;
-  /** Where it starts, an index into the text. */
+  /** The token's start, as an index into the template's text. */
   readonly at: number;
-  /** As written; for an error token the error's text. */
+  /** The token's source text. For an error token, the error message. */
   readonly text: string;
-  /** The line on which it starts, from 1. */
+  /** The line on which the token starts, counted from 1. */
   readonly line: number;
 }
 
@@ -58,7 +58,7 @@ export function isKeyword(word: string): word is Keyword {
   return KEYWORD_SET.has(word);
 }
 
-/** A token as Go's error texts name it: `EOF`, `<end>`, or its text quoted, cut after ten characters. */
+/** Formats a token as Go does in error messages: `EOF`, `<end>`, or the quoted text, truncated to ten characters. */
 export function tokenText(token: Token): string {
   if (token.type === "eof") return "EOF";
   if (token.type === "error") return token.text;

@@ -41,7 +41,7 @@ export function toFloat(value: Value): number {
   }
 }
 
-/** On amd64, converting a number beyond int64 gives the smallest int64. */
+/** Truncates a float to int64. A value outside the int64 range gives the smallest int64, as in Go on amd64. */
 function truncated(value: number): bigint {
   return value >= -LIMIT_INT64 && value < LIMIT_INT64 ? BigInt(Math.trunc(value)) : MIN_INT64;
 }

@@ -11,7 +11,7 @@ export interface Decimal {
 /** The number of decimal places in a quotient. */
 const DIVISION_PRECISION = 16;
 
-/** The shortest decimal that stands for the number, so that 0.1 is exactly a tenth. */
+/** Converts a float to the shortest decimal that parses back to the same float, so that 0.1 becomes exactly one tenth. */
 export function decimalOf(value: number): Decimal {
   if (!Number.isFinite(value)) throw failure(`Cannot create a Decimal from ${formatDefault(floatOf(value))}`);
   const [mantissa = "0", exponent = "0"] = value.toExponential().split("e");

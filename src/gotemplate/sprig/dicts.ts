@@ -48,7 +48,7 @@ export const DICT_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   dig: variadic({ params: [], rest: any, result: any }, (_, words) => dig(words)),
 };
 
-/** Alternating keys and values. A key without a value gets "". */
+/** Builds a map from alternating keys and values. A final key without a value gets "". */
 function dictOf(words: readonly Value[]): MapValue {
   const entries = new Map<string, Value>();
   for (let index = 0; index < words.length; index += 2) {
@@ -74,8 +74,9 @@ function merging(overwrites: boolean): GoFunction {
 }
 
 /**
- * The merge library's rules for maps: empty values of the target count as absent, maps are merged into each other, and
- * lists are taken whole. Overwriting takes empty values of the source as well.
+ * Merges `source` into `target` as sprig does. Nested maps are merged recursively, but lists are not merged. Without
+ * `overwrites`, only missing or empty values of the target are replaced. With `overwrites`, the source's value always wins,
+ * even if it is empty.
  */
 function mergeInto(target: MapValue, source: MapValue, overwrites: boolean): void {
   for (const [key, value] of [...source.entries]) {
@@ -121,7 +122,7 @@ function dig(words: readonly Value[]): Value {
   return fallback;
 }
 
-/** A Go type assertion, with the text of its panic. */
+/** Emulates a Go type assertion. On a mismatch, fails with Go's panic message. */
 function asserted<K extends "map" | "string">(value: Value, kind: K): Extract<Value, { readonly kind: K }> {
   const type = kind === "map" ? `map[string]${ANY}` : "string";
   if (!isKind(value, kind) || typeOf(value) !== type) {

@@ -30,7 +30,7 @@ const ROUNDED: readonly (readonly [bigint, string])[] = [
 
 const LIMIT = 1n << 63n;
 
-/** sprig's functions on lengths of time, which need no clock. */
+/** sprig's functions for durations. They do not read the clock. */
 export const DURATION_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   duration: fn([any], text, (seconds) => durationText(BigInt.asIntN(64, secondsOf(seconds) * SECOND))),
   durationRound: fn([any], text, (duration) => roundedText(nanosecondsOf(duration))),
@@ -67,7 +67,7 @@ function fractionOf(digits: string, unit: bigint): bigint {
   return digits === "" ? 0n : (BigInt(digits) * unit) / 10n ** BigInt(digits.length);
 }
 
-/** Go's Duration.String: hours, minutes and seconds, or a smaller unit below a second. */
+/** Go's Duration.String for a whole number of seconds, such as `1h2m3s`. */
 function durationText(nanoseconds: bigint): string {
   const sign = nanoseconds < 0n ? "-" : "";
   const size = nanoseconds < 0n ? -nanoseconds : nanoseconds;
@@ -75,7 +75,7 @@ function durationText(nanoseconds: bigint): string {
   const hours = size / HOUR;
   const minutes = (size / MINUTE) % 60n;
   const seconds = (size / SECOND) % 60n;
-  // sprig only ever passes whole seconds.
+  // Omit fractions of a second, because sprig only passes whole seconds.
   const parts = hours > 0n ? `${hours}h${minutes}m` : minutes > 0n ? `${minutes}m` : "";
   return `${sign}${parts}${seconds}s`;
 }

@@ -77,7 +77,10 @@ function groupBytes(group: readonly number[]): readonly number[] {
   return [value >> 16, (value >> 8) & 0xff, value & 0xff].slice(0, group.length - 1);
 }
 
-/** Checks what follows the first padding character of a group that has `count` characters before it. */
+/**
+ * Validates the padding of a base64 group. `at` is the position of the first `=`, and `count` is the number of data
+ * characters before it in the group.
+ */
 function paddingEnd(
   input: Uint8Array,
   at: number,

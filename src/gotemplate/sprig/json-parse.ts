@@ -14,7 +14,7 @@ const ESCAPES: ReadonlyMap<string, string> = new Map([
   ["t", "\t"],
 ]);
 
-/** The contexts in which white space is an error. */
+/** Matches the parser contexts, as Go's error messages name them, in which white space is an error. */
 const BLANK_REFUSED = /^in literal|numeric literal$|escape/;
 
 /**
@@ -29,7 +29,10 @@ export function parseJson(input: string): Value {
 class JsonReader {
   readonly #input: string;
   #at = 0;
-  /** The first number that is too large. Go checks the syntax of the whole text before it reports that. */
+  /**
+   * The first number that is too large for a float64. As in Go, it is reported only after the whole text has passed the
+   * syntax check.
+   */
   #tooLarge: string | undefined;
 
   constructor(input: string) {
@@ -196,8 +199,8 @@ class JsonReader {
 
   #fail(context: string): never {
     const character = String.fromCodePoint(this.#input.codePointAt(this.#at) ?? 0x20);
-    // At the end of the input, Go's scanner processes an extra space, and reports that space if the context does not allow
-    // it.
+    // At the end of the input, Go's scanner processes one extra space. If the context allows no space, Go reports the space
+    // as an invalid character instead of reporting the end of the input.
     if (this.#at >= this.#input.length && !BLANK_REFUSED.test(context)) throw failure("unexpected end of JSON input");
     // Go's message shows only the first byte of the character, as if that byte were a character.
     const byte = String.fromCharCode(toBytes(character)[0] ?? 0);

@@ -89,7 +89,7 @@ function encodeNumber(value: number): string {
     const name = Number.isNaN(value) ? "NaN" : value > 0 ? "+Inf" : "-Inf";
     throw failure(`json: unsupported value: ${name}`);
   }
-  // JavaScript and Go's encoder follow the same rule, except for the sign of zero.
+  // JavaScript formats numbers like Go's JSON encoder, except that Go keeps the sign of -0.
   return Object.is(value, -0) ? "-0" : String(value);
 }
 

@@ -3,16 +3,19 @@ import { toYaml } from "../yaml/to-yaml.ts";
 import { encodeJson } from "./json.ts";
 import { any, dict, fn, text } from "./signature.ts";
 
-/** Functions that manifests use besides sprig's: Helm's `toYaml` and `include`, the operators' `getOr` and `isSet`. */
+/**
+ * The functions outside sprig that manifests use: `toYaml` and `include` from Helm, and `getOr` and `isSet` from operator
+ * templates.
+ */
 export const MANIFEST_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   /** As in Helm, a value that cannot be marshalled gives an empty string. */
   toYaml: fn([any], text, (value) => (canMarshal(value) ? toYaml(value) : "")),
-  /** The entry, or the fallback if it is missing or an empty string. */
+  /** Returns the map's value for the key, or the fallback if the value is missing or an empty string. */
   getOr: fn([dict, text, text], any, (map, key, fallback) => {
     const value = map.entries.get(key);
     return value === undefined || (value.kind === "string" && value.value === "") ? stringOf(fallback) : value;
   }),
-  /** The entry, or false. */
+  /** Returns the map's value for the key, or false if the key is missing. */
   isSet: fn([dict, text], any, (map, key): Value => map.entries.get(key) ?? { kind: "bool", value: false }),
   include: {
     params: ["string", any.type],

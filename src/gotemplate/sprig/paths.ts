@@ -25,7 +25,10 @@ function dir(path: string): string {
   return clean(path.slice(0, path.lastIndexOf("/") + 1));
 }
 
-/** The shortest path that means the same: no `.`, no doubled slash, `..` only at the start of a relative path. */
+/**
+ * Go's path.Clean: the shortest equivalent path. It has no `.` and no doubled slash, and has `..` only at the start of a
+ * relative path.
+ */
 function clean(path: string): string {
   const isRooted = path.startsWith("/");
   const kept: string[] = [];

@@ -28,8 +28,8 @@ const REFUSED: Readonly<Record<keyof typeof REASONS, readonly string[]>> = {
 };
 
 /**
- * sprig functions that parse, but fail when called: the same files must render to the same manifests on any machine, at
- * any time.
+ * The sprig functions that the parser accepts, but that fail when called. They are disabled because the same files must
+ * render to the same manifests on any machine, at any time.
  */
 export const REFUSED_FUNCTIONS: Readonly<Record<string, GoFunction>> = Object.fromEntries(
   reasons().flatMap((reason) => REFUSED[reason].map((name) => [name, refusal(name, REASONS[reason])] as const)),

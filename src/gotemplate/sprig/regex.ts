@@ -8,7 +8,10 @@ import { bool, fn, int, strings, text, typed } from "./signature.ts";
 
 const stringList = typed("[]string");
 
-/** sprig's functions on regular expressions. re2js has Go's syntax and its linear running time. */
+/**
+ * sprig's regular expression functions. They use re2js, which has the same syntax and linear running time as Go's regexp
+ * package.
+ */
 export const REGEX_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   regexMatch: fn([text, text], bool, (pattern, str) => {
     try {
@@ -57,7 +60,8 @@ function compile(pattern: string): RE2JS {
   try {
     return RE2JS.compile(pattern);
   } catch (error) {
-    // Go quotes the offending part even if it is empty.
+    // If the message quotes no part of the pattern, append empty backquotes: Go quotes the invalid part even if it is
+    // empty.
     throw failure(messageOf(error).replace(/[^`]$/, "$&: ``"));
   }
 }

@@ -12,7 +12,7 @@ export const SEMVER_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   semverCompare: fn([text, text], bool, satisfies),
 };
 
-/** A version as templates see it: fields that are methods, as in `(semver "1.2.3").Major`. */
+/** Converts a version to a template value. Its parts are methods, as in `(semver "1.2.3").Major`. */
 function versionValue(version: Version): ObjectValue {
   const methods = new Map<string, GoFunction>([
     ["Major", method("uint64", () => intOf(version.major, "uint64"))],

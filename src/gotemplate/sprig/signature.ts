@@ -16,7 +16,10 @@ import {
   type Value,
 } from "../go/values.ts";
 
-/** Converts a Go type to and from a function body's native type. The evaluator has already checked the type. */
+/**
+ * Converts between a Go value and the TypeScript type that a function's implementation uses. The evaluator has already
+ * checked the Go type.
+ */
 export interface Codec<T> {
   readonly type: GoType;
   take(value: Value): T;
@@ -37,7 +40,7 @@ export const bool: Codec<boolean> = {
   give: boolOf,
 };
 
-/** Go's int; a bigint, because templates may overflow it. */
+/** Go's int. Represented as a bigint, so that 64-bit values and their overflow behave as in Go. */
 export const int: Codec<bigint> = { type: "int", take: integer, give: (value) => intOf(value) };
 
 export const int64: Codec<bigint> = { type: "int64", take: integer, give: (value) => intOf(value, "int64") };
@@ -124,6 +127,6 @@ export function variadic<const P extends readonly Codec<unknown>[], T, R>(
 }
 
 function takeAll<P extends readonly Codec<unknown>[]>(params: P, args: readonly Ref[]): Natives<P> {
-  // The compiler cannot infer that each element has the type of its codec.
+  // Cast, because the compiler cannot infer that each element has the type of its codec.
   return params.map((codec, index) => codec.take(unbox(args[index] ?? NIL))) as Natives<P>;
 }

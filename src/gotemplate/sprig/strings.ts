@@ -8,7 +8,9 @@ import { type GoFunction, mapOf, stringOf, type Value } from "../go/values.ts";
 import { any, bool, fn, int, strings, text, typed, variadic } from "./signature.ts";
 import { strslice, strval } from "./strval.ts";
 
-/** Longer results are rejected: Go would run out of memory, or nearly so. */
+/**
+ * Maximum length of a repeated string. Longer results are rejected, because Go would run out of memory or come close to it.
+ */
 const MAX_REPEATED = 1 << 28;
 
 const stringMap = typed("map[string]string");
@@ -96,7 +98,7 @@ function quoted(values: readonly Value[], print: (value: Value) => string): stri
     .join(" ");
 }
 
-/** `%v` for each value that is not nil, with blanks between. */
+/** Formats each value that is not nil with `%v`, and joins the results with spaces. */
 function cat(values: readonly Value[]): string {
   const shown = values.filter((value) => value.kind !== "nil");
   return sprintf(trimSpace("%v ".repeat(shown.length)), shown);

@@ -6,7 +6,10 @@ export function strval(value: Value): string {
   return formatDefault(value);
 }
 
-/** sprig's strslice: a list's elements as strings, without nils; anything else as the only element. */
+/**
+ * sprig's strslice: converts a list's elements to strings, and drops nil. A value that is not a list is treated as a list
+ * of one element.
+ */
 export function strslice(value: Value): readonly string[] {
   if (value.kind === "slice") {
     return itemsOf(value)

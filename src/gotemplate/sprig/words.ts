@@ -54,7 +54,7 @@ function untitle(str: string): string {
   return result;
 }
 
-/** A lower-case letter after a space is converted to title case. */
+/** Swaps upper and lower case. A lower-case letter at the start or after a space is converted to title case. */
 function swapCase(str: string): string {
   let isAfterBlank = true;
   let result = "";
@@ -73,7 +73,10 @@ function swapCase(str: string): string {
   return result;
 }
 
-/** sprig's library treats each byte as a character. If it removes nothing, it returns the text unchanged. */
+/**
+ * Removes white space. Like sprig, it treats each byte as a character, but returns the text unchanged if there is nothing
+ * to remove.
+ */
 function withoutSpace(str: string): string {
   const characters = Array.from(toBytes(str), (byte) => String.fromCharCode(byte));
   const kept = characters.filter((character) => !isSpace(character));
@@ -131,12 +134,15 @@ interface Word {
 
 const NO_WORD: Word = { type: "invalid", text: "" };
 
-/** `HTTPServer2xx` to `http_server_2xx`: a number belongs to the word before it unless letters follow it. */
+/**
+ * Converts to snake case or kebab case, for example `HTTPServer2xx` to `http_server_2xx`. A number joins the preceding
+ * word, unless letters follow the number.
+ */
 function connected(str: string, connector: string): string {
   return new WordJoiner(splitWords(str), connector).run();
 }
 
-/** Reads the words with a look-ahead of one, and decides whether to put a connector between each pair. */
+/** Joins words, and decides for each adjacent pair whether to insert the connector (`_` or `-`). Looks ahead by one word. */
 class WordJoiner {
   readonly #words: readonly Word[];
   readonly #connector: string;
@@ -263,7 +269,10 @@ function runEnd(characters: readonly string[], at: number, type: WordType): numb
   return end;
 }
 
-/** Hyphens and underscores are connectors, unless they follow other punctuation. */
+/**
+ * Whether the character continues a word of this type. Hyphens and underscores normally separate words, but after other
+ * punctuation they continue the punctuation.
+ */
 function continues(character: string, type: WordType): boolean {
   return type === "punctuation" ? isPunctuation(character) : wordType(character) === type;
 }

@@ -19,7 +19,7 @@ function compareAt(lefts: readonly string[], rights: readonly string[], index: n
   const right = rights[index] ?? "";
   const byCode = (left.codePointAt(0) ?? 0) - (right.codePointAt(0) ?? 0);
   if (isLetter(left) || isLetter(right)) return isLetter(left) && isLetter(right) ? byCode : isLetter(right) ? -1 : 1;
-  // A zero inside a number counts as a digit, but a leading zero does not.
+  // Check whether a differing zero is inside a number, where it counts as a digit. A leading zero does not count.
   const isInNumber = (left === "0" || right === "0") && followsNonZeroDigit(lefts, index);
   const leftNumber = numberAt(lefts, index, isInNumber);
   const rightNumber = numberAt(rights, index, isInNumber);

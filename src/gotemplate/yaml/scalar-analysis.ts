@@ -17,7 +17,7 @@ export function isBreak(character: string | undefined): boolean {
   return character !== undefined && /[\r\n\u0085\u2028\u2029]/.test(character);
 }
 
-/** Whether go-yaml writes the character unescaped. It escapes those beyond the basic plane. */
+/** Whether go-yaml writes the character unescaped. Characters above U+FFFF are always escaped. */
 export function isPrintableInYaml(character: string): boolean {
   const code = character.codePointAt(0) ?? 0;
   return (

@@ -9,10 +9,13 @@ import { YamlWriter } from "./writer.ts";
 /** A longer key is written in YAML's explicit form, `? key`. */
 const MAX_SIMPLE_KEY = 128;
 const INDENT = 2;
-/** Characters that go-yaml's reader rejects. The value is converted through JSON, which does not escape them. */
+/**
+ * Characters that make toYaml fail. Helm converts the value to JSON first, which leaves these characters unescaped, and
+ * go-yaml then rejects them when it parses that JSON.
+ */
 const UNREADABLE = /[\u007f-\u0084\u0086-\u009f\ufffe\uffff]/;
 
-/** The position of a node. */
+/** The role of a YAML node within its parent. */
 type Place = "root" | "item" | "value" | "key";
 
 /**
@@ -69,13 +72,16 @@ function scalarText(value: Exclude<Value, SliceValue | MapValue>): string {
   }
 }
 
-/** The JSON conversion turns a whole number within the integer range into an integer. */
+/**
+ * Formats a float. A whole number within the integer range is printed as an integer, because Helm converts values through
+ * JSON.
+ */
 function numberText(value: number): string {
   const isIntegral = Number.isInteger(value) && value > -(2 ** 63) && value < 2 ** 64;
   return isIntegral ? String(value === 0 ? 0 : value) : formatFloat(value, "g");
 }
 
-/** Runs with the indent raised, as libyaml does around each node. */
+/** Runs `write` with the indentation increased by `more`, as libyaml does for each node. */
 function within(writer: YamlWriter, more: number, write: () => void): void {
   const outer = writer.indent;
   writer.indent = outer < 0 ? 0 : outer + more;

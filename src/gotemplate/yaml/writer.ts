@@ -1,6 +1,6 @@
 import { isBreak, isPrintableInYaml } from "./scalar-analysis.ts";
 
-/** Longer lines are folded at their next blank. */
+/** A line longer than this is folded at the next space. */
 const BEST_WIDTH = 80;
 
 const ESCAPES: ReadonlyMap<string, string> = new Map([
@@ -21,11 +21,14 @@ const ESCAPES: ReadonlyMap<string, string> = new Map([
   ["\u2029", "\\P"],
 ]);
 
-/** Writes YAML's block style character by character, with the bookkeeping of libyaml's emitter. */
+/** Writes YAML's block style character by character, and tracks the same state as libyaml's emitter. */
 export class YamlWriter {
   /** The column that lines start at; -1 before the root. */
   indent = -1;
-  /** The line has only indentation and indicators so far, so `- - a` needs no line break. */
+  /**
+   * True while the current line has only indentation and indicators. A nested list can then start on the same line, as in
+   * `- - a`.
+   */
   isIndention = true;
   #out = "";
   #column = 0;
