@@ -8,7 +8,10 @@ export interface BurstOptions {
   readonly clock: Clock;
   /** How long to collect changes before writing. */
   readonly togetherMs: number;
-  /** Writes the current state, if needed. It can request another call, for example while work is still running. */
+  /**
+   * Writes the current state, if needed. Can return `requeueAfterMs` to be called again, for example while work is still
+   * running.
+   */
   readonly write: (term: Term) => Promise<ReconcileOutcome>;
   readonly retry: BackoffOptions;
   readonly onFailure: (error: KeelsonError) => void;
@@ -17,8 +20,8 @@ export interface BurstOptions {
 const KEY = "burst";
 
 /**
- * Coalesces a burst of changes into one write. Writes never overlap. A failed write is retried with back-off, in the
- * next leadership term if this one ends first.
+ * Coalesces a burst of changes into one write. Writes never overlap. A failed write is retried with back-off. If the
+ * leadership term ends first, the retry happens in the next term.
  */
 export class Burst {
   readonly #togetherMs: number;
@@ -39,7 +42,10 @@ export class Burst {
     this.#queue.add(KEY, afterMs);
   }
 
-  /** Enables writes until the term ends. Always schedules one, because another leader may have written meanwhile. */
+  /**
+   * Enables writes until the leadership term ends. Always schedules a write, because another leader may have written
+   * meanwhile.
+   */
   begin(term: Term): void {
     this.changed();
     this.#queue.begin(term);

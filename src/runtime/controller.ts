@@ -17,9 +17,9 @@ export interface ControllerOptions {
   /** Keys to reconcile even if no object maps to them, such as the only key of a singleton controller. */
   readonly keys?: readonly string[];
   /**
-   * Reconciles `key`; never called concurrently for the same key. The error it throws selects the retry: conflicts are
-   * retried immediately, other errors with back-off up to the resync interval. Permanent errors wait for a change or
-   * the next resync.
+   * Reconciles `key`. Never called concurrently for the same key. The retry depends on the thrown error: conflicts are
+   * retried almost immediately, and other transient errors with a back-off of up to the resync interval. After a permanent
+   * error, the key waits for a change or the next resync.
    */
   readonly reconcile: (key: string, term: Term) => Promise<ReconcileOutcome>;
   /** Called once per distinct error message, for example to record an Event. The error is already logged. */
@@ -28,7 +28,10 @@ export interface ControllerOptions {
   readonly concurrency?: number;
   /** Milliseconds between reconciles of all keys; default 5 minutes. */
   readonly resyncMs?: number;
-  /** Final writes of a graceful shutdown, while the Lease is still held. The term's signal limits their time. */
+  /**
+   * Makes the final writes of a graceful shutdown, while the Lease is still held. The term's signal fires if they take too
+   * long.
+   */
   readonly onStop?: (term: Term) => Promise<void>;
 }
 
@@ -43,7 +46,7 @@ export class Controller implements Runnable {
   readonly name: string;
   readonly informers: readonly Informer<unknown>[];
   readonly #options: ControllerOptions;
-  /** Keys that were enqueued before the start. */
+  /** Keys that were enqueued before the controller started, each with its delay. */
   readonly #early: Map<string, number> = new Map();
   #queue: TermQueue | undefined;
   #ports: RunnablePorts | undefined;
@@ -56,7 +59,7 @@ export class Controller implements Runnable {
     this.informers = [...new Set([...watches.map(({ informer }) => informer), ...needs])];
   }
 
-  /** Queues `key` to be reconciled after at least `afterMs`. Outside a term, it waits for the next term. */
+  /** Queues `key` to be reconciled after at least `afterMs`. If this instance is not the leader, the key waits until it is. */
   enqueue(key: string, afterMs = 0): void {
     if (this.#queue === undefined) this.#early.set(key, afterMs);
     else this.#queue.add(key, afterMs);
@@ -79,7 +82,8 @@ export class Controller implements Runnable {
     this.#queue = queue;
     for (const [key, afterMs] of this.#early) queue.add(key, afterMs);
     this.#early.clear();
-    // Followers queue nothing, because each term starts by queueing all keys.
+    // Queue changes only while leading. A follower misses nothing, because each leadership term starts by queueing all
+    // keys.
     for (const watch of watches) watch.follow((key) => this.#isLeading && queue.add(key));
   }
 
@@ -120,7 +124,7 @@ export class Controller implements Runnable {
     }
   }
 
-  /** Reports each distinct message once, because a user error repeats until the user fixes it. */
+  /** Reports each distinct error message only once, because an error in the user's input recurs until the user fixes it. */
   #report(changeLog: ChangeLog, key: string, error: KeelsonError): void {
     if (isAborted(error)) return;
     const level = error.disposition === "transient" ? "warn" : "error";

@@ -2,7 +2,10 @@ import { isKeelsonError } from "../errors/index.ts";
 import type { ApiResource, KubeClient } from "../kube/index.ts";
 import type { KubeObject } from "../object/index.ts";
 
-/** The fields needed to change an object's finalizers. An informer's projection is enough. */
+/**
+ * The fields needed to change an object's finalizers. They can come from an informer's cache, so the full object is not
+ * needed.
+ */
 export interface Finalizable {
   readonly namespace: string;
   readonly name: string;

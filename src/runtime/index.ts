@@ -9,7 +9,7 @@
  * that a term did not finish is retried in the next. Shutdown has three stages (running work, final writes, releasing
  * the Lease), each with its own timeout, so that one hanging request cannot block the later stages.
  *
- * It does not know what is reconciled, keeps no event history, and opens no connections.
+ * The runtime is independent of the kinds that it reconciles, keeps no event history, and opens no connections.
  */
 export { Burst, type BurstOptions } from "./burst.ts";
 export { Controller, type ControllerOptions } from "./controller.ts";

@@ -11,7 +11,10 @@ export interface InformerOptions<R> extends Selection {
   readonly project: (object: KubeObject) => R;
 }
 
-/** One object's projection before and after a change; undefined if it was absent or did not match the selector. */
+/**
+ * The cached data of one object before and after a change. Either value is undefined if the object did not exist or did not
+ * match the selector at that time.
+ */
 export interface RecordChange<R> {
   readonly target: Target;
   readonly before: R | undefined;
@@ -31,12 +34,15 @@ interface Listener<R> {
   onChange(change: RecordChange<R>): void;
 }
 
-/** The maximum retry delay for an unavailable kind. Short, because a missing CRD is often being installed with Keelson. */
+/**
+ * The maximum delay between retries for a kind that cannot be listed. Kept short, because a missing CRD is often being
+ * installed at the same time as Keelson.
+ */
 const RETRY_WITHIN_MS = 30_000;
 
 /**
- * A cache of projections of one kind's objects, updated by a watch on leaders and followers alike. Several controllers
- * can share an informer; it is started only once.
+ * Watches the objects of one kind, and caches the fields that `project` extracts. Runs on both leaders and followers.
+ * Several controllers can share an informer; it is started only once.
  */
 export class Informer<R> {
   readonly #options: InformerOptions<R>;

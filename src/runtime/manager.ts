@@ -16,7 +16,7 @@ export interface ManagerPorts {
   readonly log?: Logger;
   /** Default: this instance always leads. */
   readonly elector?: LeaderElector;
-  /** Receives the heartbeats of the loops. */
+  /** Receives heartbeats from the watch and reconcile loops. */
   readonly watchdog?: Watchdog | undefined;
 }
 
@@ -24,7 +24,7 @@ export interface ManagerPorts {
 export interface ManagerOptions {
   /** The name used in logs, such as `sriov`. */
   readonly name: string;
-  /** Prefix of its health check names; default: the name and a hyphen. */
+  /** Prefix of the manager's health check names. Default: `name` followed by a hyphen. */
   readonly healthPrefix?: string;
   /** The check that must pass before the manager starts; default: the API server is ready. */
   readonly waitFor?: WaitFor;

@@ -3,19 +3,20 @@ import type { ManagedTerm } from "./term.ts";
 
 /** A set of objects that is reconciled by its own loop, such as an engine. */
 export interface ReconciledSet {
-  /** Writes until `signal` fires. `check` throws if the term has ended. */
+  /** Starts reconciling, and continues until `signal` fires. `check` throws if the leadership term has ended. */
   lead(signal: AbortSignal, check: () => void): void;
   /** Permanently stops new work. Resolves when running work has finished, or after `withinMs`. */
   drain(withinMs: number): Promise<void>;
 }
 
-/** An upper bound: the manager's own drain timeout is shorter. */
+/** Maximum time to wait for running work at shutdown. Only a fallback, because the manager's own timeout is shorter. */
 const DRAIN_WITHIN_MS = 5_000;
 
 /** Reconciles a set during one term. Resolves when the set has stopped writing. */
 export async function reconcileForTerm(set: ReconciledSet, term: ManagedTerm): Promise<void> {
   set.lead(term.signal, term.check);
   await fired(term.stopping);
-  // After a loss of leadership the writes have already stopped, and the set must stay usable for the next term.
+  // Drain only on shutdown, because draining stops the set permanently. After a loss of leadership, writes have already
+  // stopped, and the set must stay usable for the next term.
   if (!term.signal.aborted) await set.drain(DRAIN_WITHIN_MS);
 }

@@ -23,7 +23,7 @@ export interface RunnablePorts {
 /** A controller, or any other component that a {@link Manager} runs during leadership terms. */
 export interface Runnable {
   readonly name: string;
-  /** The informers that it reads. The manager starts each one once. */
+  /** The informers that this runnable reads. The manager starts each informer once. */
   readonly informers: readonly Informer<unknown>[];
   /** Called once, after the API server is ready and before the first term. A rejection stops the manager. */
   start(ports: RunnablePorts, signal: AbortSignal): Promise<void>;
@@ -34,7 +34,10 @@ export interface Runnable {
    * term's `signal` aborts that work. Never called for two terms at once. A rejection stops the manager.
    */
   lead(term: ManagedTerm): Promise<void>;
-  /** Final writes of a graceful shutdown, while the Lease is still held. The term's signal limits their time. */
+  /**
+   * Makes the final writes of a graceful shutdown, while the Lease is still held. The term's signal fires if they take too
+   * long.
+   */
   onStop?(term: Term): Promise<void>;
   components?(): readonly HealthComponent[];
 }

@@ -15,7 +15,10 @@ export const LEADING: LeaderState = { kind: "leading", holder: "me", term: "1" }
 export const LEADING_AGAIN: LeaderState = { kind: "leading", holder: "me", term: "2" };
 export const FOLLOWING: LeaderState = { kind: "following", holder: "other", reason: "other holds the Lease" };
 
-/** An elector that the test controls. Assigning `state` skips the listeners, as if no timer had fired yet. */
+/**
+ * An elector that the test controls. Assigning `state` does not notify the listeners, which simulates a change that no
+ * timer has detected yet.
+ */
 export class ManualElector implements LeaderElector {
   readonly #listeners: Set<(state: LeaderState) => void> = new Set();
   state: LeaderState;

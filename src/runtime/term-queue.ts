@@ -7,7 +7,7 @@ export interface Result {
   readonly requeueAfterMs?: number;
 }
 
-/** The result of a reconcile. Returning nothing means done until the next change. */
+/** The result of a reconcile. If a reconcile returns nothing, the key is not requeued. */
 // biome-ignore lint/suspicious/noConfusingVoidType: a function that returns nothing will do
 export type ReconcileOutcome = Result | void;
 
@@ -17,7 +17,7 @@ export interface TermQueueOptions {
   readonly work: (key: string, term: Term) => Promise<ReconcileOutcome>;
   /** Keys processed concurrently; default 1. */
   readonly concurrency?: number | undefined;
-  /** Back-off for transient errors. Permanent errors wait the full `maxMs` from the first failure. */
+  /** Back-off for transient errors. After a permanent error, even the first retry waits the full `maxMs`. */
   readonly retry: BackoffOptions;
   readonly onFailure: (key: string, error: KeelsonError) => void;
   /** Called after every success, whether or not the key failed before. */
@@ -60,7 +60,7 @@ export class TermQueue {
     this.#queue.pause();
   }
 
-  /** Queues `key` to be processed after at least `afterMs`. The earlier of two requests wins. */
+  /** Queues `key` to be processed after at least `afterMs`. If the key is already queued, the earlier time applies. */
   add(key: string, afterMs = 0): void {
     this.#queue.add(key, afterMs <= 0 ? undefined : this.#options.clock.monotonic() + afterMs);
   }

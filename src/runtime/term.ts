@@ -3,7 +3,10 @@ import { fencedClient, type KubeClient } from "../kube/index.ts";
 
 /** One period of leadership, as controllers see it. */
 export interface Term {
-  /** Fires as soon as leadership is lost. In a graceful shutdown, it fires only when draining ends or times out. */
+  /**
+   * Fires as soon as leadership is lost. In a graceful shutdown, it fires only after running work has finished or timed
+   * out.
+   */
   readonly signal: AbortSignal;
   /**
    * Checks leadership before each write, and throws `NotLeader` if it is lost. Requests without their own signal are
@@ -16,7 +19,7 @@ export interface Term {
 export interface ManagedTerm extends Term {
   /** Fires when no new work may start: leadership is lost, or shutdown has begun. */
   readonly stopping: AbortSignal;
-  /** Throws if leadership is lost. For runnables that fence their own client. */
+  /** Throws if leadership is lost. For runnables that use their own client and must check leadership before each write. */
   readonly check: () => void;
 }
 
