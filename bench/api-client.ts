@@ -17,14 +17,14 @@ export interface Live {
 export interface WatchEvent {
   readonly type: "ADDED" | "MODIFIED" | "DELETED" | "BOOKMARK" | "ERROR";
   readonly object: Live;
-  /** When the event was read, on `performance.now()`'s clock. */
+  /** The time at which the event was read, from `performance.now()`. */
   readonly seenAt: number;
 }
 
 export interface ApiAnswer {
   readonly status: number;
   readonly body: string;
-  /** When the response was complete, on `performance.now()`'s clock. */
+  /** The time at which the response was complete, from `performance.now()`. */
   readonly answeredAt: number;
 }
 

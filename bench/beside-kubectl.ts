@@ -32,15 +32,15 @@ export interface Outcome {
 
 /** V8 returns unused memory about eight seconds after a process becomes idle. */
 const IDLE_MS = 20_000;
-/** The API server keeps building OpenAPI documents for new CRDs. No request shows when it has finished, so wait this long. */
+/** Time to wait while the API server builds OpenAPI documents for new CRDs. No request shows when it has finished. */
 const OPENAPI_MS = 5_000;
 
-/** In each round, each program gets a new control plane. */
+/** Measures Keelson and kubectl `rounds` times. In each round, each program gets a new control plane. */
 export async function measureBesideKubectl(load: Workload, rounds: number, settings: Settings): Promise<Outcome> {
   const { directory, megabytes } = load;
   const measure = async (fixture: Fixture, command: Command): Promise<Passes> => {
     const first = await costOfPass(command);
-    // Fails if an object is missing.
+    // Check that all objects were created: this command fails if one is missing.
     await fixture.plane.kubectl("get", "--recursive", "-f", directory);
     await untilQuiet(fixture);
     if (!settings.isQuick) await pause(OPENAPI_MS);
@@ -61,7 +61,8 @@ export async function measureBesideKubectl(load: Workload, rounds: number, setti
 }
 
 async function costOfPass(command: Command): Promise<Cost> {
-  // The control plane's CPU time, measured as that of all child processes. Before and after a pass, no other child is busy.
+  // Measure the control plane's CPU time as the total of all child processes. This works because no other child process is
+  // busy before or after a pass.
   const serverCpu = (): number => {
     const { user, system } = process.cpuUsage();
     return cpuSecondsOf(process.pid) - (user + system) / 1e6;

@@ -8,7 +8,7 @@ interface Beside {
   readonly other: string | undefined;
 }
 
-/** Splits a measurement that includes a peer's, such as `5.33 s; kubectl 9.11 s`. */
+/** Splits a result such as `5.33 s; kubectl 9.11 s` into Keelson's value, the peer's name and the peer's value. */
 function besideOf({ name, measured }: Figure): Beside {
   const [, own = measured, peer, other] = /^(.+); (\D+) (\d[\d.]* \w+)/.exec(measured) ?? [];
   return { name, own, peer, other };
@@ -41,7 +41,7 @@ export function tableOfLosses(
   return { columns: ["workload", "measurement", "does better"], rows };
 }
 
-/** A comparison has one row per tool: its name, the number of runs, and then costs. */
+/** Lists the costs in which a peer beats Keelson. Each input row has a tool's name, its number of runs, and its costs. */
 function lossesIn({ columns, rows }: Omit<Table, "title">): readonly (readonly string[])[] {
   const isKeelson = ([tool]: readonly string[]): boolean => tool?.startsWith("keelson") === true;
   const peers = rows.filter((row) => !isKeelson(row));

@@ -5,7 +5,7 @@ import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { repositoryRoot } from "../test/control-plane/binaries.ts";
 
-/** Go programs of the bench; each has a module of its own under bench/peers. */
+/** The benchmark's Go programs. Each is a separate module under bench/peers. */
 export type PeerModule = "floor" | "flux" | "helm";
 
 export type Program =

@@ -20,14 +20,14 @@ export interface Contender {
   readonly id: string;
   readonly name: string;
   readonly program: Program;
-  /** Whether it is so slow that it takes part in one round only, and only at N=500. */
+  /** Whether the tool is so slow that it is measured in one round only, and only with 500 objects. */
   readonly isSlow?: boolean;
-  /** Whether it is the baseline that the others are measured against. */
+  /** Whether this tool is the baseline that the other tools are compared with. */
   readonly isFloor?: boolean;
   readonly onePass: (fixture: Fixture, input: Input, program: string) => readonly Command[];
 }
 
-/** Keelson first, then the baseline, then the peers. Builds them if needed. */
+/** Returns the `wanted` contenders, and builds them if needed. Keelson comes first, then the baseline, then the peers. */
 export function findContenders(wanted: readonly string[]): readonly Contender[] {
   return declareContenders().flatMap(({ id, find, ...rest }) =>
     wanted.includes(id) ? [{ id, ...rest, program: find() }] : [],
@@ -106,7 +106,8 @@ function core(kind: string): string {
 }
 
 /**
- * The commands that kube-addons.sh runs each minute: create, then apply twice with prune. A failure does not stop it.
+ * The commands that kube-addons.sh runs each minute: create, then apply twice with prune. If a command fails, the script
+ * continues with the next one.
  */
 export function originalPass(
   fixture: Pick<Fixture, "home" | "kubeconfigPath">,
@@ -140,7 +141,10 @@ export function kubectlOfThePlane(): Program {
     : { kind: "missing", why: "make control-plane-build has not built kubectl" };
 }
 
-/** kubectl of one minor version: the one on PATH or, if that is a version dispatcher, the binary next to it. */
+/**
+ * Finds kubectl of the given minor version. Prefers `kubectl.MINOR` next to the kubectl on PATH, because the kubectl on
+ * PATH may be only a version dispatcher.
+ */
 function kubectlOnPath(minor: string): Program {
   const folders = (process.env.PATH ?? "").split(delimiter);
   const found = folders.map((folder) => join(folder, "kubectl")).find((path) => existsSync(path));

@@ -14,7 +14,7 @@ export interface CrdLoad {
 
 /** The number of schema fields of each of the 20 CRDs in a generated file. */
 const FIELDS = [10_000, 2000, 700, 500, 300, ...Array.from({ length: 15 }, () => 50)];
-/** Larger schemas get no descriptions, like the largest schema of Argo CD. */
+/** Schemas with more fields than this get no descriptions. Argo CD's largest schema has none either. */
 const MAX_DESCRIBED_FIELDS = 2000;
 const WORDS = "name port route source target policy selector secret backend filter header value path timeout".split(
   " ",

@@ -51,7 +51,7 @@ export function buildRelease(commit: string): string {
   return join(folder, "bin/keelson");
 }
 
-/** Whether this checkout has the packages that a release pins. */
+/** Whether this checkout has installed the same package versions that the release pins. */
 function hasDependenciesOf(release: string): boolean {
   const read = (folder: string): { readonly version?: string; readonly devDependencies?: object } =>
     existsSync(folder) ? JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) : {};

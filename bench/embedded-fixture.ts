@@ -9,7 +9,10 @@ import { BenchError } from "./errors.ts";
 import type { Access } from "./fixture.ts";
 import { keelsonProgram } from "./keelson.ts";
 
-/** Runs `measure` on the embedded API server, which needs far less CPU. Only for results that do not depend on the server. */
+/**
+ * Runs `measure` on the embedded API server, which needs far less CPU than the real one. Use it only for results that do
+ * not depend on the server.
+ */
 export async function withEmbeddedServer<T>(measure: (access: Access) => Promise<T>): Promise<T> {
   const home = mkdtempSync(join(tmpdir(), "keelson-bench-"));
   const kubeconfigPath = join(home, "kubeconfig");

@@ -20,7 +20,7 @@ export interface Fixture {
 /** The parts of a {@link Fixture} that a measured program needs. */
 export type Access = Pick<Fixture, "home" | "kubeconfigPath">;
 
-/** Runs `measure` on a control plane of its own. */
+/** Runs `measure` on a new control plane. */
 export async function withFixture<T>(measure: (fixture: Fixture) => Promise<T>): Promise<T> {
   const plane = await startControlPlane({
     auditLog: true,

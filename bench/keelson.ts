@@ -10,7 +10,7 @@ import type { Access } from "./fixture.ts";
 import { cpuSecondsOf, peakMegabytesOf, residentMegabytesOf } from "./process-tree.ts";
 import type { Command } from "./run-pass.ts";
 
-/** The program under test: this checkout's build, or another one to compare with. */
+/** The program under test: this checkout's build, unless KEELSON_BENCH_PROGRAM names another build. */
 export const keelsonProgram: string = process.env.KEELSON_BENCH_PROGRAM ?? join(repositoryRoot, "bin/keelson");
 
 /** kube-addon-manager's environment as a static Pod would set it, with leader election disabled. */
@@ -47,7 +47,7 @@ export interface DaemonOptions {
 
 /** A running `keelson run`. */
 export class Daemon {
-  /** When the process was started, on `performance.now()`'s clock. */
+  /** The time at which the process was started, from `performance.now()`. */
   readonly startedAt: number;
   /** `startedAt` on the wall clock, in ms. */
   readonly startedOn: number;
@@ -104,18 +104,18 @@ export class Daemon {
     return peakMegabytesOf(this.pid);
   }
 
-  /** The end of its log. */
+  /** The end of the daemon's log. */
   lastLog(): string {
     return readFileSync(this.#logPath, "utf8").slice(-800);
   }
 
-  /** Waits until it reports that its first pass is done. @returns seconds since its start. */
+  /** Waits until the daemon reports that its first pass is done. Returns the seconds since the daemon started. */
   async untilReady(timeoutMs = 180_000): Promise<number> {
     await eventually("keelson is ready", () => this.#isReady(), { timeoutMs, intervalMs: 10 });
     return (performance.now() - this.startedAt) / 1000;
   }
 
-  /** Waits until it has used almost no CPU time for two seconds. */
+  /** Waits until the daemon has used almost no CPU time for two seconds. */
   async untilIdle(): Promise<void> {
     const isIdle = async (): Promise<boolean> => {
       const before = this.cpuSeconds();
@@ -125,7 +125,7 @@ export class Daemon {
     await eventually("keelson is idle", isIdle, { timeoutMs: 180_000 });
   }
 
-  /** Stops it gracefully. @returns the seconds that took. */
+  /** Stops the daemon gracefully, and returns the duration of the shutdown in seconds. */
   async stop(): Promise<number> {
     const askedAt = performance.now();
     this.#process.kill("SIGTERM");

@@ -30,7 +30,7 @@ export class LiveView {
     return view;
   }
 
-  /** Waits until the cluster has `count` workload objects. @returns when the last one was seen. */
+  /** Waits until the cluster has `count` workload objects. Returns the time at which the last one was seen. */
   async untilCount(count: number): Promise<number> {
     // 60 s plus 60 ms per object: several times what two idle cores need.
     const timeoutMs = 60_000 + 60 * count;
@@ -42,7 +42,7 @@ export class LiveView {
     return this.#addedAt;
   }
 
-  /** Waits until only `count` workload objects are left. @returns when the last deletion was seen. */
+  /** Waits until only `count` workload objects are left. Returns the time at which the last deletion was seen. */
   async untilOnly(count: number): Promise<number> {
     await eventually("the objects are deleted", () => this.#names.size <= count, {
       timeoutMs: 600_000,
@@ -56,7 +56,7 @@ export class LiveView {
     return this.#expect(expectation, true);
   }
 
-  /** Like `untilChanged`, but only after the object has been seen drifted or deleted. */
+  /** Like `untilChanged`, but the expected state counts only after the watch has reported drift or a deletion. */
   untilRestored(expectation: Expectation): Promise<number | undefined> {
     return this.#expect(expectation, false);
   }

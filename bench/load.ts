@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** The five kinds of the load, in equal parts. */
+/** The five kinds in the workload. Each has the same number of objects. */
 export type LoadKind = "ConfigMap" | "ServiceAccount" | "Service" | "ClusterRole" | "Deployment";
 
 /** One workload object, and its location. */
@@ -9,10 +9,10 @@ export interface LoadObject {
   readonly index: number;
   readonly kind: LoadKind;
   readonly name: string;
-  /** Path of its collection in the API. */
+  /** The API path of the object's collection. */
   readonly collection: string;
   readonly mode: "Reconcile" | "EnsureExists";
-  /** Name of its file, which holds `objectsPerFile` objects. */
+  /** The name of the object's file. Each file contains `objectsPerFile` objects. */
   readonly file: string;
 }
 
@@ -34,7 +34,7 @@ export const collections: Readonly<Record<LoadKind, string>> = {
 const KINDS: readonly LoadKind[] = ["ConfigMap", "ServiceAccount", "Service", "ClusterRole", "Deployment"];
 const OBJECTS_PER_FILE = 5;
 
-/** Writes `count` objects into a fresh folder: five to a file, one of each kind; one in ten is EnsureExists. */
+/** Writes `count` objects into an emptied folder. Each file has one object of each kind. One object in ten is EnsureExists. */
 export function writeLoad(
   directory: string,
   count: number,
@@ -50,14 +50,14 @@ export function writeLoad(
   return { directory, objects };
 }
 
-/** The same files as a chart, for Helm. Returns the chart's folder. */
+/** Writes the files of {@link writeLoad} as a Helm chart, and returns the chart's folder. */
 export function writeChart(directory: string, count: number): string {
   writeLoad(join(directory, "templates"), count);
   writeFileSync(join(directory, "Chart.yaml"), "apiVersion: v2\nname: bench\nversion: 1.0.0\n");
   return directory;
 }
 
-/** The text of a file. `value` replaces its ConfigMap's value. */
+/** Renders one workload file. If `value` is set, it replaces the value in the file's ConfigMap. */
 export function renderFile(objects: readonly LoadObject[], value?: string): string {
   return objects.map((object) => manifestOf(object, value)).join("---\n");
 }

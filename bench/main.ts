@@ -95,7 +95,7 @@ async function run(settings: Settings): Promise<void> {
     process.exitCode = 1;
     return [];
   };
-  // A failed part may leave requests in flight. They must not end the run.
+  // Report an unhandled rejection instead of crashing, because a failed part may leave requests in flight.
   process.on("unhandledRejection", (error) => fail("a background task", error));
   let wasBusy = await isMachineBusy();
   for (const group of GROUPS) {

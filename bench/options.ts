@@ -27,13 +27,16 @@ export interface Settings {
   readonly drifts: number;
   readonly fileChanges: number;
   readonly restarts: number;
-  /** The number of passes, a second apart, over which memory is measured. 60 passes equal an hour at the default interval. */
+  /**
+   * The number of passes, one second apart, over which memory is measured. At the default interval, 60 passes would take an
+   * hour.
+   */
   readonly memoryPasses: number;
   /** How many of the injected faults to run. */
   readonly disruptions: number;
   /** Simulated SR-IOV nodes. */
   readonly nodes: number;
-  /** A smoke test. */
+  /** Whether this run is only a smoke test. */
   readonly isQuick: boolean;
   /** The folder of RESULTS.md; undefined if results are only printed. */
   readonly pageFolder: string | undefined;

@@ -24,7 +24,7 @@ const COMMANDS = `\`make bench\` regenerates this page in about 45 minutes; it n
 part and prints more detail. \`--help\` lists the parts, including longer ones that only print their results: outage recovery, real
 nodes and larger workloads. [results.json](results.json) has further figures, and the project's target for each, met or missed.`;
 
-/** Replaces the results of `parts`. A part without a new section loses its old one, so no stale result remains. */
+/** Replaces the stored results of `parts`. If a part has no new section, its old section is removed as stale. */
 export function updatePage(folder: string, parts: readonly PartName[], sections: readonly PageSection[]): void {
   const store = join(folder, "results.json");
   const stored = existsSync(store) ? (JSON.parse(readFileSync(store, "utf8")) as readonly PageSection[]) : [];

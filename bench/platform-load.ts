@@ -9,16 +9,16 @@ import { seededRandom } from "./statistics.ts";
 const DEFINITIONS = [10, 50, 0, 22, 20, 0, 19, 15, 0, 14, 12, 0, 10, 8, 0, 6, 40, 30, 0, 6, 4, 0, 3, 3];
 const LARGEST = { fields: 1200, components: 15 };
 /**
- * A chart with more CRDs has them in a subchart. Helm stores a chart's own files, but not its subcharts, in a Secret, which
- * has no room for more.
+ * A chart with more CRDs than this puts them in a subchart. Helm stores a chart's own files, but not its subcharts, in a
+ * Secret, and more CRDs would exceed the Secret's size limit.
  */
 const MAX_OWN_DEFINITIONS = 25;
 
 /** Which charts to write. */
 export interface PlatformOptions {
-  /** At most 24. */
+  /** The number of charts, at most 24. */
   readonly charts: number;
-  /** Below 1, it shrinks the schemas. */
+  /** A factor for the size of the schemas. A value below 1 shrinks them. */
   readonly scale: number;
   /** A later version changes the labels of all objects, the images, and every fifth CRD. Default: 0. */
   readonly version?: number;
@@ -64,7 +64,8 @@ function filesOf(name: string, at: number, { scale, version = 0 }: PlatformOptio
     const random = seededRandom(100 * at + kind);
     const fields = at === 0 ? LARGEST.fields : 20 + 600 * random() ** 3;
     const changes = Math.floor((version + (kind % 5)) / 5);
-    // Like real schemas, a few get a character outside Latin-1, which doubles the memory of a JavaScript string.
+    // Put a character outside Latin-1 into some schemas, as in real ones. Such a character doubles the memory that a
+    // JavaScript string needs.
     const description = `Revision ${changes} of the operator${kind % 4 === 0 ? "\u2019" : "'"}s schema.`;
     const spec = { ...schemaOf(Math.ceil(fields * scale), random, true), description };
     const definition = definitionOf(`Kind${kind}`, `${name}.example.com`, spec);

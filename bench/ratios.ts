@@ -2,12 +2,12 @@
 import type { Figure, Section } from "./results.ts";
 import { median, spread } from "./statistics.ts";
 
-/** A cost of Keelson, and the same cost of a reference. */
+/** One metric, measured for Keelson and for a reference tool. */
 export interface Ratio {
   readonly name: string;
   readonly unit: "s" | "ms" | "MB" | "requests";
   readonly own: readonly number[];
-  /** The reference's name, without digits. */
+  /** The name of the reference tool. Must not contain digits. */
   readonly peer: string;
   readonly other: readonly number[];
   /** The highest ratio of the medians that meets the target. */
@@ -57,7 +57,7 @@ function verdictOf(ratio: Ratio): string {
 /** Whether the difference is noise: the ranges of the two series overlap, and the values are not all equal. */
 function isNoise({ own, other }: Ratio): boolean {
   const gap = Math.max(Math.min(...own) - Math.max(...other), Math.min(...other) - Math.max(...own));
-  // Equal CPU times differ in their last bits.
+  // Compare with a tolerance, because equal CPU times can differ by floating-point rounding.
   return gap < 1e-6 && new Set([...own, ...other]).size > 1;
 }
 

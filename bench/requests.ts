@@ -50,7 +50,7 @@ export function writesByObject(requests: readonly AuditedRequest[]): ReadonlyMap
   return writes;
 }
 
-/** Kinds that define other APIs. They are listed without a label selector. */
+/** Kinds that define other APIs. Keelson is expected to list them without a label selector. */
 const SERVED_KINDS: ReadonlySet<string> = new Set(["customresourcedefinitions", "apiservices"]);
 
 /** The highest number of lists for one kind, and the kinds that were listed without a label selector. */

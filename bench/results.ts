@@ -32,7 +32,10 @@ export interface Figure {
   readonly name: string;
   /** The target. */
   readonly bar: string;
-  /** With a peer: `5.33 s; kubectl 9.11 s`, both in one unit. The page shows the peer in a column of its own. */
+  /**
+   * The result. If a peer was measured too, use the form `5.33 s; kubectl 9.11 s`, with the same unit for both. The page
+   * then shows the peer in a separate column.
+   */
   readonly measured: string;
   readonly isMet: boolean;
   /** Whether RESULTS.md omits this figure. */
@@ -50,7 +53,7 @@ export interface Section {
   readonly part: PartName;
   /** Parts with the same title share a section of the page. */
   readonly title: string;
-  /** How it was measured, in a sentence or two. */
+  /** How the part was measured, in a sentence or two. */
   readonly method: string;
   /** A table that compares Keelson with its peers. */
   readonly comparison?: Omit<Table, "title">;

@@ -1,4 +1,4 @@
-// The SR-IOV operator on a control plane: Keelson as a process, and its requests from the audit log.
+// Runs Keelson as the SR-IOV operator on a control plane, and reads its requests from the audit log.
 import { type ChildProcess, spawn } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -27,7 +27,8 @@ export class SriovBenchFixture {
   async prepare(): Promise<void> {
     const folder = join(repositoryRoot, "deploy/crds");
     const own = readdirSync(folder).map((file) => readFileSync(join(folder, file), "utf8"));
-    // A cluster with secondary networks has this CRD. Without it, the operator would keep retrying.
+    // Add the NetworkAttachmentDefinition CRD, as in a cluster with secondary networks. Without it, the operator would keep
+    // retrying.
     const input = [...own, JSON.stringify(definitionOf(NETWORK_ATTACHMENT))].join("\n---\n");
     await this.#plane.kubectl("apply", "-f", "-", { input });
     await this.#plane.kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=30s");
@@ -86,7 +87,7 @@ export class SriovBenchFixture {
   }
 }
 
-/** When the API server received the request, in fractional milliseconds since the epoch. */
+/** The time at which the API server received the request, in fractional milliseconds since the epoch. */
 export function at({ receivedAt }: AuditedRequest): number {
   return Date.parse(receivedAt) + Number(receivedAt.slice(23, 26) || 0) / 1000;
 }

@@ -14,11 +14,11 @@ const PROBE =
 
 export interface Charts {
   readonly helm: string;
-  /** Helm behind a script that counts its runs. */
+  /** The path of a wrapper script for Helm that records each run. */
   readonly countedHelm: string;
   /** Paths by release name, in an order in which Helm can install them. */
   readonly charts: ReadonlyMap<string, string>;
-  /** The smallest and the largest chart. Each has a ConfigMap `probe-NAME` with its value `benchProbe`. */
+  /** The names of the smallest and the largest chart. Each renders its value `benchProbe` into a ConfigMap `probe-NAME`. */
   readonly probed: readonly string[];
   /** The add-on directory that contains the charts as packages. */
   readonly directory: string;
@@ -74,7 +74,7 @@ export function packageCharts(folders: Found): Found {
   });
 }
 
-/** Writes the descriptor of a chart. */
+/** Writes a chart's keelson.yaml, which contains its values. */
 export function writeValues({ directory, charts, probed }: Charts, name: string, benchProbe: number): void {
   const spec = {
     chart: basename(charts.get(name) ?? ""),
@@ -91,7 +91,7 @@ export function applyCharts(fixture: Access, { directory, helm }: Charts, ...fla
   return { ...apply, args: [...apply.args, "--helm", helm, ...flags] };
 }
 
-/** `helm upgrade --install` with the same values. */
+/** The `helm upgrade --install` command for one chart, with the values that {@link writeValues} gives to Keelson. */
 export function helmUpgrade(
   fixture: Access,
   { helm, charts, probed }: Charts,
@@ -115,7 +115,7 @@ export function helmUpgrade(
   };
 }
 
-/** The commands that Keelson has run Helm with since the last call. */
+/** The Helm commands that Keelson has run since the last call. */
 export function takeHelmRuns({ countedHelm }: Charts): readonly string[] {
   const runs = readFileSync(`${countedHelm}.runs`, "utf8").split("\n").slice(0, -1);
   writeFileSync(`${countedHelm}.runs`, "");

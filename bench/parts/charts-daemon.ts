@@ -51,7 +51,7 @@ export async function measureChartsDaemon(settings: Settings): Promise<readonly 
   ];
 }
 
-/** The same objects as labelled files. */
+/** Renders the charts into plain, labelled manifest files. */
 function writePlain({ helm, charts, directory, settings }: Charts): string {
   const plain = join(settings.workspace, "charts-plain");
   mkdirSync(plain);

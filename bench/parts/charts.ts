@@ -8,14 +8,14 @@ import type { Section } from "../results.ts";
 import { type PassCost, runPass } from "../run-pass.ts";
 import { type Charts, describeCharts, helmUpgrade, takeHelmRuns, writeCharts, writeValues } from "./chart-load.ts";
 
-/** Keelson's default. */
+/** Keelson's default settle time. */
 const SETTLE_SECONDS = 0.25;
 
 /** The measurements of one contender. */
 interface Times {
   readonly first: PassCost;
   readonly unchanged: PassCost;
-  /** Seconds for an edit of the values, for each probed chart. */
+  /** The seconds needed to apply an edit of the values, for each probed chart. */
   readonly edits: readonly number[];
 }
 

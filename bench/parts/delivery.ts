@@ -23,7 +23,7 @@ const FLEET = 10_000;
 /** A request that the daemon has sent to the registry. */
 interface Asked {
   readonly method: string | undefined;
-  /** On `performance.now()`'s clock. */
+  /** The time of the request, from `performance.now()`. */
   readonly at: number;
   digest?: unknown;
   bytes: number;

@@ -5,8 +5,9 @@ import type { Session } from "./session.ts";
 const ELSE = "someone else's";
 
 /**
- * The baseline: a bare watch that responds to an edit with an immediate apply. Returns the milliseconds from the edit's
- * response until the object is seen restored. Use it on ConfigMaps whose edits the daemon ignores.
+ * Measures the baseline for drift repair: a plain watch that reverts an edit with an immediate apply. Returns the
+ * milliseconds from the edit's response until the watch reports the restored object. Use it only on ConfigMaps whose edits
+ * the daemon ignores.
  */
 export async function measureFloor({ fixture, view }: Session, object: LoadObject): Promise<number | undefined> {
   const desired = settingOf(object);

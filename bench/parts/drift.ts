@@ -9,7 +9,7 @@ import type { Session } from "./session.ts";
 
 interface Repair {
   readonly edit: DriftEdit;
-  /** From the edit's response until the object is seen restored; `undefined` if that took more than 10 s. */
+  /** The time from the edit's response until the watch reports the restored object; `undefined` if it exceeds 10 s. */
   readonly milliseconds: number | undefined;
 }
 
@@ -19,7 +19,7 @@ export interface DriftSample {
   /** The baseline in milliseconds, from {@link measureFloor}. It is measured between the repairs. */
   readonly floor: readonly number[];
   readonly requests: RequestCounts;
-  /** Edited objects for which the daemon's number of writes was not exactly one. */
+  /** Edited objects that the daemon did not write exactly once. */
   readonly notOnce: readonly string[];
 }
 
@@ -60,7 +60,7 @@ async function measureRepair({ fixture, view }: Session, edit: DriftEdit): Promi
   const restored = view.untilRestored(edit);
   const { answeredAt } = await fixture.client.send(edit.request);
   const seenAt = await restored;
-  // The repair may be seen before the edit's own response.
+  // Clamp the time to zero, because the watch may report the repair before the edit's response arrives.
   return { edit, milliseconds: seenAt === undefined ? undefined : Math.max(0, seenAt - answeredAt) };
 }
 

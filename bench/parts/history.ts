@@ -1,4 +1,4 @@
-// "history": what revisions and journal add to the first convergence.
+// "history": the extra cost of revisions and the journal during the first convergence.
 import { join } from "node:path";
 import { withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";

@@ -11,7 +11,7 @@ import { median } from "../statistics.ts";
 
 interface MemorySample {
   readonly size: number;
-  /** MB, sampled twice a second once everything is applied and idle. */
+  /** Resident memory in MB, sampled twice a second once everything is applied and the daemon is idle. */
   readonly resident: readonly number[];
   readonly peakMegabytes: number;
   readonly cpuSeconds: number;
@@ -20,8 +20,8 @@ interface MemorySample {
 
 const TARGETS_MEGABYTES: Readonly<Record<number, number>> = { 500: 65, 5000: 85, 20000: 150, 50000: 250 };
 /**
- * Memory counts as flat if it grows by at most this much between the first and the last third of the samples. One garbage
- * collection can make this difference.
+ * Memory counts as flat if it grows by at most this much between the first and the last third of the samples. A single
+ * garbage collection can change memory use by this much.
  */
 const FLAT_MEGABYTES = 5;
 

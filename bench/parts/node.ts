@@ -7,14 +7,14 @@ import type { Settings } from "../options.ts";
 import type { Section } from "../results.ts";
 
 const NODES = ["node-1", "node-2"] as const;
-/** kube-addon-manager runs once a minute. */
+/** A long timeout, because kube-addon-manager runs only once a minute. */
 const PATIENT = { timeoutMs: 180_000, intervalMs: 50 } as const;
 
 /** An add-on manager on a node. */
 interface Keeper {
   readonly name: string;
   readonly start: string;
-  /** A command that succeeds once it is ready; "" if it has no readiness check. */
+  /** A command that succeeds once the manager is ready; "" if the manager has no readiness check. */
   readonly isReady: string;
   /** A command that kills the manager. The `start` command must arrange for its restart. */
   readonly kill: string;

@@ -30,7 +30,8 @@ type Samples = Readonly<Record<"with" | "without", Sample[]>>;
 export function measureOverrides(settings: Settings): Promise<readonly Section[]> {
   const load = writeLoad(join(settings.workspace, "overridden"), settings.mainSize);
   const overrides = writeOverrides(join(settings.workspace, "overrides"), load);
-  // Use one control plane for all samples, because two new ones differ by more than the 5 % that is being measured.
+  // Use one control plane for all samples. Results on two control planes differ by more than the 5 % that this part must
+  // detect.
   return withFixture(async (fixture) => {
     const session = { fixture, load, settings, overrides, view: await LiveView.open(fixture.client) };
     // Measure idle cost first, because that also warms up the API server.
@@ -96,7 +97,7 @@ async function converge({ fixture, load, view, overrides }: OverridesSession, is
   }
 }
 
-/** @throws BenchError unless this many Deployments have the image of {@link writeOverrides}. */
+/** @throws BenchError unless exactly `expected` Deployments have the image that {@link writeOverrides} sets. */
 export async function requireOverridden({ client }: Fixture, expected: number): Promise<void> {
   const { body } = await client.send({ method: "GET", path: collections.Deployment });
   const found = body.split(`"image":"${IMAGE}"`).length - 1;

@@ -18,7 +18,7 @@ export interface Outcome {
   failure: string | undefined;
 }
 
-/** The absolute targets do not apply to larger workloads. */
+/** The absolute targets for an unchanged pass apply only to workloads of at most this many objects. */
 const MAIN_SIZE = 500;
 
 export function applySection(outcomes: readonly Outcome[], size: number): Section {

@@ -9,12 +9,15 @@ import { type RunningSubject, startOriginal } from "../original-loop.ts";
 import type { Section } from "../results.ts";
 import { median, spread } from "../statistics.ts";
 
-/** The number of instances of each program. Each fault hits all instances at once, and so gives this many samples. */
+/** The number of instances of each program. Each fault hits all instances at once, so each instance gives one sample. */
 const EACH = 5;
 const MINUTE_S = 60;
 /** How long a fault lasts after Keelson first encounters it. */
 const LASTS_MS = 5_000;
-/** kube-addon-manager runs each minute. A program that has not recovered after two passes never will. */
+/**
+ * The timeout for recovery: more than two of kube-addon-manager's passes, which run once a minute. A program that has not
+ * recovered by then never will.
+ */
 const GIVE_UP_MS = 150_000;
 /** Unsets the short timings that the test fixture uses, so that Keelson runs with its defaults. */
 const DEFAULTS = {
@@ -40,7 +43,7 @@ export async function measureRecovery({ progress, disruptions }: Settings): Prom
   try {
     for (let number = 0; number < EACH; number += 1) {
       keelson.push(await startAddons(plane, admin, DEFAULTS));
-      // Staggered, so that a fault ends at a different point in each instance's minute.
+      // Stagger the starts, so that a fault ends at a different point in each instance's one-minute cycle.
       original.push(await startOriginal(plane, admin, (number * MINUTE_S) / EACH));
     }
     const subjects = [...keelson, ...original];

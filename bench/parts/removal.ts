@@ -12,7 +12,10 @@ import { type Ratio, reportRatios } from "../ratios.ts";
 import type { Section } from "../results.ts";
 
 const ADDONS = 20;
-/** The objects of one file stay, because pruning after the directory became empty would need a confirmation. */
+/**
+ * The number of objects (one file) that are not removed. Pruning after the directory became empty would need a
+ * confirmation.
+ */
 const STAYING = 5;
 
 type Sample = Readonly<Record<"wallSeconds" | "cpuSeconds" | "requests", number>>;

@@ -17,17 +17,17 @@ interface ServingSample {
   readonly isServing: boolean;
   readonly residentMegabytes: number;
   readonly cpuSeconds: number;
-  /** Without watch renewals and self-checks. */
+  /** The number of API requests, excluding watch renewals and dry runs. */
   readonly requests: number;
   /** Milliseconds of each scrape; empty if HTTP is disabled. */
   readonly scrapes: readonly number[];
 }
 
 const TARGET_MEGABYTES = 8;
-/** A scrape interval that busy sites use. Prometheus' default is a minute. */
+/** A short scrape interval, as used in busy installations. Prometheus' default is a minute. */
 const SCRAPE_EVERY_MS = 5_000;
 const SETTLE_MS = 10_000;
-/** The two configurations alternate, so that a machine that becomes busy slows both. */
+/** The number of runs with HTTP and without. The runs alternate, so that other load on the machine slows both equally. */
 const TURNS = 3;
 
 export async function measureServing(settings: Settings): Promise<readonly Section[]> {
@@ -43,7 +43,8 @@ export async function measureServing(settings: Settings): Promise<readonly Secti
           const daemon = await Daemon.start({ fixture, directory: load.directory, isServing });
           try {
             await view.untilCount(size);
-            // A daemon without HTTP cannot report readiness, so both get the same time to settle.
+            // Give the daemon a fixed time to settle in both configurations, because without HTTP it cannot report
+            // readiness.
             if (isServing) await daemon.untilReady();
             await pause(SETTLE_MS);
             await untilQuiet(fixture);
@@ -79,7 +80,7 @@ async function leaveAlone(daemon: Daemon, isServing: boolean, forMs: number): Pr
   return { isServing, residentMegabytes: median(resident.slice(-5)), cpuSeconds, scrapes };
 }
 
-/** Milliseconds to the last byte. */
+/** Requests /metrics, and returns the milliseconds until the response is complete. */
 function scrape(port: number): Promise<number> {
   const startedAt = performance.now();
   return new Promise((resolve, reject) => {

@@ -27,7 +27,7 @@ const POOL = {
   spec: { maxUnavailable: AT_ONCE },
 };
 
-/** Nodes that all need a drain, ten at a time. */
+/** Measures the case in which all nodes request a drain, and the pool allows ten drains at a time. */
 export async function measureSriovDrain({ progress, nodes }: Settings): Promise<readonly Section[]> {
   progress(`drains of ${nodes} nodes`);
   // Disable the controller manager: there are no kubelets, so it would mark the nodes as unreachable.
@@ -48,7 +48,7 @@ interface Outcome {
   readonly single: readonly number[];
   /** The operator's requests while the first ten nodes stay drained and all others wait. */
   readonly waiting: readonly string[];
-  /** Until all nodes are drained and uncordoned, ten at a time. */
+  /** The time until all nodes have been drained and uncordoned, ten at a time. */
   readonly seconds: number;
   readonly cpuSeconds: number;
   readonly requests: number;
@@ -150,7 +150,7 @@ class DrainBench {
     }
   }
 
-  /** The benchmark's own watch on the operator's responses. */
+  /** Watches the current-state annotation of the node states, in which the operator responds to drain requests. */
   async #follow(): Promise<void> {
     const client = await clientOf(this.#plane, "admin");
     const states = new Reflector({

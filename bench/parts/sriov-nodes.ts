@@ -1,4 +1,4 @@
-// "sriov-nodes": the cost of policies on many nodes. Times are when the API server received the requests, from its
+// "sriov-nodes": the cost of policies on many nodes. Times are computed from the request timestamps in the API server's
 // audit log. The nodes are only API objects, without config daemons.
 import type { ChildProcess } from "node:child_process";
 import { type ControlPlane, startControlPlane } from "../../test/control-plane/control-plane.ts";
@@ -20,7 +20,7 @@ const WORKER = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": 
 interface Edits {
   /** Median time from an edit until the last affected node state is written. */
   readonly ms: number;
-  /** Per edit. */
+  /** The operator's CPU time per edit. */
   readonly cpuMs: number;
   readonly requests: number;
 }
@@ -131,7 +131,7 @@ class NodesBench {
       );
       times.push(Math.max(...reportedText.map(at)) - (await this.#fixture.lastOf("patch", path)));
     }
-    // The watch events of the last writes cause one more pass.
+    // Wait, so that the extra pass that the watch events of the last writes trigger is counted too.
     await pause(500);
     return {
       ms: quantile(times, 0.5),

@@ -1,5 +1,5 @@
-// "sriov": the cost of one SriovOperatorConfig, from its creation to a restart. Times are when the API server received
-// the requests, from its audit log. Only memory is read from the process.
+// "sriov": the cost of one SriovOperatorConfig, from its creation to a restart. Times are computed from the request
+// timestamps in the API server's audit log. Only memory is read from the process.
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { render } from "../../src/controllers/sriov/config/samples.case.ts";
@@ -21,7 +21,10 @@ import { quantile } from "../statistics.ts";
 const CONFIG = pathTo("Config", "default", NAMESPACE);
 const WRITES = ["create", "update", "patch", "delete"];
 const ROUNDS = 5;
-/** A fifth deletion counts as a conflict with another controller: the config is then not Ready for ten minutes. */
+/**
+ * Limited to four: a fifth deletion would count as a conflict with another controller, and the config would not be Ready
+ * for ten minutes.
+ */
 const DELETIONS = 4;
 const RENDERS = 50;
 
@@ -200,7 +203,7 @@ class SriovBench {
     return child;
   }
 
-  /** Renders all folders, after an equal number of warm-up rounds. */
+  /** Measures the time to render all template folders. The first half of the rounds is a warm-up. */
   #measureRender(): void {
     const templates = new TemplateFolder(join(repositoryRoot, "templates/sriov"));
     const times = Array.from({ length: 2 * RENDERS }, () => {
