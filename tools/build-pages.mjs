@@ -4,7 +4,7 @@ import { join, relative } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build } from "vite";
 
-/** The limit for the compressed size of all files, which a browser fetches for the first page. */
+/** The maximum compressed size of all files together. A browser fetches all of them for the first page. */
 const MAX_PACKED_BYTES = 60 * 1024;
 /** Markup that loads from another origin or violates the content security policy. */
 const FORBIDDEN = [

@@ -25,7 +25,7 @@ for (const file of waiting) {
     process.stderr.write(ts.formatDiagnostics(diagnostics, { ...ts.sys, getCanonicalFileName: (name) => name }));
     process.exitCode = 1;
   }
-  // Consumers of the package resolve modules by their JavaScript extensions.
+  // Rewrite `.ts` imports to `.js`, because consumers of the package resolve modules by their JavaScript extensions.
   const text = outputText.replaceAll(/(from |import\()"(\.[^"]*)\.ts"/g, (_, keyword, path) => {
     const imported = resolve(dirname(file), `${path}.ts`);
     if (!seen.has(imported)) {

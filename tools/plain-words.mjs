@@ -26,7 +26,7 @@ const WORDS = [
   ['left the directory(?!")', "was removed from the source"],
   ["troubles", "problems, errors or disruptions"],
   ["(?:is|are|was|were) told(?! to)", "reported or notified"],
-  // Examples use it as the name of a field manager, in quotes.
+  // Allow the word before a closing quote, because examples use it as the name of a field manager.
   ['somebody(?!")', "the actor: a user, another client, another field manager"],
 ];
 
@@ -58,7 +58,7 @@ function findingsIn(path) {
   const text = readFileSync(join(root, path), "utf8");
   return RULES.flatMap(({ pattern, term }) =>
     [...text.matchAll(pattern)]
-      // A match in capitals is the name of a constant.
+      // Ignore a match in capitals, which is the name of a constant.
       .filter(([found]) => found !== found.toUpperCase())
       .map(({ 0: found, index }) => {
         const line = text.slice(0, index).split("\n").length;

@@ -76,7 +76,8 @@ async function importTypeScript(path) {
     format: "esm",
     platform: "node",
     write: false,
-    // The bundle is a data URL, so give it the source's URL, from which its modules find the checkout.
+    // Set `import.meta.url` to the source file's URL, because the modules use it to find the checkout. It would otherwise
+    // be the bundle's data URL.
     define: { "import.meta.url": JSON.stringify(pathToFileURL(path)) },
   });
   return import(`data:text/javascript;base64,${Buffer.from(outputFiles[0].contents).toString("base64")}`);

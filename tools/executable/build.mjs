@@ -59,7 +59,7 @@ async function makeBlob(work) {
     main: "executable.cjs",
     output: join(work, "blob"),
     disableExperimentalSEAWarning: true,
-    // As in the images: the daemon must stay small.
+    // Use a small young generation, as the images do, to keep the daemon's memory use low.
     execArgv: ["--max-semi-space-size=1"],
     assets: {
       "index.json": join(work, "index.json"),

@@ -10,7 +10,7 @@ const NOTE = 4;
 const PHDR = 6;
 const READ = 4;
 const HEADER_BYTES = 56;
-/** Kernels for arm64 may have pages of 64 KiB. */
+/** The alignment of the new segment: 64 KiB, because arm64 kernels may use pages of that size. */
 const PAGE = 0x10000;
 
 const roundUp = (value, unit) => Math.ceil(value / unit) * unit;

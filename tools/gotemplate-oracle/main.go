@@ -52,7 +52,8 @@ func main() {
 		if err := encoder.Encode(answer(req)); err != nil {
 			log.Fatal(err)
 		}
-		// Flush each response, so that a template that crashes Go is the one after the last response.
+		// Flush after each response. If a template crashes this program, the caller can then tell which: the first without a
+		// response.
 		if err := output.Flush(); err != nil {
 			log.Fatal(err)
 		}
@@ -141,7 +142,7 @@ func decode(raw json.RawMessage) (any, error) {
 	return typed(data)
 }
 
-// typed gives numbers their Go types, and lists exactly the capacity that they need.
+// typed converts JSON numbers to int or float64, and gives each list a capacity equal to its length.
 func typed(value any) (any, error) {
 	switch value := value.(type) {
 	case json.Number:

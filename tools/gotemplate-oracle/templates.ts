@@ -50,7 +50,7 @@ export const ODDITIES: readonly string[] = lines("oddities.txt");
 /** Calls of each of sprig's functions, right and wrong. */
 export const FUNCTION_LINES: readonly string[] = lines("functions.txt");
 
-/** One template to a line, ⏎ for a line break. */
+/** Reads a file with one template per line. ⏎ stands for a line break within a template. */
 function lines(file: string): readonly string[] {
   const text = readFileSync(join(import.meta.dirname, file), "utf8");
   return text
@@ -245,7 +245,7 @@ function plainText(): Text {
   return fc.constantFrom("", " ", "\n", "text", "a: ", "  \n  ", "- ", "\u00e9", "}} { ", "\t");
 }
 
-/** Now and then a call has an argument too few or too many. */
+/** Occasionally drops the first argument or adds an extra one. */
 function withWrongCount(args: readonly string[], luck: number): readonly string[] {
   return luck === 0 ? args.slice(1) : luck === 1 ? [...args, "1"] : args;
 }
@@ -254,7 +254,7 @@ function withWrongCount(args: readonly string[], luck: number): readonly string[
 export const PRELUDE: string =
   '{{$x := 1}}{{$y := "why"}}{{define "one"}}<{{.}}{{$}}>{{end}}{{define "two"}}[{{.}}]{{end}}';
 
-/** A whole request: builtins or sprig, careful or sloppy; in one out of ten sloppy ones the text is damaged. */
+/** Generates requests with builtin or sprig functions, careful or sloppy. One in ten sloppy templates has damaged text. */
 export function requests(): fc.Arbitrary<OracleRequest> {
   return fc.oneof(
     { weight: 1, arbitrary: requestsOf({ functions: "builtin", isSloppy: false }) },

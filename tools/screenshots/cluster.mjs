@@ -152,7 +152,7 @@ class Cluster {
     const ready = JSON.stringify({ status: { conditions: [{ type: "Ready", status: "True" }] } });
     await this.#ask("POST", "/api/v1/nodes", JSON.stringify({ metadata: { name: "worker-1" } }));
     await this.#ask("PATCH", "/api/v1/nodes/worker-1/status", ready, "application/merge-patch+json");
-    // A version counts as healthy after it has been ready for a while.
+    // Wait before upgrading, because a version counts as healthy only after it has been ready for a while.
     await pause(5000);
     this.#writeAll(UPGRADED);
     await until(has("rollback"));

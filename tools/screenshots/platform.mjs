@@ -48,7 +48,7 @@ const MIGRATION = json({
     },
   },
 });
-/** A bare Pod never becomes ready in a sandbox. */
+/** A Pod that makes an upgrade fail: in a sandbox, a bare Pod never becomes ready. */
 const CANARY = json({ apiVersion: "v1", kind: "Pod", metadata: { name: "canary" }, spec: podSpec("canary", "1") });
 
 const keycloak = (version) =>

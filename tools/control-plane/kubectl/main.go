@@ -7,7 +7,7 @@ import (
 	"k8s.io/component-base/cli"
 	"k8s.io/kubectl/pkg/cmd"
 
-	// Credential plugins of kubeconfig files that name an auth provider.
+	// Register the auth provider plugins that a kubeconfig may name.
 	_ "k8s.io/client-go/plugin/pkg/client/auth"
 )
 
