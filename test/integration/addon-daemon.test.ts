@@ -226,7 +226,7 @@ describeWithApiServer(
         const own = await first.statusConfigMap();
         return decodeState(own?.data?.state)?.isSearched === true && own;
       });
-      // The Events of the two creates are written after a delay.
+      // Flush the Events of the two creates now. They are written after a delay, and would be counted as writes below.
       await first.recorder.flush();
       const before = (await requests()).length;
       const writes = async () =>
@@ -453,7 +453,8 @@ describeWithApiServer(
 
       elector.set({ kind: "leading", holder: "us", term: "1" });
       await eventually("the leader applies the file", () => admin.get(pathOf(configMap("lead-a"))));
-      // The leader watches the status ConfigMap for challenges, and searches other kinds once for leftovers.
+      // Check only ConfigMap lists, other than those of the status ConfigMap. The leader is expected to watch the status
+      // ConfigMap for challenges, and to search other kinds once for leftovers.
       const lists = (await requests())
         .slice(before)
         .filter(({ verb, uri }) => (verb === "list" || verb === "watch") && uri.includes("/configmaps"))

@@ -167,7 +167,7 @@ describeWithApiServer(
       await admin.delete("/api/v1/namespaces/keelson-system/configmaps/keelson-status-searched");
       directory.replace(reconciled(configMap("searched")));
       const lists = async (since: number): Promise<readonly string[]> =>
-        // Without WatchList, the watch of one of Keelson's own ConfigMaps starts with a list by name.
+        // Ignore lists by name: without WatchList, each watch of one of Keelson's own ConfigMaps starts with such a list.
         (await requests())
           .slice(since)
           .flatMap(({ verb, resource, name }) => (verb === "list" && name === "" ? [resource] : []));

@@ -37,7 +37,10 @@ describeWithApiServer(
 
     const isThere = async (of: KubeObject): Promise<boolean> => (await admin.get(pathOf(of))) !== undefined;
     const gone = (of: KubeObject) => eventually(`${of.metadata.name} is gone`, async () => !(await isThere(of)));
-    /** Expects that this rule holds or keeps the object, and that it still exists after another pass. */
+    /**
+     * Expects that the prune rule `filter` keeps the object from being deleted, and that it still exists after another
+     * pass.
+     */
     async function stays(daemon: TestEngine, of: KubeObject, filter: string | undefined): Promise<void> {
       const name = of.metadata.name ?? "";
       await eventually(`${name} is kept by ${filter}`, () => {

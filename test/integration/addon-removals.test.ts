@@ -156,7 +156,7 @@ describeWithApiServer("an object that is missing from the directory", (plane) =>
     const dns = map("away-a");
     const directory = mkdtempSync(join(tmpdir(), "keelson-away-"));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-    // No notification is ever sent, so only a scan sees the files.
+    // Disable file notifications, so that the daemon sees file changes only when it scans the directory.
     const fileSystem = { ...nodeFileSystem, watch: () => ({ close: () => {} }) };
     const source = new DirectorySource({ root: directory, settleMs: 50, fileSystem });
     const daemon = await start("away", {

@@ -190,8 +190,8 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     const init = job("init", "").replace(/, annotations: .*/, "}");
     const chart = await install("cleanup", VALUE + init + job("cleanup", "post-install,post-upgrade"));
     /**
-     * Acts as a post hook that deletes the Job `init`, as in Consul's chart. With foreground propagation, the Job is first
-     * seen as terminating.
+     * Acts as a post hook that deletes the Job `init`, as in Consul's chart. With foreground propagation, Keelson sees the
+     * Job terminating before it is gone.
      */
     const cleanUp = async (before: string | undefined, propagation: string): Promise<string> => {
       const hook = await chart.hook("cleanup", before);

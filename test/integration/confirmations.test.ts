@@ -93,7 +93,10 @@ function objectsOf(random: Random): readonly LiveRecord[] {
   return [...namespaces, ...others];
 }
 
-/** Confirms a digest that a user could see, and compares the deletions with the listing. `confirmed` collects the named uids. */
+/**
+ * Confirms a random digest from the listing of held objects, and checks that the deletions match that listing. Adds the
+ * uids of the objects that the listing names to `confirmed`.
+ */
 function confirmOne(cluster: Removed, random: Random, confirmed: Set<string>): void {
   const whole = cluster.held;
   const addon = random.chance(0.7) ? random.pick(whole.addons ?? [])?.addon : undefined;

@@ -13,7 +13,7 @@ import {
   startEngine,
 } from "./addon-fixture/index.ts";
 
-// When Keelson recreates an object that another client deletes, and what it reports.
+// Tests the conditions under which Keelson recreates an object that another client deletes, and what Keelson reports.
 
 describeWithControlPlane("deletions by others", (plane) => {
   let admin: Admin;

@@ -17,7 +17,7 @@ import { TEST_SEED } from "../seed.ts";
 
 const COUNT = Number(process.env.KEELSON_REGISTRIES || 200);
 const AT_ONCE = 10;
-/** By repository: the key and the command that sign it. */
+/** For each repository, the key name and the command used to sign its artifact. */
 const SIGNERS = {
   "team/bundle": ["ours", "cosign", "sign"],
   "team/simple": ["ours", "cosign2", "sign"],
@@ -101,7 +101,7 @@ describe.skipIf(!hasPrograms("crane", "flux", "cosign", "cosign2"))("beside cran
     };
     await Promise.all(Array.from({ length: AT_ONCE }, work));
 
-    // With fewer successful reads, the comparison would prove little.
+    // Require that enough reads succeeded. Otherwise the comparison would prove little.
     expect(read).toBeGreaterThan(COUNT / 4);
   });
 });

@@ -136,7 +136,7 @@ describe.skipIf(!hasPrograms("crane", "flux", "oras", "cosign", "cosign2"))("art
     await station.sign(signed, "ours");
     expect(filesOf(await verified(image, "ours"))).toEqual(Object.keys(FILES));
     expect(await cosignAccepts("cosign", image, "ours")).toBe(true);
-    // Without the referrers API, cosign would have pushed an index under an extra tag.
+    // Check that the referrers API was used. Without it, cosign would have pushed an index under an extra tag.
     expect(await station.run("crane", ["ls", `${host}/addons`])).toBe("v1\n");
   });
 

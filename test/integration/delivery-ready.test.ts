@@ -74,8 +74,8 @@ describe.skipIf(found.kind !== "ready")("keelson.dev/ready-when", () => {
   });
 
   it.each(RULES)("judges %s as kubectl wait does", async (rule) => {
-    // Test JSONPath rules on an up-to-date status, because for those kubectl ignores observedGeneration and Keelson does
-    // not.
+    // Test JSONPath rules on an up-to-date status. For JSONPath rules, kubectl ignores observedGeneration, but Keelson
+    // checks it.
     const [name, status] = rule.startsWith("condition") ? ["old", STATUS] : ["current", CURRENT];
 
     const isMet = await kubectl("wait", `knob/${name}`, `--for=${rule}`, "--timeout=0");

@@ -29,7 +29,7 @@ function objectsOf(text: string): readonly ManifestObject[] {
   return objects;
 }
 
-/** Keyed by kind, namespace and name, so that the order of documents does not matter. */
+/** Parses the objects into a map by kind, namespace and name, so that the order of documents does not matter. */
 function byIdentity(text: string): ReadonlyMap<string, unknown> {
   return new Map(
     objectsOf(text).map(({ kind, namespace, name, body }) => [`${kind} ${namespace} ${name}`, parseJson(body)]),
@@ -102,7 +102,8 @@ describe("deploy", () => {
     );
 
     expect(images).toHaveLength(10);
-    // The exception is Keelson's own image, which also runs the webhook. It comes from a release's archive.
+    // All images come from ghcr.io or quay.io, except Keelson's own, which also runs the webhook. That image is loaded from
+    // a release archive.
     expect(images.filter((image) => !/^(?:ghcr|quay)\.io\//.test(image))).toEqual([`localhost/keelson:v${version}`]);
   });
 

@@ -76,7 +76,7 @@ describeWithControlPlane(
       await daemon.declare(a);
       await daemon.converged();
       let decisions = 0;
-      // The engine calls this function once per decision, so it can count the decisions.
+      // Count the engine's decisions in the pause callback, which the engine calls once per decision.
       daemon.engine.setPauses(() => {
         decisions += 1;
         return undefined;
@@ -176,7 +176,8 @@ describeWithControlPlane(
       await daemon.engine.whenIdle();
       await daemon.converged();
 
-      // If a watch reports the object while it is not desired, the engine checks it with an apply that changes nothing.
+      // Ignore `unchanged`: if a watch reported the object while it was not declared, the engine verifies it with a no-op
+      // apply.
       expect(daemon.outcomesOf("z-a").filter((outcome) => outcome !== "unchanged")).toEqual(["created"]);
       expect((await admin.find(pathOf(a))).metadata.uid).toBe(uid);
     });

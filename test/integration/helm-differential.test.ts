@@ -61,7 +61,8 @@ describeWithApiServer("a chart beside Helm", (plane) => {
       ]);
       if (at + 1 === scenario.helmSteps && values.fail === "") await subject.byKeelson(values);
       subject.touch();
-      // Keelson prunes only after the post hooks succeed. If one fails, compare only the objects that Helm still has.
+      // If a post hook fails, compare only the objects that Helm still has, because Keelson prunes only after the post
+      // hooks succeed.
       await agree(JSON.stringify(values), (_, isInHelm) => isInHelm || !values.fail.startsWith("post-"));
       const heir = HEIRS[seed % HEIRS.length];
       if (heir !== undefined && at === scenario.unmanagedAfter) await handBack(values, heir);

@@ -202,8 +202,8 @@ describeWithControlPlane(
         );
 
         const after = story().slice(before);
-        // After an outage, etcd may have been restored, so the relist also reports unchanged objects. Depending on its
-        // timing, it may report the old values of the objects that this test then changes.
+        // Ignore the events of the relist. After an outage it also reports unchanged objects, because etcd may have been
+        // restored. Depending on timing, it may report the old values of the objects that this test changes.
         const relisted = ["synced", "upsert same=1", "upsert changed=1", "upsert gone=1"];
         expect(after.filter((event) => !relisted.includes(event)).sort()).toEqual([
           "delete gone=1",
@@ -356,7 +356,7 @@ spec: {group: dead.example, version: v1, groupPriorityMinimum: 100, versionPrior
             `${group === "" ? "" : `${group}/`}${version} ${namespaced} ${name}`,
         );
 
-        // kubectl shows preferred versions only.
+        // Our list may have more entries, because kubectl shows only preferred versions.
         expect(ours).toEqual(expect.arrayContaining(theirs));
         expect(theirs.length).toBeGreaterThan(50);
       });

@@ -19,7 +19,7 @@ import {
 } from "./addon-fixture/index.ts";
 
 const revisions = { namespace: "keelson-system", limit: 20 };
-/** Keeps a directory from being empty. */
+/** A file that keeps the directory from becoming empty. */
 const filler = (set: string) => ({ "z.yaml": file(reconciled(configMap(`${set}-z`))) });
 const account = (name: string) => object("v1", "ServiceAccount", name);
 
@@ -92,7 +92,7 @@ describeWithControlPlane("packages of release manifests", (plane) => {
 
     await admin.delete(pathOf(definition));
     await gone(definition);
-    // Wait until the daemon reopens the watch of the deleted kind, which fails.
+    // Give the daemon time to try, and fail, to reopen its watch on the deleted kind.
     await pause(3_000);
     for (const [name, text] of Object.entries(files)) daemon.write(name, text);
 

@@ -21,7 +21,7 @@ import {
 } from "./addon-fixture/index.ts";
 
 const revisions = { namespace: "keelson-system", limit: 20 };
-/** Keeps a directory from being empty. */
+/** A file that keeps the directory from becoming empty. */
 const filler = (set: string) => ({ "z.yaml": file(reconciled(configMap(`${set}-z`))) });
 const account = (name: string) => object("v1", "ServiceAccount", name);
 

@@ -36,7 +36,7 @@ const chance = (draw: Draw, percent: number): boolean => draw(fc.integer, { min:
 const many = <T>(draw: Draw, max: number, make: (index: number) => T): T[] =>
   Array.from({ length: draw(fc.integer, { min: 1, max }) }, (_, index) => make(index));
 
-/** Scalars that YAML gives a special type, and near misses. */
+/** Scalars that YAML gives a special type, and strings that only look like such scalars. */
 const PLAIN = [
   ..."yes no y n Y N on off On OFF true True TRUE false null Null NULL ~ = < <<".split(" "),
   ..."0 00 007 08 09 0644 0o644 0O7 0x1F 0X1f 0b101 0B1 0b-1 -0b11 -0x1F +1 -1 1_000 1__0 _1 0_7 0x_1 -_1".split(" "),
@@ -272,8 +272,9 @@ function readWithKubectl(texts: readonly string[]): readonly Reading[] {
 const nameOf = (index: number): string => `t${String(index).padStart(5, "0")}`;
 
 /**
- * The two cases in which Keelson is stricter on purpose. The third message belongs to the first case: an overwritten
- * duplicate key may have a value that JSON cannot represent, which kubectl never sees.
+ * Errors for texts that kubectl accepts and Keelson rejects on purpose: duplicate keys, and content after the end of a
+ * document. The JSON error also comes from duplicate keys: kubectl never sees the overwritten value, which JSON may be
+ * unable to represent.
  */
 const STRICTER = /appears twice|after the end of the document|cannot be represented in JSON/;
 

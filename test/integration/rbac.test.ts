@@ -158,7 +158,10 @@ const LATER: Readonly<Record<string, string>> = {
   "delete rolebindings": "as above",
 };
 
-/** Why the daemon does not use this permission within seconds on this API server. Undefined if it does. */
+/**
+ * Returns the reason why the daemon does not use this permission within seconds on this API server, or undefined if it does
+ * use it.
+ */
 function reasonToSkip(permission: RbacReport["rights"][number]): string | undefined {
   const { verb, resource, names, namespace: ns } = permission;
   const later = LATER[`${verb} ${resource}`];

@@ -33,7 +33,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin.close());
 
-    /** An operator with a reconciled default config. Both end with the test. */
+    /** Starts an operator, creates the default config, and waits until it is reconciled. Both last until the test ends. */
     async function started(options: { spec?: object; environment?: Record<string, string> } = {}): Promise<Operator> {
       const namespace = await createNamespace(admin);
       const operator = await startOperator(plane(), admin, { namespace, environment: options.environment ?? {} });
@@ -88,7 +88,8 @@ describeWithControlPlane(
       await operator.ready();
 
       expect(await operator.missing()).toEqual([]);
-      // Under load the status is also written during the burst. All other requests are the same in every run.
+      // Do not count status writes: under load, there are extra ones while the operands are created. All other requests are
+      // the same in every run.
       const requests = (await requestsSince(before)).filter(({ verb }) => verb !== "watch");
       const others = requests.filter(({ subresource }) => subresource !== "status");
       expect(others.length, others.map(({ verb, uri }) => `${verb} ${uri}`).join("\n")).toBeLessThanOrEqual(29);
@@ -135,7 +136,7 @@ describeWithControlPlane(
       await admin.delete(operator.path("Config", "default"));
 
       await operator.gone("Config", "default");
-      // The garbage collector learns of new kinds every 30 seconds.
+      // Allow a minute, because the garbage collector discovers new kinds only every 30 seconds.
       for (const [kind, name] of DEFAULT_OPERANDS) await operator.gone(kind, name, 60_000);
       await operator.stop();
     });

@@ -1,4 +1,5 @@
-// The confirmation gate depends on how the real API server tracks field managers.
+// Whether a change needs a confirmation depends on how the API server tracks field managers, so these tests use the real
+// one.
 import { beforeAll, expect, it, onTestFinished } from "vitest";
 import {
   CONFIG_MAPS,
@@ -39,7 +40,7 @@ describeWithControlPlane(
     ];
     beforeAll(() => installNodeCrds(plane()));
 
-    /** A converged cluster in which the upstream operator manages every field that an operator writes. */
+    /** Sets up a converged cluster in which the upstream operator is the field manager of all operator-written fields. */
     async function leftByUpstream(): Promise<void> {
       count += 1;
       name = `migrated-${count}`;

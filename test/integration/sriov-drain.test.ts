@@ -138,7 +138,8 @@ describeWithControlPlane("drains for config daemons", (plane) => {
     await first.finish();
     await second.answered("DrainComplete");
 
-    // Apart from Events, the first request must be for the first node, to end its drain. Waiting caused no request.
+    // Check that waiting caused no requests: apart from Events, the first request must be the one that ends the first
+    // node's drain.
     const paths = proxy.requests().map(({ path }) => path);
     expect(paths.find((path) => !path.includes("/events"))).toBe(first.path);
   });

@@ -33,7 +33,7 @@ describeWithControlPlane(
         environment: Object.fromEntries(variables),
       });
 
-      // As the README says.
+      // Apply the manifests as the example's README describes.
       await plane().kubectl("apply", "-f", join(repositoryRoot, "deploy/sriov/config-daemon.yaml"));
       await plane().kubectl("apply", "-f", join(FOLDER, "policy.yaml"), "-f", join(FOLDER, "config.yaml"));
       await operator.ready(20_000);

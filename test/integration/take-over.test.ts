@@ -154,7 +154,7 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
     await plane().kubectl("apply", "-f", "-", {
       input: "{apiVersion: v1, kind: Namespace, metadata: {name: keelson-system}}",
     });
-    // Make the backup fail: create its Secret in advance with another type, which is immutable.
+    // Make the backup fail: create its Secret in advance with another type. A Secret's type cannot be changed.
     await admin.create(backups, { metadata: { name: "keelson-helm-backup.midway.midway.v1" } });
 
     for (const _ of ["at first", "after a restart"]) {

@@ -49,7 +49,7 @@ export class Admin {
     this.#client.close();
   }
 
-  /** Undefined if it does not exist. */
+  /** Returns undefined if the object does not exist. */
   async get(path: string): Promise<Live | undefined> {
     try {
       return JSON.parse((await this.#client.raw("GET", path)).body);

@@ -38,7 +38,7 @@ export interface DaemonOptions {
   readonly isUnelected?: boolean;
   readonly instance?: string;
   readonly elector?: LeaderElector;
-  /** The Lease for its leader election. */
+  /** The Lease for the daemon's leader election. */
   readonly lease?: string;
   readonly kubeconfig?: string;
   /** A source to use instead of the directory. */
@@ -61,13 +61,13 @@ export interface DaemonOptions {
 /** An addon controller in this process, on a real directory and a real API server. */
 export class Daemon {
   readonly path: string;
-  /** Every line of its log. */
+  /** Every line of the daemon's log. */
   readonly log: string[] = [];
-  /** Its audit journal entries. */
+  /** The daemon's audit journal entries. */
   readonly journal: Omit<JournalEntry, "set" | "instance">[] = [];
   readonly names: SetNames;
   readonly controller: AddonController;
-  /** Settles when it has exited; rejects with its error. */
+  /** Resolves when the daemon has exited, or rejects with the daemon's error. */
   readonly ended: Promise<void>;
   readonly recorder: EventRecorder;
   readonly #stop: AbortController = new AbortController();
@@ -146,14 +146,14 @@ export class Daemon {
     return writePause(this.#client, this.names, { ...statement(), target, until: Date.now() + 600_000 });
   }
 
-  /** Waits until the status lists the named object as held for a matching reason. */
+  /** Waits until the status reports that the object's prune is held, with a reason that matches `reason`. */
   holding(name: string, reason: RegExp): Promise<StatusReport> {
     return this.statusWhere(`${name} is held: ${reason}`, ({ held }) =>
       held.objects.some((each) => each.object.name === name && reason.test(each.reason)),
     );
   }
 
-  /** Its status ConfigMap's content. */
+  /** The content of the daemon's status ConfigMap. */
   async status(): Promise<StatusReport | undefined> {
     const text = (await this.statusConfigMap())?.data?.["status.json"];
     return text === undefined ? undefined : JSON.parse(text);
@@ -190,13 +190,13 @@ export class Daemon {
     );
   }
 
-  /** Ends it as SIGKILL does: no further request reaches the API server. */
+  /** Ends the daemon as SIGKILL does: no further request reaches the API server. */
   async kill(): Promise<void> {
     this.#client.close();
     await this.stop();
   }
 
-  /** Stops it as SIGTERM does. */
+  /** Stops the daemon as SIGTERM does. */
   async stop(): Promise<void> {
     this.#stop.abort();
     await this.ended.catch(() => {});

@@ -40,7 +40,7 @@ export function service(name: string, spec: Fields = {}): KubeObject {
   });
 }
 
-/** A Deployment without replicas: nothing would run its Pods. */
+/** A Deployment with zero replicas, because nothing in the test cluster would run its Pods. */
 export function deployment(
   name: string,
   container: Fields = {},

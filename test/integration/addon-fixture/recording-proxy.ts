@@ -15,7 +15,7 @@ export class RecordingProxy {
     this.#server = createServer((incoming, outgoing) => this.#pass(incoming, outgoing));
   }
 
-  /** Its URL. */
+  /** Starts listening, and returns the proxy's URL. */
   listen(): Promise<string> {
     return new Promise((resolve) => {
       this.#server.listen(0, "127.0.0.1", () => {
@@ -49,7 +49,7 @@ export class RecordingProxy {
 
 type About = Pick<AuditedRequest, "verb" | "group" | "resource" | "subresource" | "name" | "namespace">;
 
-/** `/apis/GROUP/VERSION/[namespaces/NAMESPACE/]RESOURCE[/NAME[/SUBRESOURCE]]`. */
+/** Parses a request path of the form `/apis/GROUP/VERSION/[namespaces/NAMESPACE/]RESOURCE[/NAME[/SUBRESOURCE]]`. */
 function describeRequest(method: string, uri: string): About {
   const { pathname, searchParams } = new URL(uri, "http://server");
   const [root, ...parts] = pathname.slice(1).split("/");

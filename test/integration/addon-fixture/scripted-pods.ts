@@ -19,9 +19,9 @@ export function workloadOf(kind: string, name: string, tag: string, spec: object
  * that begins with `bad` cannot be pulled. Pods stay unbound, so they are deleted immediately.
  */
 export class ScriptedPods {
-  /** The images whose containers are in a crash loop, and when their last run began. */
+  /** The images whose containers are in a crash loop, each with the time at which the container last started. */
   readonly crashing: Map<string, Date> = new Map();
-  /** The nodes that do not report, and since when. */
+  /** The nodes that have stopped reporting their status, each with the time at which it stopped. */
   readonly lost: Map<string, Date> = new Map();
   readonly #admin: Admin;
   readonly #reported: Map<string, string> = new Map();

@@ -60,7 +60,7 @@ export class ServedDaemon {
     this.#port = Number(/:(\d+)\b(?!.*:\d)/.exec(line)?.[1]);
   }
 
-  /** Its address, for clients that do not verify the certificate. */
+  /** The daemon's `host:port`, for clients that do not verify the certificate. */
   get authority(): string {
     return `127.0.0.1:${this.#port}`;
   }
@@ -73,7 +73,7 @@ export class ServedDaemon {
 
   get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      // The certificate is self-signed, and its identity is not under test.
+      // Skip certificate verification: the certificate is self-signed, and the server's identity is not under test.
       const options = { host: "127.0.0.1", port: this.#port, path, headers, rejectUnauthorized: false, agent: false };
       const sent = request(options, (response) => {
         const parts: Buffer[] = [];

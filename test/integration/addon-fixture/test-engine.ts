@@ -92,7 +92,7 @@ export class TestEngine {
     await this.engine.whenIdle();
   }
 
-  /** Outcomes about one object, by name. */
+  /** The outcomes that the engine has reported for the named object. */
   outcomesOf(name: string): readonly string[] {
     return this.changes.filter(({ ref }) => ref.name === name).map(({ outcome }) => outcome);
   }

@@ -31,7 +31,7 @@ export function addonDescriptor(
   });
 }
 
-/** A cluster in which rollouts succeed or fail, for the suite that creates this. */
+/** A cluster in which rollouts can succeed or fail. All tests of the suite that creates it share it. */
 export class RolloutCluster {
   admin!: Admin;
   node!: SimulatedNode;

@@ -5,13 +5,13 @@ export interface Values {
   readonly step: string;
   /** Which optional objects are rendered. */
   readonly switches: Readonly<Record<string, boolean>>;
-  /** The event whose Jobs fail. */
+  /** The hook event, such as `pre-install`, whose Jobs fail in this step. */
   readonly fail: string;
   readonly text: string | null;
   readonly sub: { readonly enabled: boolean; readonly text: string | null };
 }
 
-/** A chart and what happens to it. It is removed at the end. */
+/** A chart and the steps to run on it. The release is removed after the last step. */
 export interface Scenario {
   /** The chart's files. `GROUP` is a placeholder for an API group that is unique to the release. */
   readonly files: Readonly<Record<string, string>>;
@@ -73,7 +73,7 @@ const CRD = JSON.stringify({
   },
 });
 
-/** A hook's document, and the events in which it can fail. The test ends its Jobs. */
+/** Generates a hook's manifest, and lists the events in which the hook can fail. The test decides how a hook Job ends. */
 function hookOf(random: Random, at: number): { readonly failing: readonly string[]; readonly text: string } {
   const events = [...new Set([random.pick(EVENTS), ...random.some(EVENTS, 0.25)])];
   const isJob = random.chance(0.5);

@@ -77,7 +77,7 @@ export class Release {
     if (this.#values?.fail === "pre-install") await this.#helm("uninstall", "r", "--no-hooks");
     this.#values = values;
     const folder = folderOf({ ...this.#files, "values.json": JSON.stringify(values) });
-    // Helm waits for its CRDs only with --wait.
+    // Pass --wait, because otherwise Helm does not wait for the chart's CRDs.
     const flags = ["--install", "--wait", `--values=${join(folder, "values.json")}`, ...more];
     await this.#helm("upgrade", "r", join(folder, "p/chart"), ...flags).catch((error: unknown) => {
       if (values.fail === "") throw error;
@@ -131,7 +131,7 @@ export class Release {
     await this.#waitForFiles();
   }
 
-  /** Whether Helm has a release, and whether the objects have Keelson's label. */
+  /** The tools that manage the release: `helm` if Helm has a release Secret, `keelson` if the objects have Keelson's label. */
   async managers(): Promise<readonly string[]> {
     const { metadata } = await this.#admin.find(`/api/v1/namespaces/${this.#namespace}/configmaps/marker`);
     const releases = await this.#admin.list(`/api/v1/namespaces/${this.#namespace}/secrets?labelSelector=owner=helm`);

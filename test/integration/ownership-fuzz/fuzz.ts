@@ -63,7 +63,7 @@ export interface FuzzResult {
 interface Baseline {
   readonly record: OwnedRecord;
   readonly leaves: EmptyLeaves | undefined;
-  /** Whether the untouched object passes the restart check. It does not if the server normalises a value. */
+  /** Whether the unedited object counts as in sync after a restart. False if the server normalises one of its values. */
   readonly isTextEqual: boolean;
 }
 

@@ -23,7 +23,7 @@ const FIXED: ReadonlySet<string> = new Set([
   "metadata.deletionTimestamp",
 ]);
 
-/** Containers that the edits below rely on. Their content may change, but they are never removed. */
+/** The paths of the maps and lists that the edits below rely on. Their content may change, but they are never removed. */
 const KEPT: ReadonlySet<string> = new Set([
   "metadata",
   "spec",

@@ -8,12 +8,12 @@ export interface Scenario {
   readonly name: string;
   readonly collection: string;
   readonly desired: (random: Random, name: string) => Loose;
-  /** Key names of keyed lists, by the path without indices; `[]` marks a set. Other lists are atomic. */
+  /** The key fields of each keyed list, by the list's path without indices. `[]` marks a set. Other lists are atomic. */
   readonly lists: Readonly<Record<string, readonly string[]>>;
   readonly hasScale?: boolean;
   readonly hasStatus?: boolean;
   readonly isCustom?: boolean;
-  /** Edits that the generic ones would rarely produce, such as a change of a union's member. */
+  /** Makes kind-specific edits that the generic edits would rarely produce, such as switching to another member of a union. */
   readonly special?: (random: Random, object: Loose) => void;
 }
 

@@ -1,7 +1,7 @@
 import { eventually } from "../../control-plane/eventually.ts";
 import type { Live } from "../addon-fixture/admin.ts";
 
-/** Requests by other clients, by path. */
+/** An API client that acts as any client other than the operator. It addresses objects by path. */
 export interface OtherClient {
   find(path: string): Promise<Live>;
   create(collection: string, object: unknown): Promise<unknown>;

@@ -50,14 +50,14 @@ export interface OperatorOptions {
 
 /** A SriovOperatorConfig controller in this process, on a real API server. */
 export class Operator {
-  /** Every line of its log. */
+  /** Every line of the operator's log. */
   readonly log: string[] = [];
-  /** Read at each reconcile; tests change it. */
+  /** The operator's environment variables. It reads them at each reconcile, so tests can change them. */
   readonly environment: Record<string, string>;
   readonly namespace: string;
   readonly manager: Manager;
   readonly controller: SriovOperatorConfigController;
-  /** Settles when it has exited; rejects with its error. */
+  /** Resolves when the operator has exited, or rejects with the operator's error. */
   readonly ended: Promise<void>;
   readonly recorder: EventRecorder;
   readonly #admin: Admin;
@@ -156,7 +156,7 @@ export class Operator {
       .map(({ reason, message }) => ({ reason, message }));
   }
 
-  /** Stops it as SIGTERM does. */
+  /** Stops the operator as SIGTERM does. */
   async stop(): Promise<void> {
     this.#stop.abort();
     await this.ended.catch(() => {});
@@ -171,7 +171,10 @@ export function conditionOf(config: Live, type: string): any {
   return config.status?.conditions?.find((each: any) => each.type === type);
 }
 
-/** Whether every operand of the config's generation is applied. Without kubelets their Pods never run. */
+/**
+ * Whether all operands of the config's current generation are applied. Accepts `PodsNotReady`, because without kubelets
+ * their Pods never run.
+ */
 export function isInSync(config: Live): boolean {
   const ready = conditionOf(config, "Ready");
   return (

@@ -42,7 +42,7 @@ export class SriovCluster {
     this.namespace = namespace;
   }
 
-  /** On an embedded API server that ends with the test. */
+  /** Creates a cluster on an embedded API server that stops when the test ends. */
   static async embedded(): Promise<SriovCluster> {
     const fixture = await OperatorFixture.start([DEFINITIONS, MACHINE_CONFIGS, MACHINE_CONFIG_POOLS]);
     return new SriovCluster(fixture.frame.client, "sriov").install();

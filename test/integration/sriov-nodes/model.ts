@@ -23,8 +23,8 @@ const POOL_TYPOS = [{ nodeSelector: { matchLabels: { role: "not valid" } } }, { 
 export interface Edit {
   readonly title: string;
   /**
-   * An invalid edit keeps the previously applied configuration. The cluster converges first, so that this configuration
-   * is known.
+   * Whether the edit is invalid, in which case the operator must keep the previous configuration. The test lets the cluster
+   * converge before such an edit, so that the previous configuration is known.
    */
   readonly isInvalid?: boolean;
   readonly run: (cluster: SriovCluster) => Promise<void>;
@@ -52,7 +52,10 @@ export class Model {
     this.maxUnavailable = this.pick([1, 1, 2]);
   }
 
-  /** Whether every config daemon can finish. An invalid pool allows no drain, and an invalid policy keeps a NIC's MTU. */
+  /**
+   * Whether every config daemon can finish. An invalid pool prevents that, because it allows no drain. So can an invalid
+   * policy, because the node keeps that policy's previous MTU, which the NIC may reject.
+   */
   get canSettle(): boolean {
     return this.#failing.size + this.#invalidPolicies.size === 0 && !this.#isPoolInvalid;
   }
@@ -126,7 +129,7 @@ export class Model {
 
   #editNetwork(): Edit {
     this.#serial += 1;
-    // A deleted name is not used again: its finalizer may still be waiting for an operator.
+    // Never reuse a deleted network's name: the old object may still exist until an operator removes its finalizer.
     const [name = `net${this.#serial}`] = this.vlans.keys();
     const action = this.vlans.has(name) ? this.pick(["set", "break", "delete"]) : "set";
     const title = `${action} network ${name}`;
@@ -179,7 +182,7 @@ export class Model {
   }
 }
 
-/** Deletes all node states, as recreating the config does, including any that is being drained. */
+/** Deletes all node states, including those of nodes that are being drained. Recreating the config has the same effect. */
 export async function deleteNodeStates(cluster: SriovCluster): Promise<void> {
   for (const name of WORKERS) await cluster.delete(NODE_STATES, name);
 }

@@ -57,7 +57,7 @@ export function startControllers({
   clock = systemClock,
   only,
 }: ControllersOptions): Controllers {
-  // As the CLI does: all informers listen to one signal.
+  // Remove the listener limit, as the CLI does, because all informers listen to one AbortSignal.
   setMaxListeners(0);
   const events: RecordedEvent[] = [];
   const recorder = {
@@ -140,7 +140,7 @@ export class Replica {
     this.#elector.emit(FOLLOWING);
   }
 
-  /** Ends without the writes of a graceful stop. */
+  /** Ends the replica without the writes that a graceful shutdown makes. */
   kill(): Promise<void> {
     this.follow();
     return this.controllers.stop();

@@ -19,7 +19,7 @@ const FIRST: Intent = { pfNames: ["ens1f0"], numVfs: 4, deviceType: "netdevice",
 export class Edits {
   readonly #world: World;
   #intent = FIRST;
-  /** The settings when the cluster was last configured, to which a revert returns. */
+  /** The settings with which the cluster was last fully configured. A revert returns to these settings. */
   #good = FIRST;
 
   constructor(world: World) {

@@ -41,7 +41,7 @@ const TYPES = new BuiltinTypes(DATA);
 
 /** Something that may happen next. */
 export interface Step {
-  /** Steps of one actor are slow or fast together. */
+  /** The actor that runs the step. A test can slow down all steps of one actor. */
   readonly actor: string;
   readonly run: () => void;
 }

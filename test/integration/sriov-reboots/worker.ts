@@ -34,7 +34,7 @@ export interface Incident {
 export class Worker {
   readonly name: string;
   readonly host: SimulatedHost = new SimulatedHost([...NICS, ...MELLANOX_NICS], { hasIommu: false, rdmaMode: "" });
-  /** A PodDisruptionBudget protects its Pods. */
+  /** Whether a PodDisruptionBudget protects the node's Pods. */
   isProtected = false;
   /** Whether the node stays down after a reboot. */
   staysDown = false;
@@ -47,13 +47,13 @@ export class Worker {
   #daemon: SimulatedDaemon | undefined;
   #isSyncing = false;
   #isAnnotating = false;
-  /** The daemon is triggered by a new generation or annotation, and by its timer. */
+  /** Whether the config daemon has a sync pending. A new generation, a changed annotation or its timer triggers one. */
   #isTriggered = true;
   /** `disableDrain` has been set since the node was last idle. */
   #wasDisabled = false;
   /** The daemon's request when it got DrainComplete, and whether the node was really drained for it. */
   #grant = { request: "Idle", isDrained: false };
-  /** The newest generation when the daemon last requested Idle. */
+  /** The node state's generation at the time the config daemon last requested Idle. */
   #finishedGeneration = 0;
 
   constructor(cluster: SteppedCluster, name: string, traits: DaemonTraits) {
@@ -203,15 +203,15 @@ export class Worker {
 
   #judge(kind: Disruption, { metadata: { annotations, generation } }: Loose): void {
     const { request, isDrained } = this.#grant;
-    // A flaw in upstream's protocol: a daemon that ends a sync and already has a newer spec reuses the DrainComplete of
-    // the previous drain. No operator can write in between.
+    // Detect a known flaw in upstream's protocol: a daemon that ends a sync and already has a newer spec reuses the
+    // previous drain's DrainComplete. No operator can prevent this, because it cannot write between the two syncs.
     const isReused =
       isDrained &&
       annotations[DESIRED_ANNOTATION] === "Idle" &&
       annotations[CURRENT_ANNOTATION] === "DrainComplete" &&
       generation <= this.#finishedGeneration;
-    // Pods without VFs count only if the daemon requested a reboot. It cannot change its request during a drain, so after a
-    // plain drain request it may reboot with those Pods still running.
+    // Pods without VFs count as victims only if the daemon requested a reboot. The daemon cannot change its request during
+    // a drain, so after a plain drain request it may reboot while those Pods still run.
     const victims = this.#pods.filter(
       (pod) => pod.startsWith("vf-") || (kind === "reboot" && request === "Reboot_Required"),
     );

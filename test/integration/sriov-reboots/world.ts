@@ -106,7 +106,7 @@ export class World {
     this.violations.push("the cluster never becomes quiet");
   }
 
-  /** With every obstacle gone, each node must end idle, uncordoned and configured. */
+  /** Expects each node to end up idle, uncordoned and configured. Call it after all obstacles have been removed. */
   async expectRecovery(): Promise<void> {
     const stuck = (): readonly Worker[] => this.workers.filter((worker) => !isFinished(worker));
     await this.settle();
@@ -157,7 +157,8 @@ export class World {
   #onNode({ metadata }: Loose): void {
     if (metadata.labels.daemon === "yes") this.#left.delete(metadata.name);
     for (const worker of this.workers) {
-      // The user has deselected the node, or has removed its daemon while it was up.
+      // A node no longer counts as disrupted if it is uncordoned and the user has deselected it, provided that the node is
+      // up or its node state is gone.
       if (!worker.isSelected && !worker.isCordoned && (worker.state === undefined || !worker.isDown))
         worker.isDisrupted = false;
     }
