@@ -51,7 +51,7 @@ const ANSWERS: Readonly<Record<string, { readonly action: FaultAction; readonly 
 
 type Verb = "apply" | "create" | "delete" | "take over";
 
-/** How each verb of ConfigMap NAME is recognised on the wire. */
+/** For each verb, the HTTP request that performs it on the ConfigMap `name`. */
 const VERBS: Readonly<Record<Verb, (name: string) => { method: string; path: RegExp; query?: RegExp }>> = {
   apply: (name) => ({ method: "PATCH", path: pathOf(name) }),
   // A POST has no object name in its path, so each created object has its own namespace to match on.
@@ -129,7 +129,8 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
   it.concurrent("reports each object whose requests keep failing, converges the others, and converges it when the fault ends", async (context) => {
     const set = fresh("for-good");
     const through = await proxy();
-    // The watch reports an executed request even though its response never arrives.
+    // These faults let the API server execute the request. Keelson then sees the result in its watch, even though the
+    // response never arrives.
     const isCarriedOut = (action: FaultAction): boolean =>
       action.kind === "truncate" || ("when" in action && action.when === "after");
     const cells = Object.keys(ANSWERS).map((fault, index) => ({ name: `${set}-${index}`, fault }));
@@ -142,7 +143,8 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
       files: { "a.yaml": file(...cells.map(({ name }) => configMap(name)), ...others) },
       // Long enough for every request that gets a response, even on a busy machine.
       kubectlOptions: "--request-timeout=6s",
-      // The interval caps the retry back-off. With a one-second interval, the retries would overload a busy machine.
+      // Use a long interval, because the interval caps the retry back-off. Retries every second would overload a busy
+      // machine.
       env: { TEST_ADDON_CHECK_INTERVAL_SEC: "20" },
     });
 

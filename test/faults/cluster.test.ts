@@ -23,7 +23,7 @@ import {
 
 const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
-/** Many releases are needed because the race is rare: it once blocked only two of fifteen. */
+/** The number of releases to apply. It is high because the race is rare: in one run it blocked only two of fifteen. */
 const RELEASES = 15;
 const namespace = (name: string): Manifest => reconciled(manifest("v1", "Namespace", { name }, {}));
 
@@ -130,7 +130,7 @@ describeWithControlPlane("a cluster whose APIs, webhooks or namespaces are not r
       context.onTestFinished(() => webhook.stop());
       await admin.create(WEBHOOKS, webhook.configuration);
       context.onTestFinished(() => admin.delete(`${WEBHOOKS}/${set}.faults.dev`));
-      // More than Keelson applies concurrently.
+      // Use more objects than Keelson applies concurrently.
       const guarded = numbered(`${set}-guarded`, 20).map((each) => labelled(each, { webhook: set }));
       const keelson = start(context, {
         set,

@@ -178,7 +178,7 @@ describeWithControlPlane(
       it("survives a full disk, an archive bomb and SIGKILL during a download", async (context) => {
         const { release, start, registry, key, filesOf, becomes, repairs } = await open(context, "hostile");
         release({ a: "1" });
-        // A file size limit makes a write fail as a full disk would.
+        // Limit the file size, so that a write fails as it would on a full disk.
         const small = start({ under: ["prlimit", "--fsize=4000000"] });
         await small.untilLogged(/Revision 1:/);
         registry.push({ ...filesOf({ a: "2" }), noise: randomBytes(5e6) }, key);

@@ -112,8 +112,8 @@ export function directoryCases({ admin, start, deleted }: LocalFixture): void {
     await eventually("the cut file has been read", async () => (await read(`${set}-a`)) === "2", PATIENT);
     keelson.write("cut.yaml", all("3"));
     keelson.remove("witness.yaml");
-    // witness.yaml was removed after the truncation. Once its object is pruned, the truncated file's settle time has passed
-    // too.
+    // Wait until the object of witness.yaml is pruned. That file was removed after the truncation, so by then the truncated
+    // file's settle time has passed too.
     await eventually(
       "the witness is deleted",
       async () => !(await admin().get(configMapPath(`${set}-witness`))),
@@ -221,7 +221,7 @@ const OTHER = { apiVersion: "v1", kind: "ConfigMap" };
 const HEAD = (name: string): string =>
   `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\n  namespace: default\n  labels: {addonmanager.kubernetes.io/mode: Reconcile}\n`;
 
-/** Malicious content that replaces a valid file. `isBroken` means that none of it is usable. */
+/** Malicious content that replaces a valid file. The boolean (`isBroken`) is true if none of the content is usable. */
 const HOSTILE: readonly (readonly [string, boolean, (name: string) => string | Uint8Array])[] = [
   ["an alias bomb", true, (name) => `${HEAD(name)}data: *i\n${bomb()}`],
   ["an alias bomb of its own anchors", true, (name) => `${bomb()}${HEAD(name)}data: {a: *i}\n`],
@@ -275,7 +275,7 @@ function bomb(): string {
   return ["a: &a [lol, lol, lol, lol, lol, lol, lol, lol, lol]", ...lines, ""].join("\n");
 }
 
-/** Hostile content: one daemon, a file for each. */
+/** Tests malicious content, with one daemon and one file for each entry of {@link HOSTILE}. */
 export function hostileCases({ admin, start, deleted }: LocalFixture): void {
   it.concurrent("survives hostile files: reports each, deletes none of their objects, and applies the others", async (context) => {
     const set = fresh("hostile");

@@ -94,7 +94,8 @@ describeWithControlPlane(
       expect(contents.map((each: Content) => each.object.name)).toEqual([`${set}-a`, `${set}-b`, `${set}-c`]);
       expect(await admin.list(secrets)).toHaveLength(2);
       const check = await cli("audit", "verify");
-      // If everything was applied before the first journal line, the restart writes nothing, so there is no journal.
+      // Accept a missing journal (exit code 3). If the kill came after all applies but before the first journal line, the
+      // restarted program has nothing to write.
       if (check.code !== 3) expect(check).toMatchObject({ code: 0 });
       else expect(check.out).toContain("there is no journal");
     });

@@ -18,7 +18,7 @@ import {
 } from "./fixture/index.ts";
 
 const COUNT = 300;
-/** Longer than the Lease duration, and than the interval at which a follower checks the Lease. */
+/** How long the leader is frozen: longer than both the Lease duration and a follower's interval for checking the Lease. */
 const PAUSE_MS = 20_000;
 
 describeWithControlPlane(
@@ -65,12 +65,13 @@ describeWithControlPlane(
       const theirs = (await ledgerOf(plane(), { user: "controller-manager", namespace: set })).writes;
       expect(mine.length).toBeLessThan(COUNT);
       expect(theirs.length).toBeGreaterThan(0);
-      // A request that was in flight when leadership was lost may reach the server a little later.
+      // Allow 500 ms, because a request that was in flight when leadership was lost may reach the server a little later.
       expect(mine.filter(({ receivedAt }) => Date.parse(receivedAt) > lost + 500)).toEqual([]);
       const since = (await requestsOf("controller-manager")).slice(before);
       const lists = since.filter(({ verb, uri }) => verb === "list" || uri.includes("sendInitialEvents"));
-      // A leader watches its status ConfigMap for challenges, and reads its revisions. A cluster's first leader also
-      // searches the undeclared kinds for leftovers.
+      // Check only lists of ConfigMaps that are not Keelson's own. Other lists are expected: a leader watches its status
+      // ConfigMap for challenges and reads its revisions, and a cluster's first leader searches undeclared kinds for
+      // leftovers.
       const declared = lists.filter(({ uri }) => uri.includes("/configmaps"));
       expect(declared.filter(({ uri }) => !uri.includes("keelson"))).toEqual([]);
       expect([...mine, ...theirs].filter(({ verb }) => verb === "delete")).toEqual([]);
@@ -92,7 +93,8 @@ describeWithControlPlane(
         await lose();
         await keelson.untilLogged(/^ERR: == Not the leader: /);
         await admin.delete(configMapPath(set));
-        // Once the daemon has logged this file's error, it has also seen the earlier change in the cluster.
+        // Write a broken file as a marker. Once the daemon has logged its error, the daemon has also seen the deletion
+        // above.
         keelson.write("b.yaml", "this: [is, no, object");
         await keelson.untilLogged(/^ERR: .*b\.yaml/);
         expect(await admin.get(configMapPath(set))).toBeUndefined();
@@ -105,7 +107,8 @@ describeWithControlPlane(
     it.concurrent("writes nothing after it was frozen and another took over, with its own Lease or with the one that it follows", async (context) => {
       const modes = ["lease", "true"] as const;
       await hold("cp-1_a");
-      // kube-controller-manager renews every two seconds. It is frozen together with the daemon on its host.
+      // Keep renewing the Lease, as kube-controller-manager does every two seconds. The renewals stop when the daemon is
+      // frozen, to simulate a freeze of the whole host.
       let renewing = true;
       const renewal = (async () => {
         while (renewing) {
@@ -153,7 +156,7 @@ describeWithControlPlane(
     }> {
       const set = fresh(`paused-${mode}`);
       await makeNamespace(set);
-      // Objects created by kubectl apply, so that adopting each takes several sequential requests.
+      // Create the objects as client-side `kubectl apply` does, so that adopting each takes several sequential requests.
       const objects = numbered("take", COUNT, set);
       for (let at = 0; at < COUNT; at += 8) {
         await Promise.all(

@@ -37,7 +37,7 @@ export function machineCases({ admin, start }: LocalFixture): void {
     });
     const [port = 0] = await findFreePorts(1);
     const address = `127.0.0.1:${port}`;
-    // Each object logs at least one line, which together overflow the pipe's buffer.
+    // Declare enough objects to overflow the pipe's buffer: the daemon logs at least one line for each.
     const keelson = start(context, {
       set,
       files: { "a.yaml": file(...numbered(set, 1_000)) },
@@ -52,7 +52,7 @@ export function machineCases({ admin, start }: LocalFixture): void {
 
   it.concurrent("detects file changes if the kernel has no inotify resources left", async (context) => {
     const set = fresh("inotify");
-    // A user namespace's limit applies only to the processes in it.
+    // Set the inotify limit to 0 in a new user namespace, so that the limit affects only the daemon.
     const limited = 'echo 0 >/proc/sys/user/max_inotify_instances && exec "$@"';
     const under = ["unshare", "--user", "--map-root-user", "sh", "-c", limited, "sh"];
     const tried = spawnSync(under[0] ?? "", [...under.slice(1), "true"], { encoding: "utf8" });
@@ -83,7 +83,7 @@ export function machineCases({ admin, start }: LocalFixture): void {
 
     for (const offset of [DAY_MS, -DAY_MS, 0]) {
       writeFileSync(clockFile, String(offset));
-      // The next renewal's timestamp shows that it uses the shifted clock.
+      // Wait until the Lease's renewTime shows that the daemon uses the shifted clock.
       await eventually(
         `the Lease is renewed at an offset of ${offset} ms`,
         async () => Math.abs(Date.parse((await admin().find(lease)).spec.renewTime) - Date.now() - offset) < DAY_MS / 2,

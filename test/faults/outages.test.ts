@@ -49,7 +49,7 @@ describeWithControlPlane(
       await plane().stopApiServer();
       const keelson = start(context, { set, files: { "a.yaml": file(...numbered(set, 3)) } });
 
-      // Retried and logged every half second, as kube-addon-manager does.
+      // The daemon retries every half second and logs each attempt, as kube-addon-manager does.
       await keelson.untilLoggedTimes(/^WRN: == Error getting default service account, retry in 0.5 second error=/, 4);
       await eventually("the daemon is live", async () => (await keelson.health("/livez")).status === 200, PATIENT);
       const { status, body } = await keelson.health("/readyz");
@@ -137,8 +137,8 @@ describeWithControlPlane(
             file(...numbered(`f${index}`, total / 10, namespace)),
           ]),
         );
-        // Follow kube-controller-manager's Lease, as on most clusters, so that a restart need not challenge the killed
-        // instance.
+        // Make the daemon follow kube-controller-manager's Lease, as on most clusters. After a restart, it can then lead at
+        // once, without first checking whether the killed instance is still alive.
         await admin.create("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases", {
           apiVersion: "coordination.k8s.io/v1",
           kind: "Lease",

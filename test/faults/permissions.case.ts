@@ -88,7 +88,8 @@ export function permissionCases({ admin, proxy, start }: ProxiedFixture): void {
     const files = { ...filesOf(set), "s.yaml": file(account, job) };
     const keelson = start(context, through, { set, files, kubectlOptions: "--request-timeout=60s" });
 
-    // The three are both ConfigMaps and the Service, although Services are applied in a later phase than ServiceAccounts.
+    // Both ConfigMaps and the Service must converge. The Service must not wait for the hanging ServiceAccount, although
+    // Services are applied in a later phase.
     await keelson.statusWhere(admin(), "three converged", ({ summary }) => summary.converged === 3);
     keelson.write("a.yaml", file(configMap(`${set}-a`, "2")));
     await eventually("a change is applied meanwhile", async () => (await value(`${set}-a`)) === "2", PATIENT);

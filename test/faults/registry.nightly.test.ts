@@ -30,7 +30,7 @@ it.skipIf(!hasPrograms("crane", "flux", "cosign"))(
     const renewPassword = (): void => {
       password = btoa(`AWS:password-${Date.now()}`);
       const auth = password;
-      // The job that renews a pull Secret is sometimes late.
+      // Update the Docker config after a random delay, because the job that renews a pull Secret is sometimes late.
       void sleep(random.below(5_000)).then(() => {
         writeFileSync(`${config}.new`, JSON.stringify({ auths: { [front.host]: { auth } } }));
         renameSync(`${config}.new`, config);

@@ -99,7 +99,8 @@ describeWithControlPlane(
       await keelson.converged(admin, 1);
 
       await revoke();
-      // The API server caches a token for a few seconds, and open watches continue. So only a write is rejected.
+      // Keep changing a file until a write is rejected. The API server caches a token for a few seconds and keeps open
+      // watches running, so only a later write reveals the revocation.
       let value = 1;
       const change = async (): Promise<boolean> => {
         value += 1;

@@ -87,7 +87,7 @@ describeWithControlPlane(
       await lead("cp-2");
       await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
 
-      // The lagging node leads, and recreates the object from the newest release.
+      // The leader has the older files, but must recreate a deleted object as the newest release declares it.
       await admin.delete(configMapPath(`${set}-dns`));
       await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
       expect(await textOf(`${set}-extra`)).toBe("new");

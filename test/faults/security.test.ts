@@ -28,7 +28,7 @@ const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 const RULES = [{ apiGroups: [""], resources: ["configmaps"], verbs: ["get", "list", "create", "update", "patch"] }];
 
 interface Attack {
-  /** The row of docs/reference/security.md. */
+  /** The permission under test, as named in the table in docs/reference/security.md. */
   readonly right: string;
   /** Whether the victim becomes a prune candidate, which must then be held. */
   readonly isHeld?: true;
@@ -159,8 +159,8 @@ describeWithControlPlane(
       await operator.declared.disturb();
       await operator.declared.change();
 
-      // Inside the operator's namespace, an object with the same forged metadata is pruned, which proves that pruning has
-      // run.
+      // As a control, wait until the operator prunes an object with the same forged metadata in its own namespace. This
+      // proves that pruning has run.
       await eventually("the operator has pruned the witness", async () => !(await admin.get(witness)), PATIENT);
       await untilInSync(operator);
       await expectSurvival(admin, before);

@@ -7,7 +7,7 @@ import { type Admin, adminOf, PATIENT, startKeelson } from "./fixture/index.ts";
 const NAMESPACE = "sriov-drains";
 const STATES = `/apis/sriovnetwork.openshift.io/v1/namespaces/${NAMESPACE}/sriovnetworknodestates`;
 const NAMES = ["n1", "n2", "n3"];
-/** Cordoned by an administrator. */
+/** The node that an administrator has cordoned. */
 const CORDONED = "n3";
 const CURRENT = "sriovnetwork.openshift.io/current-state";
 const WRITE = /fieldManager=keelson-sriov-drain/;
@@ -16,7 +16,7 @@ const WRITE = /fieldManager=keelson-sriov-drain/;
  * different step.
  */
 const EACH_LIFE = 5;
-/** More processes than three drains need. */
+/** The maximum number of operator processes to start. Three drains need fewer. */
 const MAX_LIVES = 20;
 
 describeWithControlPlane(

@@ -33,7 +33,9 @@ const REQUESTS: readonly FaultMatch[] = [
   { method: "GET", path: /\/default\/configmaps(\/|$)/ },
 ];
 
-/** Faults in the startup requests, which are sent only once. Nothing may be missing afterwards. */
+/**
+ * Injects faults into the requests that the daemon sends only at startup. The daemon must recover and miss no later change.
+ */
 export function startUpCases({ admin, proxy, start }: ProxiedFixture): void {
   it.concurrent.for(firstOrAll(4, FAULTS))(
     "starts despite %s at every request of its startup, and misses nothing later",
@@ -47,9 +49,9 @@ export function startUpCases({ admin, proxy, start }: ProxiedFixture): void {
       const keelson = start(context, through, {
         set,
         files: { "a.yaml": file(configMap(`${set}-a`), configMap(`${set}-b`), custom(kind, "later")) },
-        // Only a request that hangs needs a short timeout. On a busy machine, healthy requests would exceed it too.
+        // Use a short timeout only if requests hang, because on a busy machine healthy requests can exceed it too.
         kubectlOptions: `--request-timeout=${action.kind === "hang" ? 3 : 30}s`,
-        // Long, so that only a working watch can detect the changes.
+        // Use a long interval, so that only a working watch can detect the changes.
         env: { TEST_ADDON_CHECK_INTERVAL_SEC: "600" },
       });
       await keelson.statusWhere(admin(), "both ConfigMaps converged", ({ summary }) => summary.converged === 2);

@@ -57,7 +57,7 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
     const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "3600" };
     const keelson = start(context, through, { set, env, files: { "a.yaml": file(configMap(`${set}-a`)) } });
     await keelson.converged(admin(), 1);
-    // The watch's version has expired, and the relist does not succeed yet.
+    // Report the watch's resourceVersion as expired, and make the relist that follows fail.
     through.addFault({ ...WATCH, query: /watch=true&.*resourceVersion=\d/ }, { kind: "respond", status: 410 });
     const silent = through.addFault(WATCH, { kind: "respond", status: 503 });
     through.cutWatches();
@@ -165,8 +165,8 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
         "a.yaml": file(...names.slice(0, 2).map((name) => configMap(name))),
         "b.yaml": file(configMap(`${set}-left`)),
       };
-      // The interval caps the retry back-off. At one second, retries would overload a busy machine, and every request would
-      // exceed the short timeout.
+      // Use a longer interval, because the interval caps the retry back-off. Retries every second would overload a busy
+      // machine, and every request would exceed the short timeout.
       const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "5" };
       const keelson = start(context, through, { set, files, env, kubectlOptions: "--request-timeout=2s" });
       await keelson.converged(admin(), 3);
@@ -204,8 +204,8 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
       { kind: "stall", bytes: 0 },
     );
     const files = { "a.yaml": file(configMap(`${set}-a`)) };
-    // The request timeout equals ten real seconds: a silent watch times out during the test, but normal requests do not,
-    // even on a busy machine.
+    // With the sped-up clock, this timeout is ten real seconds. A silent watch then times out during the test, but normal
+    // requests do not, even on a busy machine.
     const keelson = start(context, through, { set, files, env, kubectlOptions: "--request-timeout=200s" });
     await keelson.converged(admin(), 1);
     expect(stalled.hits).toBeGreaterThan(0);

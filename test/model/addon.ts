@@ -19,7 +19,10 @@ interface Resource {
   readonly kind: string;
 }
 
-/** Each sequence has its own CRD, because creating and deleting a shared one would affect the other sequences. */
+/**
+ * The resources under test. Each sequence has its own CRD, because creating and deleting a shared CRD would affect the
+ * other sequences.
+ */
 const RESOURCES: Readonly<Record<string, Resource>> = {
   configmaps: { path: "/api/v1/namespaces/NAMESPACE", apiVersion: "v1", kind: "ConfigMap" },
   secrets: { path: "/api/v1/namespaces/NAMESPACE", apiVersion: "v1", kind: "Secret" },
@@ -34,7 +37,10 @@ const RESOURCES: Readonly<Record<string, Resource>> = {
 /** The CRD of the widgets. Deleting it deletes them. */
 export const DEFINITION = "customresourcedefinitions/widgets";
 
-/** Few names, so that files, users and restored copies often collide. */
+/**
+ * The keys of all objects that a sequence can use. There are only a few, so that files, users and restored copies often act
+ * on the same object.
+ */
 export const KEYS: readonly [string, ...string[]] = [
   "configmaps/a",
   "configmaps/b",
@@ -64,7 +70,7 @@ export function keyOf(kind: string, name: string): string {
   return `${kind.toLowerCase()}s/${kind === "CustomResourceDefinition" ? name.split(".")[0] : name}`;
 }
 
-/** The part of an object that contains these fields. */
+/** Builds a partial object with these fields: in `data`, or in the annotations for the CRD. */
 export function fieldsIn(key: string, fields: Readonly<Record<string, string>>): Readonly<Record<string, unknown>> {
   return key === DEFINITION ? { metadata: { annotations: fields } } : { data: fields };
 }

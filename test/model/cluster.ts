@@ -44,7 +44,7 @@ export class Cluster {
     if (live !== undefined) this.#model.edited(key, live, field);
   }
 
-  /** Waits until the object is gone, because a CRD's custom resources are deleted first. */
+  /** Deletes an object and waits until it is gone. That takes a while for a CRD, whose custom resources are deleted first. */
   async delete(key: string): Promise<void> {
     const uid = (await this.#admin.get(this.#path(key)))?.metadata.uid;
     await this.#admin.delete(this.#path(key));
@@ -75,7 +75,7 @@ export class Cluster {
 
   /** Another field manager sets one more field by server-side apply. */
   async share(key: string): Promise<void> {
-    // The CRD has no spare field.
+    // Skip the CRD, which has no spare field for another manager to set.
     if (key === DEFINITION) return;
     await this.#apply(key, ({ apiVersion, kind }) => ({ apiVersion, kind, data: { theirs: encoded("theirs") } }));
   }

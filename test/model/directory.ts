@@ -6,7 +6,7 @@ import { type Addon, manifestOf } from "./addon.ts";
 /** The state that the files declare for one object. */
 export type Declaration =
   | { readonly kind: "declared"; readonly addon: Addon }
-  /** A file that names the object is invalid. `wasSeen`: it was valid before, for long enough that Keelson read it. */
+  /** An invalid file names the object. `wasSeen` is true if Keelson read the file while it was still valid. */
   | { readonly kind: "unclear"; readonly wasSeen: boolean }
   | { readonly kind: "nothing" };
 
@@ -44,7 +44,7 @@ export class Directory {
     return (this.#files.get(path) ?? []).map(({ addon }) => addon);
   }
 
-  /** Of several declarations, a Reconcile one wins, and then the last by path. */
+  /** What the files declare for an object. Among duplicates, a Reconcile document wins, and then the last in path order. */
   about(key: string): Declaration {
     const documents = [...this.#files]
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -98,8 +98,8 @@ export class Directory {
   }
 
   /**
-   * Records that Keelson has read the directory. If a valid document declares an object, invalid ones no longer protect
-   * it.
+   * Records that Keelson has read the directory. Once a valid document declares an object, invalid documents that name the
+   * object no longer protect it from pruning.
    */
   seen(): void {
     for (const path of this.paths)
@@ -134,7 +134,7 @@ export class Directory {
       rmSync(this.root, { recursive: true });
       renameSync(copy, this.root);
       this.#files.clear();
-      // Keelson has read other files since, so the restored invalid documents protect nothing.
+      // Reset `wasSeen`: Keelson has read other files since the save, so restored invalid documents do not prevent a prune.
       for (const [path, documents] of files)
         this.#files.set(
           path,

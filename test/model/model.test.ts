@@ -18,7 +18,7 @@ const SEQUENCE_MS = 5_000;
 /** The number of failed sequences after which the rest is skipped. */
 const ENOUGH = 5;
 const SHRINKING_MS = 600_000;
-/** Shrink only if a single sequence is run, to show which of its steps matter. */
+/** The fast-check options for one sequence. Shrink a failure, to show which steps matter, only if COUNT is 1. */
 const ONE = { numRuns: 1, endOnFailure: COUNT > 1, interruptAfterTimeLimit: SHRINKING_MS };
 
 describeWithControlPlane(

@@ -5,9 +5,9 @@ import type { Directory } from "./directory.ts";
 /** The expected state of one object. */
 type Demand =
   | { readonly kind: "as declared"; readonly mode: Mode; readonly value: string }
-  /** It must not be deleted. */
+  /** The object must not be deleted. */
   | { readonly kind: "stays" }
-  /** It must be deleted, or be listed as held. */
+  /** The object must be deleted, or its prune must be listed as held. */
   | { readonly kind: "goes" }
   /** The input is ambiguous, so both outcomes are correct. */
   | { readonly kind: "either" };
@@ -15,13 +15,14 @@ type Demand =
 /** The model's knowledge about one object. */
 interface Known {
   /**
-   * The uid of the object that must not be deleted. Undefined if it is unknown, or a deletion has been allowed since.
+   * The uid of the object that must not be deleted. Undefined if the uid is unknown, or if the model has since allowed the
+   * object's deletion.
    */
   uid: string | undefined;
   maker: "add-on" | "person" | "either";
-  /** The mode in which it has been managed. */
+  /** The mode in which Keelson has managed the object. */
   mode: Mode | "either";
-  /** Another field manager applies it too. */
+  /** Whether another field manager applies the object too. */
   isShared: boolean;
   /** Fields that a user has set and no file declares. */
   readonly own: Map<string, string | undefined>;
@@ -69,7 +70,7 @@ export class Model {
     this.#objects.set(key, known);
   }
 
-  /** Records that a user deleted the object. A CRD takes its custom resources with it. */
+  /** Records that a user deleted the object. Deleting a CRD also deletes its custom resources. */
   deleted(key: string): void {
     const gone = key === DEFINITION ? [key, ...KEYS.filter(isWidget)] : [key];
     for (const each of gone) this.#objects.delete(each);
@@ -95,7 +96,7 @@ export class Model {
     for (const field of known.own.keys()) known.own.set(field, fieldsOf(live)[field]);
   }
 
-  /** Saves the model, and returns a function that restores it, for a restore of etcd. */
+  /** Saves the model's state, and returns a function that restores it. Used with a backup and restore of etcd. */
   remember(): () => void {
     const then = [...this.#objects].map(([key, known]) => [key, { ...known, own: new Map(known.own) }] as const);
     return () => {

@@ -20,7 +20,7 @@ const parts = fc.record({
   after: stepsOf(4),
 });
 
-/** Ensures that the directory declares an object, because an empty one is not a release. */
+/** A step that makes the directory declare an object, because an empty directory does not count as a release. */
 const A_RELEASE = ["the CRD gets a file of its own", 0] as const;
 
 describeWithControlPlane(

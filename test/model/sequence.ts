@@ -12,8 +12,8 @@ import { Model, type Seen } from "./model.ts";
 import { OPERATIONS, SETTLE, type Targets } from "./operations.ts";
 
 /**
- * An operation's description, and the seed of its choices. With a seed for each step, removing one does not change the
- * others.
+ * An operation's description, and the seed for its random choices. Each step has its own seed, so that removing a step does
+ * not change the others.
  */
 export type Step = readonly [what: string, seed: number];
 
@@ -101,7 +101,7 @@ export class Sequence {
     this.#takeBack = directory.remember();
   }
 
-  /** Switches the current node: further daemon operations act on the other one. */
+  /** Switches to the other node: later daemon operations act on that node's daemon. */
   changeNode(): void {
     const daemon = this.#nodes.find((each) => each !== this.#hands.daemon) ?? this.#hands.daemon;
     this.#hands = { ...this.#hands, daemon };
@@ -155,8 +155,8 @@ export class Sequence {
   async #end(): Promise<void> {
     await this.#settle();
     await pause(QUIET_MS);
-    // On a busy machine the daemon may not have read the last change yet, so it can still write although the model is
-    // matched.
+    // Wait until writes stop. On a busy machine, the daemon may not have read the last change yet, so it can still write
+    // although the cluster already matches the model.
     await eventually("nothing is written any more", () => this.#isQuiet(), PATIENT);
     const differences = this.#model.differences(await this.#observe());
     if (differences.length > 0)
@@ -219,7 +219,10 @@ function environmentOf(name: string): Readonly<Record<string, string>> {
   return { KUBECTL_EXTRA_PRUNE_WHITELIST: kinds.join(" ") };
 }
 
-/** Restarts the daemon if it has exited, as a kubelet does. Throws unless a SIGHUP early in its startup ended it. */
+/**
+ * Restarts the daemon, as a kubelet would, if a SIGHUP early in its startup ended it. Throws if it exited for any other
+ * reason.
+ */
 async function supervise(daemon: KeelsonProcess): Promise<void> {
   daemon.signal("SIGCONT");
   if (daemon.isRunning) return;

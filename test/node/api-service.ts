@@ -2,7 +2,10 @@ import { readFileSync } from "node:fs";
 import { createLoopbackCertificate } from "../control-plane/certificate.ts";
 import { STATIC_POD } from "./add-ons.ts";
 
-/** Responds with the caller's name. As metrics-server does, it accepts that name only from the API server's client certificate. */
+/**
+ * The source of a server that responds with the caller's user name. Like metrics-server, it trusts that name only from a
+ * client that has the API server's certificate.
+ */
 const SERVER = `
 const { readFileSync } = require("node:fs");
 const [key, cert, ca] = ["own/key", "own/cert", "trust/requestheader-client-ca-file"].map((name) => readFileSync("/" + name));

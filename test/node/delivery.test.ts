@@ -6,7 +6,7 @@ import { hasPrograms, Workstation } from "../delivery/programs.ts";
 import { ADDONS, lookups, PATIENT, PLACED, STATIC_POD, startClient } from "./add-ons.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
 
-/** On the node's own loopback, which the static Pod shares. */
+/** The registry's address, on the node's loopback interface. The static Pod shares the node's network, so it can reach it. */
 const REGISTRY = "127.0.0.1:5000";
 const KEYS = "/etc/kubernetes/addon-manager";
 

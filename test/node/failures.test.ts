@@ -80,7 +80,7 @@ describeWithNodes("releases that fail on real kubelets", 2, (cluster) => {
 
     await until("all is ready", async () => (await status()).phase === "converged");
     for (const name of ["db", "late", "net"]) await until(`${name} is healthy`, () => healthy(name));
-    // Disconnect node-2 now, because the controllers take about a minute to notice. First wait until node-1 holds all
+    // Disconnect node-2 early, because the controllers take about a minute to notice. Then wait until node-1 holds all
     // Leases.
     await cluster().connect("node-2", false);
     await until("node-1 leads", async () => {

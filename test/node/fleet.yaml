@@ -1,4 +1,4 @@
-# An add-on on every simulated node; the test says how many replicas it has.
+# An add-on whose Pods run on the simulated nodes. The test sets the number of replicas.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -68,7 +68,7 @@ describeWithNodes("the ways from one installation to another", 1, (cluster) => {
 
   it.skipIf(LACKS_PROGRAMS)("lead from one Deployment to the chart's, which leads at once", async () => {
     await cluster().kubectl("delete", "-k", deploy("base"), "--timeout=60s");
-    // A Lease that still has a holder would make the next instance wait until it expires.
+    // Check that the Lease was released. Otherwise the next instance would have to wait until it expires.
     const holder = ["get", "lease", "-n", "kube-system", "keelson-addon", "-o", "jsonpath={.spec.holderIdentity}"];
     expect(await cluster().kubectl(...holder, "--ignore-not-found")).toBe("");
     await cluster().kubectl("create", "namespace", "keelson-system");

@@ -89,7 +89,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Fixture): vo
     const refused = proxy.addFault(running.reportRequest, { kind: "respond", status: 403 });
     await running.change();
     await eventually("a write was rejected", () => refused.hits > 0, PATIENT);
-    // After another round trip, the controller has processed the rejection.
+    // Make another request, to give the controller time to process the rejection.
     await admin().find(running.kept);
 
     elector.set(LOST);

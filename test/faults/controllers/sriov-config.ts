@@ -1,7 +1,7 @@
 import { collection, conditionOf, installDefinitions, startOperator } from "../../integration/sriov-fixture/index.ts";
 import type { Subject } from "./subject.ts";
 
-/** Cluster-scoped operands have fixed names: all cases share one namespace and one config. */
+/** All cases share one namespace and one config, because cluster-scoped operands have fixed names. */
 const NAMESPACE = "frame-sriov";
 /**
  * The injector's webhook fails closed. The operator's webhook is disabled: without a backend, it would reject config

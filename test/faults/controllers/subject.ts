@@ -5,7 +5,7 @@ import type { Admin } from "../../integration/addon-fixture/index.ts";
 /** The interface through which the cases test any controller. */
 export interface Subject {
   readonly name: string;
-  /** Creates the controller's prerequisites, and starts it until the test ends. */
+  /** Creates the controller's prerequisites and starts the controller. It runs until the test ends. */
   start(fixture: SubjectFixture): Promise<RunningSubject>;
 }
 
@@ -33,7 +33,7 @@ export interface RunningSubject {
   change(): Promise<void>;
   /** Whether the controller has recorded the result of {@link change}. */
   hasReported(): Promise<boolean>;
-  /** Requests a graceful shutdown, and resolves when it has exited. */
+  /** Requests a graceful shutdown, and resolves when the controller has exited. */
   stop(): Promise<void>;
   /** Whether the controller made its final write at shutdown. Absent if the controller has no final write. */
   hasReportedStop?(): Promise<boolean>;

@@ -23,7 +23,7 @@ export function startAddons(
   });
 }
 
-/** Ten files in a directory; their ConfigMaps are in a namespace of their own. */
+/** Creates a namespace, and writes ten files into `directory` that each declare a ConfigMap in that namespace. */
 export async function declareTen(admin: Admin, directory: string, namespace: string): Promise<DeclaredFiles> {
   await admin.create("/api/v1/namespaces", { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
   const declared = new DeclaredFiles(admin, directory, { prefix: "declared", namespace });
@@ -37,7 +37,7 @@ interface Place {
   readonly namespace: string;
 }
 
-/** Some ConfigMaps of a directory, a file each. */
+/** A group of ConfigMaps that are declared in a directory, one per file. */
 export class DeclaredFiles implements Declared {
   readonly #admin: Admin;
   readonly #place: Place;

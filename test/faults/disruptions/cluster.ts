@@ -55,7 +55,7 @@ export const clusterDisruptions: readonly Disruption[] = [
       for (const { name, declared } of subjects) {
         const before = webhook.asked;
         const isRefused = async (): Promise<boolean> => {
-          // The API server takes a moment to learn of a webhook.
+          // Cause new drift on each attempt, because the API server takes a moment to start calling a new webhook.
           await declared.disturb();
           return webhook.asked > before;
         };

@@ -27,18 +27,18 @@ export interface Declared {
 /** A program under test. */
 export interface Subject {
   readonly name: string;
-  /** Its manifests or templates. */
+  /** The directory with the program's manifests or templates. */
   readonly directory: string;
-  /** Its state directory on this machine. */
+  /** The program's local state directory. */
   readonly stateDirectory: string;
-  /** The file with its wall clock's offset in milliseconds; undefined if its clock cannot be shifted. */
+  /** The file with the offset of the program's wall clock, in milliseconds; undefined if the clock cannot be shifted. */
   readonly clockFile?: string;
   /**
    * Whether the program uses watches. If so, `begin` waits until the program has hit the fault. It does not wait for a
    * program that polls.
    */
   readonly isWatching: boolean;
-  /** Its private proxy to the API server, as user `keelson`. */
+  /** The program's own proxy to the API server. The program connects as user `keelson`. */
   readonly proxy: FaultProxy;
   readonly declared: Declared;
   signal(signal: NodeJS.Signals): void;
@@ -47,7 +47,7 @@ export interface Subject {
 export interface DisruptionFixture {
   readonly plane: ControlPlane;
   readonly admin: Admin;
-  /** All of them experience the same fault at the same time. */
+  /** The programs under test. Each fault hits all of them at the same time. */
   readonly subjects: readonly Subject[];
 }
 
@@ -57,7 +57,7 @@ export type End = () => Promise<void>;
 /** One injectable fault. */
 export interface Disruption {
   readonly kind: DisruptionKind;
-  /** As a clause: "the API server is killed". */
+  /** Describes the fault as a clause, such as "the API server is killed". */
   readonly what: string;
   /** Starts the fault, and resolves once every program has hit it. */
   readonly begin: (fixture: DisruptionFixture) => Promise<End>;

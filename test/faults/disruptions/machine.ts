@@ -5,9 +5,9 @@ import { configMapPath, numbered, PATIENT } from "../fixture/index.ts";
 import { type Disruption, followsChange, forEach, type Subject, untilFollowed } from "./disruption.ts";
 
 const DAY_MS = 86_400_000;
-/** The kernel queues 16,384 notifications, and drops the rest. */
+/** Enough file changes to overflow the inotify queue: the kernel queues 16,384 notifications, and drops the rest. */
 const OVERFLOW = 20_000;
-/** Objects with our label that another client creates. */
+/** The number of objects with Keelson's label that another client creates. */
 const STRANGERS = 200;
 const HANGUPS = 100;
 
@@ -56,7 +56,8 @@ export const machineDisruptions: readonly Disruption[] = [
     kind: "files",
     what: "the directory is gone",
     begin: forEach(async (subject) => {
-      // A file that disappears with its folder does not count as removed, so earlier removals must be processed first.
+      // First wait until earlier file removals are processed. Once the whole folder is gone, a missing file does not count
+      // as removed.
       await untilFollowed(subject);
       renameSync(subject.directory, `${subject.directory}.away`);
       return async () => renameSync(`${subject.directory}.away`, subject.directory);

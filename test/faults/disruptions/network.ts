@@ -58,7 +58,7 @@ export const networkDisruptions: readonly Disruption[] = [
       const { proxy } = subject;
       const bookmark = { type: "BOOKMARK", object: { metadata: { ...OLD.metadata, annotations: END_OF_LIST } } };
       const answers = [
-        // The resume version has expired, which forces a relist.
+        // Respond that the watch's resourceVersion has expired, which forces a relist.
         proxy.addFault({ path: KEPT, query: /watch=true&.*resourceVersion=\d/ }, { kind: "respond", status: 410 }),
         proxy.addFault(
           { path: KEPT, query: /sendInitialEvents=true/ },

@@ -19,7 +19,7 @@ export interface ProgramOptions extends Pick<ProcessOptions, "set" | "args" | "e
   readonly declare: (directory: string) => Promise<Declared>;
 }
 
-/** Starts it with its own fault proxy to the API server. */
+/** Starts the built program with its own fault proxy to the API server. */
 export async function startProgram(plane: ControlPlane, options: ProgramOptions): Promise<Program> {
   const { name, declare, set = "", args = [] } = options;
   const root = mkdtempSync(join(tmpdir(), "keelson-trouble-"));
@@ -28,7 +28,7 @@ export async function startProgram(plane: ControlPlane, options: ProgramOptions)
   const env = {
     NODE_OPTIONS: ["time", "names"].map((name) => `--require=${join(PRELOAD, name)}.cjs`).join(" "),
     KEELSON_TEST_CLOCK_FILE: clockFile,
-    // The SR-IOV operator reads templates from the folder in which the add-on controller reads manifests.
+    // Put the SR-IOV templates in the add-on directory, so that file faults hit both controllers in the same way.
     KEELSON_SRIOV_MANIFESTS: join(root, "addons"),
     ...options.env,
   };

@@ -1,3 +1,3 @@
-# Changing it restarts the DNS Pods.
+# Changing `generation` restarts the DNS Pods.
 generation: 1
 tag: v1

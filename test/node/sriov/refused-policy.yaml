@@ -1,4 +1,4 @@
-# The operator's webhook rejects it, because no node has such a NIC.
+# The operator's webhook rejects this policy, because no node has a matching NIC.
 apiVersion: sriovnetwork.openshift.io/v1
 kind: SriovNetworkNodePolicy
 metadata: { name: refused, namespace: sriov-network-operator }
