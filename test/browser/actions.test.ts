@@ -152,7 +152,7 @@ if (chromium.kind === "missing") {
       await page.getByRole("button", { name: "Confirm prune of 1…" }).click();
       await dialog(page).getByText("default/c").waitFor();
 
-      // Change the broken file too: an unchanged error does not hold later removals.
+      // Edit the broken file too, because a file whose error has not changed does not block the prune of later removals.
       daemon.write("broken.yaml", "b: [\n");
       daemon.remove("old/d.yaml");
       await eventually("two are held", async () => (await daemon.get<Overview>("/overview")).held.confirmable === 2);

@@ -166,7 +166,7 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       expect(await pages.close()).toEqual([]);
     });
 
-    // The next two tests must run first, because the failed hook is retried after a minute.
+    // Keep the next two tests first: they must finish before the failed hook is retried, which happens after a minute.
     it("show a failed hook, and its log only to a user who may read it", async () => {
       const { page, cause } = await open("database");
       const hooks = page.getByRole("region", { name: "Hooks" });
@@ -176,7 +176,7 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       expect(await page.locator(".facts").textContent()).toMatch(
         /Active version\s*tiny 1.0.0.*Pending version\s*tiny 2.0.0/s,
       );
-      // The daemon has read the log once, to keep its last lines.
+      // Ignore earlier log requests: the daemon has already read the log once, to store its last lines.
       const before = [...kubelet.asked];
       await signIn(page, "someone");
       await hooks.getByText("Not allowed").waitFor();
@@ -203,7 +203,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
     });
 
     it("have the states of keelson status", async () => {
-      // The dashboard reads the daemon's memory, and the command reads the ConfigMap that the daemon writes a moment later.
+      // Poll, because the command can lag behind the dashboard. The dashboard reads the daemon's memory, and the command
+      // reads a ConfigMap that the daemon writes a moment later.
       await eventually(
         "the dashboard and keelson status agree",
         async () => {

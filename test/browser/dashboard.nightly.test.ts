@@ -16,7 +16,7 @@ import {
 } from "./fixture/index.ts";
 
 const HOSTILE = '<img src=x onerror="alert(1)"><script>alert(2)</script>';
-/** Has no slash, because a name must be a valid path segment. */
+/** An object name with HTML in it. It has no slash, because a name must be a valid path segment. */
 const HOSTILE_NAME = '<img src=x onerror="alert(1)">';
 const ANSI = "\u001b[31mred\u001b[0m\u0007\u202e";
 const LONG = `${HOSTILE}${ANSI}${"x".repeat(700_000)}`;

@@ -37,7 +37,7 @@ if (chromium.kind === "missing") {
           set: "pods",
           files: {
             "dns.yaml": deployment("dns", "dns:1", 1),
-            // Its ServiceAccount does not exist, so no Pod can be created.
+            // This Deployment names a ServiceAccount that does not exist, so its Pods cannot be created.
             "refused.yaml": deployment("refused", "web:1", 1).replace('"containers"', '"serviceAccountName":"none",$&'),
           },
         });

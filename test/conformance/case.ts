@@ -14,7 +14,7 @@ export interface CaseContext {
   core(resource: string, name?: string): string;
 }
 
-/** One claim that must hold on both servers. A skip carries its reason. */
+/** A test case that must pass on both servers. `skip` gives the reason if the case is skipped on a server. */
 export interface Case {
   readonly claim: string;
   readonly run: (bench: CaseContext) => Promise<void>;

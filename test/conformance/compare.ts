@@ -5,7 +5,7 @@ import type { Json, Reply, Target } from "./target.ts";
 export interface Observed {
   readonly status: number;
   readonly reason: string;
-  /** The message of an apply conflict. Other errors' messages may differ. */
+  /** The error message, recorded only for an apply conflict. The servers may word other errors differently. */
   readonly message: string;
   readonly causes: readonly string[];
   /** The object; undefined if the request was rejected. */

@@ -9,7 +9,7 @@ import type { Target } from "./target.ts";
 
 /** The number of sequences. Raise it for a longer run. */
 const COUNT = Number(process.env.KEELSON_DIFFERENTIAL_SEQUENCES ?? 2000);
-/** The seed of the first sequence; each further one adds 1. A failure prints its seed. */
+/** The seed of the first sequence. Later sequences count up from it. A failing sequence prints its seed. */
 const FIRST_SEED = Number(process.env.KEELSON_DIFFERENTIAL_SEED ?? 1);
 const WORKERS = 8;
 const MAX_DEVIATIONS = 15;

@@ -51,7 +51,7 @@ const run = (line: string, input?: string): Command => ({
   arguments: line.split(" "),
   ...(input === undefined ? {} : { input }),
 });
-/** Names and types only: the embedded server has no descriptions. */
+/** Reduces `kubectl explain` output to field names and types, because the embedded server has no descriptions. */
 const fieldsOnly = (output: string): string =>
   output
     .split("\n")
@@ -116,7 +116,7 @@ const COMMANDS: readonly Command[] = [
   {
     ...run("-n demo get deployment web -o name --watch --request-timeout=5s"),
     meanwhile: [run("-n demo annotate deployment web note=seen")],
-    // The controllers of the real cluster write its status, too.
+    // Drop duplicate lines: on the real cluster, status writes by controllers cause extra watch events.
     keep: (output) => [...new Set(output.split("\n"))].join("\n"),
   },
   run("-n demo describe configmap settings"),

@@ -7,7 +7,7 @@ export interface Step {
   readonly what: string;
   /** Whether the response is the current object (not a dry run, deletion or subresource). */
   readonly changes: boolean;
-  /** Builds the call from the same server's live object, which is undefined if it does not exist. */
+  /** Builds the call from the live object on the server that the call goes to. `live` is undefined if there is no object. */
   readonly call: (live: Json | undefined) => Call;
 }
 
@@ -74,7 +74,10 @@ function objectOf(spec: KindSpec, name: string, random: Random): Json {
   });
 }
 
-/** Drops empty metadata maps. For custom resources, whether they change the resourceVersion depends on timing. */
+/**
+ * Drops empty labels, annotations and finalizers. For custom resources, it depends on timing whether these empty fields
+ * change the resourceVersion.
+ */
 function clean(object: Json): Json {
   for (const field of ["labels", "annotations", "finalizers"]) {
     const value = object.metadata[field];

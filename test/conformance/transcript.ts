@@ -21,7 +21,7 @@ export interface Outcome {
 
 const DEADLINE_MS = 30_000;
 
-/** The kubectl to test with: the one on PATH, so that an older client is tried, too. */
+/** The kubectl to test with. Defaults to the one on PATH, so that the tests also cover an older client. */
 export const KUBECTL: string = process.env.KEELSON_TEST_KUBECTL ?? "kubectl";
 
 /** Runs kubectl with a kubeconfig; output is stdout, then stderr. */
@@ -67,7 +67,8 @@ export function normalize(output: string): string {
       .replace(/(?<=\s)\d+(s|m|h|d)(\d+s)?(?=\s|$)/gm, "<age>")
       .replace(/\/tmp\/[\w.-]+\/?/g, "/tmp/<file>/")
       .replace(/^(---|\+\+\+|diff) .*$/gm, "$1")
-      // The controllers of the real cluster annotate Deployments and make EndpointSlices.
+      // Ignore diff line numbers and empty endpoints, because only the real cluster has controllers that annotate
+      // Deployments and create EndpointSlices.
       .replace(/^@@ .* @@$/gm, "@@")
       .replace(/^(Endpoints:\s*)<none>$/gm, "$1")
       .replace(/(web:80 \()<none>\)/g, "$1)")

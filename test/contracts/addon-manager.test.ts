@@ -42,7 +42,7 @@ describeWithControlPlane(
         map: (name: string, value = "file"): Manifest => configMap(name, value, namespace),
         labelled: (name: string, labels: object): Manifest =>
           manifest("v1", "ConfigMap", { name, namespace, labels }, { data: { a: "file" } }),
-        /** Its kind is not in the default prune list. */
+        /** A ServiceAccount, because that kind is not in the default prune list. */
         account: reconciled(manifest("v1", "ServiceAccount", { name: "agent", namespace }, {})),
         hasAccount: async (): Promise<boolean> => (await admin.get(accountPath)) !== undefined,
         values: (...names: readonly string[]): Promise<unknown[]> =>
@@ -235,7 +235,8 @@ describeWithControlPlane(
       const { start, map, values, edit } = await arrange(context);
       const env = { ADDON_MANAGER_LEADER_ELECTION: "true", HOSTNAME: "master-1" };
       const manager = start({ set: "", files: { "dns.yaml": file(map("dns")) }, env });
-      // A follower cannot apply a marker, so a second set without leader election applies the markers.
+      // `reconciled()` needs a daemon that applies a marker Secret, which a follower does not do. So start a second set
+      // without leader election, and wait on that set.
       const witness = start({ files: { "witness.yaml": file(map("witness")) } });
       const valueAfterMarker = async (): Promise<unknown> => {
         await witness.reconciled();

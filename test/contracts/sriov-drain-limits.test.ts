@@ -14,7 +14,7 @@ describe("the SR-IOV operator", () => {
   });
   afterAll(() => fixture?.close());
 
-  /** Four new nodes, `a` to `d`, and pools that select all of them or the one named by `only`. */
+  /** Creates four nodes, `a` to `d`, and the pools. A pool selects all four nodes, unless its `only` names a single node. */
   async function arrange(context: TestContext, ...pools: readonly (Fields & { readonly only?: string })[]) {
     const { cluster, operator } = fixture;
     const rack = unique("rack");

@@ -30,7 +30,7 @@ import {
 import { sriovFor } from "./fixture/sriov-operator.ts";
 import { installCrds } from "./fixture/sriov-server.ts";
 
-/** After a restore from a backup, the same objects have another field manager. */
+/** The field managers that the existing objects may have. It is `velero` if they were restored from a backup. */
 const PREDECESSORS = ["sriov-network-operator", "velero"];
 const SIX_VFS = port("eno1", 6, group("fast", "0-5"));
 const NODE_OBJECTS: readonly Ref[] = [
@@ -123,7 +123,7 @@ describeWithControlPlane(
       await Promise.all([operator.policiesReconciled(), operator.networksReconciled()]);
 
       expect(await contentOf(cluster, refs)).toEqual(before);
-      // The objects were in sync, not held: an edit needs no confirmation.
+      // Check that edits apply without a confirmation. This shows that the objects were in sync, and no change was blocked.
       await cluster.patch("SriovNetworkNodePolicy", "fast", { spec: { numVfs: 3 } });
       await cluster.patch("SriovNetwork", "sriovnetwork", { spec: { vlan: 43 } });
       await cluster.delete("SriovNetworkPoolConfig", "offload");

@@ -1,4 +1,4 @@
-// From SriovNetworks, SriovIBNetworks and OVSNetworks to NetworkAttachmentDefinitions.
+// How SriovNetworks, SriovIBNetworks and OVSNetworks are turned into NetworkAttachmentDefinitions.
 import { describe, expect, it } from "vitest";
 import { becomes } from "./fixture/becomes.ts";
 import type { Cluster } from "./fixture/sriov-cluster.ts";

@@ -22,7 +22,7 @@ import {
 } from "./fixture/sriov-objects.ts";
 import { sriovFor } from "./fixture/sriov-operator.ts";
 
-/** A node with the policy `fast`. */
+/** The expected configuration of a node that the policy `fast` selects. */
 const CONFIGURED = {
   spec: { interfaces: [port("eno1", 6, group("fast", "0-5"))] },
   plugin: pluginText(resource("fast", { pfNames: ["eno1"] })),

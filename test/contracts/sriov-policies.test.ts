@@ -1,4 +1,5 @@
-// From policies to a node's spec and device plugin configuration. One operator serves all cases, each on its own node.
+// How policies are turned into a node's spec and device plugin configuration. One operator serves all cases, and each case
+// has its own node.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   ADDRESSES,

@@ -17,7 +17,7 @@ export interface AuditedRequest {
   /** User name, as in the plane's token file. */
   readonly user: string;
   readonly userAgent: string;
-  /** When the server received it, RFC 3339 with microseconds. */
+  /** The time at which the server received the request, in RFC 3339 with microseconds. */
   readonly receivedAt: string;
   /** False while a watch is still open. */
   readonly isComplete: boolean;

@@ -19,10 +19,10 @@ export type Availability =
   | { readonly kind: "not-built"; readonly why: string }
   | { readonly kind: "impossible"; readonly why: string };
 
-/** The checkout. */
+/** The root folder of the checkout. */
 export const repositoryRoot: string = join(dirname(fileURLToPath(import.meta.url)), "../..");
 
-/** Finds the programs: KUBEBUILDER_ASSETS, else the cache that `tools/control-plane/build` fills. */
+/** Finds the binaries in KUBEBUILDER_ASSETS or, if that is unset, in the cache of `tools/control-plane/build`. */
 export function findBinaries(environment: NodeJS.ProcessEnv = process.env): Availability {
   const directory = environment.KUBEBUILDER_ASSETS || cacheDirectory(environment);
   const missing = ["etcd", "kube-apiserver", "kube-controller-manager"].filter(
@@ -55,7 +55,8 @@ function findKubectl(directory: string, environment: NodeJS.ProcessEnv): string 
   return isExecutable(built) ? built : "kubectl";
 }
 
-// Must match the path in tools/control-plane/build. Both read the versions from the go.mod files, their only source.
+// Must return the same path as tools/control-plane/build. Both read the versions from the go.mod files, which are the only
+// place that defines them.
 function cacheDirectory(environment: NodeJS.ProcessEnv): string {
   const modules = join(repositoryRoot, "tools/control-plane");
   const kubernetes = requiredVersion(join(modules, "go.mod"), "k8s.io/kubernetes");

@@ -10,7 +10,7 @@ export interface ComponentOptions {
   readonly args: readonly string[];
   readonly logFile: string;
   readonly watchdog: Watchdog;
-  /** Whether it is serving. Polled only every 100 ms after a start, because each probe costs a TLS handshake. */
+  /** Whether the process is serving. Polled only every 100 ms after a start, because each probe costs a TLS handshake. */
   readonly isReady: () => Promise<boolean>;
 }
 
@@ -39,7 +39,7 @@ export class Component {
     return this.#running?.pid;
   }
 
-  /** Starts it and waits until it is ready. Does nothing if it is running. */
+  /** Starts the process and waits until it is ready. Does nothing if it is already running. */
   async start(): Promise<void> {
     if (this.#running && !this.#running.hasExited) return;
     const logStart = this.#log().length;

@@ -28,7 +28,7 @@ export interface ControlPlaneOptions {
 }
 
 /**
- * The users in the token file. `admin` and `keelson` are in system:masters; the second exists so that its requests can
+ * The users in the token file. `admin` and `keelson` are in system:masters; `keelson` exists so that Keelson's requests can
  * be counted separately. `controller-manager` is for kube-controller-manager. `someone` has no permissions.
  */
 export type User = (typeof users)[number];
@@ -197,13 +197,13 @@ export class ControlPlane {
   }
 
   /**
-   * The requests that the API server has responded to (for watches, begun to), from its audit log. Needs the option
-   * `auditLog`. Returns one user's requests, or all except this method's own.
+   * Reads from the audit log the requests that the API server has responded to, including open watches. Needs the option
+   * `auditLog`. If `filter.user` is set, returns only that user's requests. Never returns this method's own requests.
    */
   async requests(filter: { readonly user?: User | (string & {}) } = {}): Promise<readonly AuditedRequest[]> {
     const log = this.#auditLog;
     if (!log) throw new FixtureError("requests(): the control plane was started without the option auditLog");
-    // The log is written in order, so once this marker request is in it, all earlier responses are too.
+    // Send a marker request and wait until it is logged. The log is written in order, so it then has all earlier responses.
     const marker = `/version?marker=${randomUUID()}`;
     await this.#get(marker);
     const all = await eventually("the audit log has caught up", () => {
@@ -329,7 +329,8 @@ export class ControlPlane {
     const isElected = !this.#setting.options.controllerManagerFlags?.includes("--leader-elect=false");
     const holder = await this.#controllerManagerHolder();
     if (isElected && (holder === undefined || holder === this.#formerControllerManager)) return false;
-    // Its controllers start after it acquires the Lease. Tests that create Pods need this ServiceAccount.
+    // Also wait for the default ServiceAccount, which tests that create Pods need. The controller that creates it starts
+    // only after the Lease is acquired.
     const account = await this.#get("/api/v1/namespaces/default/serviceaccounts/default").catch(() => undefined);
     return account?.status === 200;
   }

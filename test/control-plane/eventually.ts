@@ -4,8 +4,8 @@ export interface EventuallyOptions {
   /** Deadline; 20,000 ms by default. */
   readonly timeoutMs?: number;
   /**
-   * Pause between two tries. By default it is as long as the last try, between 25 and 250 ms, so that a probe that starts
-   * a program does not take a whole core from the servers that it waits for.
+   * The pause between two attempts. Defaults to the duration of the last attempt, clamped to 25–250 ms. This keeps a probe
+   * that starts a program from taking a whole core away from the servers.
    */
   readonly intervalMs?: number;
 }

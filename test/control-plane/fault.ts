@@ -55,7 +55,7 @@ export class Fault {
     this.action = action;
   }
 
-  /** How many requests it has affected. */
+  /** The number of requests that this fault has affected. */
   get hits(): number {
     return this.#hits;
   }
@@ -77,7 +77,7 @@ export class Fault {
   #matches({ method, path, query }: ProxiedRequest): boolean {
     const match = this.#match;
     if (match.method !== undefined && match.method !== method) return false;
-    // search() and not test(): the latter remembers a position in a regular expression with the flag g.
+    // Use search(), because test() keeps its position between calls if the regular expression has the flag g.
     if (match.path && path.search(match.path) < 0) return false;
     return !match.query || query.search(match.query) >= 0;
   }

@@ -62,7 +62,7 @@ function run(setting: KubectlSetting, args: readonly string[], options: KubectlO
         exitCode: code ?? -1,
       });
     });
-    // kubectl may end before it has read everything.
+    // Ignore write errors, because kubectl may exit before it has read all of its input.
     child.stdin.on("error", () => undefined);
     child.stdin.end(options.input ?? "");
   });

@@ -21,7 +21,7 @@ export class Watchdog {
   readonly #ended: Promise<void>;
 
   constructor(directory: string) {
-    // A separate session, so that Ctrl-C in a terminal does not kill it before it has cleaned up.
+    // Start the watchdog in a separate session, so that Ctrl-C in a terminal does not kill it before it has cleaned up.
     this.#process = spawn("/bin/sh", ["-c", script, "watchdog", directory], {
       detached: true,
       stdio: ["pipe", "ignore", "ignore"],

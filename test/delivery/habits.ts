@@ -1,4 +1,4 @@
-// The ways in which registries and Docker configs differ, drawn from a seed.
+// The ways in which registries and Docker configs differ. A seed selects a random combination.
 
 import type { Random } from "../random.ts";
 import { type Answer, type Asked, passOn } from "./front.ts";
@@ -66,7 +66,8 @@ export interface Hosts {
 }
 
 /**
- * A registry that behaves as `habits` says. Each client needs its own, because it counts the requests that have failed.
+ * A registry that behaves as `habits` specifies. Create a separate registry for each client, because a registry remembers
+ * which requests it has already failed.
  */
 export function registryWith(habits: Habits, hosts: Hosts): (asked: Asked) => Promise<Answer> {
   const failed = new Set<string>();

@@ -42,7 +42,7 @@ export class Workstation {
     return file;
   }
 
-  /** Signs without a transparency log. `how` starts with the program: `cosign2 sign`, `cosign attest …`. */
+  /** Signs an image without a transparency log. `how` is the program and its subcommand, such as `cosign2 sign`. */
   async sign(image: string, key: string, how: readonly string[] = ["cosign", "sign"]): Promise<void> {
     const [program = "", ...command] = how;
     await this.cosignKey(key);

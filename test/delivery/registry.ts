@@ -22,7 +22,10 @@ export function startReferrersRegistry(): Promise<RealRegistry> {
   return start(buildGoProgram("referrers-registry"), (host) => [host]);
 }
 
-/** The reference registry, with its `auth` and `http.tls` settings. Registries of one `home` share their content. */
+/**
+ * Starts the reference registry (Distribution) with these `auth` and `http.tls` settings. Registries with the same `home`
+ * share their content.
+ */
 export function startDistribution(home: string, { auth, tls }: { auth?: object; tls?: object }): Promise<RealRegistry> {
   return start("docker-registry", (addr) => {
     const file = join(mkdtempSync(join(home, "registry-")), "config.yml");

@@ -201,7 +201,8 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     const second = (await keelson("apply", [])) as Report;
 
     const after = await live(ours);
-    // The plan omits an apply that only checks whether two notations of a value are equal, because it changes nothing.
+    // Expect no `apply` step. The plan omits an apply that changes nothing, and only checks whether two notations of a
+    // value are equal.
     expect(second.steps.filter(({ action }) => action === "apply")).toEqual([]);
     expect(moved(before, after)).toEqual([]);
     const made = (await ours.requests({ user: "keelson" })).slice(from);

@@ -31,7 +31,7 @@ const PAGES = [
     .map((name) => `docs/guides/${name}`),
 ];
 
-/** The slowest pages. Integration tests cover their commands. */
+/** The slowest pages, which run only in the nightly tests. Integration tests also cover their commands. */
 const NIGHTLY_PAGES = ["docs/comparison.md", "docs/guides/delivery.md", "docs/guides/environments.md"];
 const RUN_PAGES = PAGES.filter((name) => IS_NIGHTLY || !NIGHTLY_PAGES.includes(name));
 
@@ -190,7 +190,7 @@ async function run(home: string, script: string, on: { kubeconfig: string; host:
     output += `\n@@ not done within ${PAGE_TIMEOUT_MS} ms`;
     if (child.pid !== undefined) endGroup(child.pid);
   }, PAGE_TIMEOUT_MS);
-  // Not "close": processes that the page left running keep its output pipes open.
+  // Wait for "exit" and not "close", because processes that the page left running keep the shell's output pipes open.
   const code = await new Promise<number | null>((resolve) => child.on("exit", resolve));
   clearTimeout(timer);
   if (child.pid !== undefined) endGroup(child.pid);
@@ -200,7 +200,7 @@ async function run(home: string, script: string, on: { kubeconfig: string; host:
 /** The part of the output that a block printed. */
 function outputOf(output: string, line: number): string {
   const start = output.indexOf(`@@ ${line}\n`);
-  // A diff has lines that start with "@@" too.
+  // Match the whole marker line, because a diff also has lines that start with "@@".
   return output.slice(start).split(/\n@@ (?:\d+|end)\n/)[0] ?? "";
 }
 

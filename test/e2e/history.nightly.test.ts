@@ -69,7 +69,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin?.close());
 
-    /** A daemon on a set, with its state directory, and the command line on the same set. */
+    /** A daemon with its own set and state directory, and helpers that run CLI commands on that set. */
     class Fixture {
       readonly set: string;
       readonly stateDir: string;
@@ -203,7 +203,8 @@ describeWithControlPlane(
         `keelson-revision-${set}.2`,
         `keelson-revision-${set}.3`,
       ]);
-      // One pack contains the unchanged objects of the first revision, and each retained change has a pack of its own.
+      // Expect three `keelson-objects` Secrets: one with the unchanged objects of the first revision, and one for the
+      // change in each retained revision.
       expect(names.filter((name) => name.startsWith("keelson-objects"))).toHaveLength(3);
       expect((await fixture.history()).map(({ revision }) => revision)).toEqual([2, 3]);
     });

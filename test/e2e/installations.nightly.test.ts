@@ -124,7 +124,7 @@ describeWithControlPlane(
       }
     });
 
-    /** There is no kubelet: this writes a Pod's Secret and ConfigMap volumes below `root`. */
+    /** Writes a Pod's Secret and ConfigMap volumes below `root`, because there is no kubelet to mount them. */
     async function mountVolumes(pod: Loose, root: string): Promise<void> {
       for (const { name, mountPath } of pod.containers[0].volumeMounts) {
         const { secret, projected } = pod.volumes.find((volume: Loose) => volume.name === name);

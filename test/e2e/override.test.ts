@@ -87,7 +87,7 @@ describeWithControlPlane(
           await keelson("pause", target);
           await status("is paused", ({ pauses }) => pauses !== undefined);
         },
-        /** Saves the override and deletes the object: only Keelson's apply can bring the change back. */
+        /** Saves the override, deletes the object, and checks that Keelson recreates the object with the edit. */
         expectRoundTrip: async (override: string, path: string, edited: Live) => {
           const digest = async () => (await admin.get(path))?.metadata.annotations["keelson.dev/applied"];
           const before = await digest();

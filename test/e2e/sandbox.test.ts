@@ -290,7 +290,7 @@ describe("the bundle", () => {
     const version = spawnSync(join(alone, "bin/keelson"), ["version"], { encoding: "utf8", env: environment });
 
     expect(version.status).toBe(0);
-    // Only the API server's code contains this name.
+    // Check that the API server is not in the main bundle, by searching for a name that only its code contains.
     expect(readFileSync(join(repositoryRoot, "dist/apiserver.cjs"), "utf8")).toContain("builtin.json");
     expect(readFileSync(join(repositoryRoot, "dist/program.cjs"), "utf8")).not.toContain("builtin.json");
   });

@@ -54,7 +54,8 @@ const version = (await mustRun("make", ["-s", "print-version"])).trim();
 const date = (await mustRun("git", ["log", "-1", "--format=%ct"])).trim();
 const MAX_SIZE = 60e6;
 const MAX_PROGRAMS_SIZE = 35e6;
-// Bundle the programs only for amd64. Building Helm takes minutes for each other architecture, so only a release does it.
+// Bundle Helm and the other programs only for amd64. For any other architecture, building Helm takes minutes, so only a
+// release does that.
 const KEELSON_IMAGE_PROGRAMS = "amd64";
 const PROGRAMS_OF: Readonly<Record<string, readonly string[]>> = {
   keelson: ["helm", "kustomize"],
@@ -95,7 +96,8 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       REGISTRY_PASSWORD: ACCOUNT.password,
       COSIGN_KEY: join(work, "ours.key"),
       COSIGN_PASSWORD: "of the key",
-      // cosign may ask for Sigstore's trust root even if it has a key.
+      // Point cosign's TUF mirror at the local registry, because cosign may request Sigstore's trust root even if it has a
+      // key.
       TUF_MIRROR: `http://${registry.address}`,
       TUF_ROOT: join(work, "tuf"),
     };

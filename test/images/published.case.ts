@@ -1,4 +1,4 @@
-/** The cases of a release that tools/push-release has pushed to a registry on loopback. */
+/** Test cases for a release that tools/push-release has pushed to a registry on loopback. */
 import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";

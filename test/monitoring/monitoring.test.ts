@@ -101,7 +101,8 @@ function declare(): void {
       const answers = await eventually("most queries have results", async () => {
         const found = await Promise.all(queries.map(async (text) => ({ text, series: (await query(text)).length })));
         const empty = found.filter(({ text, series }) => series === 0 && !/keelson_(package|addon)_/.test(text));
-        // Some queries count events that have not happened here: failures, field manager conflicts, rollbacks.
+        // Allow up to half of the queries to be empty, because some count events that do not occur in this test: failures,
+        // field manager conflicts and rollbacks.
         if (empty.length > queries.length / 2) throw new TypeError(empty.map(({ text }) => text).join("\n"));
         return found;
       });

@@ -23,8 +23,8 @@ const LONGEST_MS = 15_000;
 /** The number of objects that only Keelson writes. They must keep their uids throughout. */
 const STILL = 50;
 /**
- * The allowed ratio of peak memory in the second half of the run to that in the first. Garbage collection alone causes this
- * much variation.
+ * Peak memory in the second half of the run may be at most this multiple of the peak in the first half. Garbage collection
+ * alone causes this much variation.
  */
 const MORE_MEMORY = 1.2;
 
@@ -55,7 +55,8 @@ describeWithControlPlane(
         "the churn is over",
         async () => {
           for (const { declared } of subjects) await declared.change();
-          // Only the add-ons drift: the operator has so few objects that deleting them repeatedly would be a conflict.
+          // Cause drift only in the add-ons. The SR-IOV operator has so few objects that each would be deleted repeatedly,
+          // which counts as a conflict with another controller.
           await addons.declared.disturb();
           return performance.now() > end;
         },
@@ -68,7 +69,7 @@ describeWithControlPlane(
      */
     async function suffer({ begin }: Disruption, lastsMs: number): Promise<{ seconds: number; last: string }> {
       const end = await begin({ plane: plane(), admin, subjects });
-      // The longer the fault lasts, the longer the back-off becomes.
+      // Let the fault last for a while, so that the programs' retry back-off grows.
       await pause(lastsMs);
       await end();
       const ended = performance.now();

@@ -14,7 +14,7 @@ interface Live {
   };
 }
 
-/** `--applyset` and `keelson adopt`, with kubectl's own ApplySets as the other party. */
+/** Tests `--applyset` and `keelson adopt` together with ApplySets that kubectl manages. */
 export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Fixture): void {
   const get = async (kind: string, name: string, namespace = "default"): Promise<Live> =>
     JSON.parse((await kubectl("get", kind, name, "-n", namespace, "-o", "json")).stdout);

@@ -34,11 +34,11 @@ export interface Fixture {
   keelson(...args: readonly string[]): Ran;
   /** Runs a command with the set's name and without settle times. */
   inSet(set: string, ...args: readonly string[]): Ran;
-  /** `apply` without election. */
+  /** Runs `keelson apply` without leader election. */
   apply(set: string, ...args: readonly string[]): Ran;
-  /** A command that is stopped with the suite. */
+  /** Starts a command in the background. It is stopped when the suite ends. */
   start(...args: readonly string[]): Running;
-  /** The daemon of a set, without election. */
+  /** Starts the daemon for a set, without leader election. */
   daemon(set: string, path: string, ...args: readonly string[]): Running;
   directory(name: string, files: Readonly<Record<string, string>>): string;
   kubectl(...args: KubectlArguments): Promise<KubectlResult>;

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { eventually } from "../../control-plane/index.ts";
 import { configMap, type Fixture, RECONCILE } from "./fixture.ts";
 
-/** There is no kubelet: Pods never become ready. */
+/** A Deployment whose Pods never become ready, because there is no kubelet. */
 const deployment = (replicas: number): string => `apiVersion: apps/v1
 kind: Deployment
 metadata:

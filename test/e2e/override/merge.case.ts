@@ -10,7 +10,10 @@ import { KINDS } from "./random-patches.ts";
 const ROUNDS = 25;
 const BOOKKEEPING = ["managedFields", "resourceVersion", "generation", "deprecated.daemonset.template.generation"];
 
-/** Without the API server's bookkeeping, and without the empty mappings that it adds and drops. */
+/**
+ * Returns the object without the API server's bookkeeping fields, and without empty mappings, which the server adds and
+ * drops on its own.
+ */
 export function contentOf(object: JsonObject): JsonObject {
   const clean = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(clean);

@@ -36,7 +36,10 @@ const replaceable: Patcher = optional((random, present) =>
   present !== undefined && random.chance(0.2) ? { $patch: "replace", f: "enp6" } : texts(random, present),
 );
 
-/** Adds, changes, deletes, reorders and replaces items. At least one item remains. */
+/**
+ * Returns a Patcher for a list that merges by `key`. It adds, changes, deletes, reorders and replaces items, and always
+ * leaves at least one.
+ */
 function keyed(key: string, keys: readonly unknown[], fields: (key: unknown) => Fields): Patcher {
   return (random, present) => {
     const isReplaced = present !== undefined && random.chance(0.1);
@@ -85,7 +88,7 @@ const template = (restartPolicy: string): Patcher =>
     }),
   });
 const workload = { spec: mapping({ selector: oneOf({ matchLabels: labels }), template: template("Always") }) };
-// Without rules, the API server never calls a webhook.
+// These webhooks have no rules, so the API server never calls them.
 const webhooks = keyed(
   "name",
   NAMES.map((name) => `${name}.example.test`),
