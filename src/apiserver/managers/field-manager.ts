@@ -35,7 +35,7 @@ import { metadataOf, metaMap, metaText, withMetadata } from "./metadata.ts";
 const MAX_UPDATE_MANAGERS = 10;
 const ANCIENT = "ancient-changes";
 const BEFORE_FIRST_APPLY = "before-first-apply";
-/** The only manager whose applies also update kubectl's last-applied annotation. */
+/** The only field manager whose server-side applies also update kubectl's last-applied annotation. */
 const KUBECTL = "kubectl";
 const MAX_ANNOTATIONS_BYTES = 256 * 1024;
 
@@ -57,13 +57,13 @@ const NEVER_OWNED: FieldSet = FieldSet.of(
   ].map((name) => ["f:metadata", fieldElement(name)]),
 );
 
-/** The parts of an API that a field manager needs: its kind in the request's version, and version conversion. */
+/** The parts of an API that a field manager needs: the kind, the request's apiVersion, and version conversion. */
 export interface ManagedApi {
   readonly apiVersion: string;
   readonly kind: string;
   readonly subresource: string;
   readonly versions: Versions;
-  /** Shared by all requests of a server. */
+  /** The cache of parsed field sets, shared by all requests to one server. */
   readonly fieldSets: FieldSetCache;
   /** Pairs an object with its schema type in the request's version. */
   typed(object: JsonObject): TypedObject;
@@ -135,7 +135,7 @@ export class FieldManager {
   #decodeLiveOrSent(live: JsonObject, sent: unknown): Managed {
     const ofLive = (): Managed =>
       decodeManagedFields(metadataOf(live).managedFields, this.#api.fieldSets) ?? NOT_MANAGED;
-    // Through a subresource, managedFields cannot be written.
+    // Ignore managedFields that are sent to a subresource: a client cannot set them there.
     if (this.#api.subresource !== "") return ofLive();
     if (isReset(sent)) return NOT_MANAGED;
     const managed = decodeManagedFields(sent, this.#api.fieldSets);
@@ -217,7 +217,10 @@ export class FieldManager {
     }
   }
 
-  /** Ignores conflicts on fields that still have the value from kubectl's last-applied annotation, and throws any others. */
+  /**
+   * Ignores conflicts on fields that still have the value recorded in kubectl's last-applied annotation. Throws if any
+   * other conflicts remain.
+   */
   #allowClientSideConflicts(error: ApplyConflict, live: JsonObject): void {
     const allowed = this.#ownedByLastApplied(live);
     if (allowed === undefined) throw error;
@@ -289,7 +292,7 @@ function capUpdateManagers(managed: Managed): Managed {
   return { managers, times };
 }
 
-/** Updates kubectl's last-applied annotation to the applied configuration, if the object has one. */
+/** If the object has kubectl's last-applied annotation, sets the annotation to the applied configuration. */
 function syncLastApplied(object: JsonObject, config: JsonObject): JsonObject {
   const annotations = metaMap(object, "annotations");
   const present = annotations[LAST_APPLIED_ANNOTATION];

@@ -4,7 +4,7 @@ import { FieldSet, type Managers, type VersionedSet } from "../merge/index.ts";
 /** The managers of an object's fields, and the time of each manager's last change. */
 export interface Managed {
   readonly managers: Managers;
-  /** By manager identifier; RFC 3339, seconds. */
+  /** The time of each manager's last change (RFC 3339, whole seconds), keyed by manager identifier. */
   readonly times: ReadonlyMap<string, string>;
 }
 
@@ -40,10 +40,10 @@ export class FieldSetCache {
   }
 }
 
-/** No owners. */
+/** The state of an object that has no field managers. */
 export const NOT_MANAGED: Managed = { managers: new Map(), times: new Map() };
 
-/** The identity of a managedFields entry. The version is only part of it for updates. */
+/** The fields that identify a managedFields entry. `apiVersion` is part of the identity only for Update entries. */
 export interface ManagerKey {
   readonly manager: string;
   readonly operation: "Apply" | "Update";

@@ -21,7 +21,7 @@ export function metaText(object: JsonObject, field: string): string {
   return typeof value === "string" ? value : "";
 }
 
-/** The annotations, labels or another text map of the metadata. */
+/** An object's annotations or labels. Entries whose value is not a string are omitted. */
 export function metaMap(object: JsonObject, field: "annotations" | "labels"): Readonly<Record<string, string>> {
   const value = metadataOf(object)[field];
   if (!isJsonObject(value)) return {};

@@ -46,7 +46,10 @@ class CompareWalker {
     else if (rhs === undefined) this.#removed.insert(this.#path);
   }
 
-  /** Returns whether the node was compared as one leaf. */
+  /**
+   * Compares two values as the given form (map, list or scalar). Returns true if they were compared as a whole, as one
+   * leaf.
+   */
   #visitAs(atom: "map" | "list" | "scalar" | undefined, lhs: unknown, rhs: unknown, type: TypeNode): boolean {
     if (atom === "map" && type.map !== undefined) return this.#visitMaps(lhs, rhs, type.map);
     if (atom === "list" && type.list !== undefined) return this.#visitLists(lhs, rhs, type.list);
@@ -102,7 +105,7 @@ class CompareWalker {
   #visitItems(lhs: readonly unknown[], rhs: readonly unknown[], type: TypeNode): void {
     if (lhs.length <= 1 && rhs.length <= 1) this.visit(lhs[0], rhs[0], type);
     else if (lhs.length > 1 && rhs.length > 1) {
-      // Duplicates on both sides are compared as one atomic value.
+      // Both lists have several items with this key, so compare those items together as one atomic value.
       if (!equalValues(lhs, rhs)) this.#modified.insert(this.#path);
     } else if (lhs.length > 1) {
       if (rhs.length > 0) this.visit(undefined, rhs[0], type);

@@ -70,7 +70,7 @@ export class FieldSet {
     return new FieldSet(members, children);
   }
 
-  /** Set difference. Removing a parent does not remove its children, nor the reverse. */
+  /** Set difference. Removing a parent does not remove its children, and removing the children does not remove the parent. */
   difference(other: FieldSet): FieldSet {
     return this.#without(other, false);
   }
@@ -94,7 +94,10 @@ export class FieldSet {
     return new FieldSet(members, children);
   }
 
-  /** Returns the set with the parents of its members added, if they are fields that the schema declares. */
+  /**
+   * Returns a copy of the set in which each parent of a member is a member too, if the schema declares that parent as a
+   * field.
+   */
   ensureNamedFieldsAreMembers(type: TypeNode | undefined): FieldSet {
     const members = new Set(this.members);
     const children = new Map<PathElement, FieldSet>();
@@ -106,7 +109,10 @@ export class FieldSet {
     return new FieldSet(members, children);
   }
 
-  /** Every member's path, in structured-merge-diff's order: an element's members before its children. */
+  /**
+   * Yields every member's path in structured-merge-diff's order: at each level, the direct members come before the nested
+   * members.
+   */
   *paths(prefix: readonly PathElement[] = []): Generator<readonly PathElement[]> {
     for (const member of [...this.members].sort(compareElements)) yield [...prefix, member];
     for (const element of [...this.children.keys()].sort(compareElements)) {
@@ -154,7 +160,7 @@ export class FieldSet {
       const element = parsePathElement(key);
       const child = FieldSet.fromJson(value);
       if (element === undefined || child === undefined || !isJsonObject(value)) return undefined;
-      // `{}` is a member. A subtree is a member only if it contains ".".
+      // In fieldsV1, an element is itself a member if its value is `{}` or contains the key ".".
       if (Object.keys(value).length === 0 || "." in value) members.add(element);
       if (!child.isEmpty) children.set(element, child);
     }

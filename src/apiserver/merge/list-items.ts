@@ -2,12 +2,12 @@ import { isJsonObject } from "../../object/index.ts";
 import type { ListNode } from "../schema/type-node.ts";
 import { keyElement, type PathElement, valueElement } from "./path-element.ts";
 
-/** Why a list item has no valid key, in the API server's words. */
+/** Why a list item has no valid key, worded as kube-apiserver reports it. */
 export type ItemProblem = { readonly problem: string };
 
 /**
- * The path element that identifies a list item. In a map list it consists of the item's keys, with schema defaults for
- * omitted keys. In a set it is the item's value.
+ * The path element that identifies a list item. For a map list, the element consists of the item's key fields, with schema
+ * defaults for omitted keys. For a set, the element is the item's value.
  */
 export function elementOfItem(list: ListNode, item: unknown): PathElement | ItemProblem {
   if (list.atomic) return { problem: "invalid indexing of non-associative list" };

@@ -35,7 +35,7 @@ function keepApplied(lhs: unknown, rhs: unknown): unknown {
 function mergeMaps(lhs: unknown, rhs: unknown, map: MapNode, place: Place): unknown {
   const left = isJsonObject(lhs) ? lhs : undefined;
   const right = isJsonObject(rhs) ? rhs : undefined;
-  // If both sides are empty or null, treat them as a leaf, to preserve the difference between empty and null.
+  // Treat the map as a leaf if it is atomic, or if both sides are empty or null. The latter keeps empty and null distinct.
   if (map.atomic || (isEmptyObject(left) && isEmptyObject(right))) return keepApplied(lhs, rhs);
   const out: Record<string, unknown> = {};
   let size = 0;
@@ -88,7 +88,7 @@ function indexList(value: readonly unknown[], list: ListNode, place: Place, allo
       place.problems.push({ path: place.path, message: `duplicate entries for key ${describeElement(element)}` });
       continue;
     }
-    // Duplicates are not merged with the applied item: it replaces them all.
+    // Store null for duplicate items, so that the applied item replaces them all instead of being merged with them.
     byElement.set(element, byElement.has(element) ? null : item);
     elements.push(element);
     items.push(item);
@@ -115,7 +115,10 @@ function mergeLists(lhs: unknown, rhs: unknown, list: ListNode, place: Place): u
 
 type Emit = (element: PathElement, lhs: unknown, rhs: unknown) => void;
 
-/** The order of a merged list: live items stay where they are, applied ones keep their own relative order. */
+/**
+ * Emits the items of a merged list in order. Items that are only in the live list keep their position, and applied items
+ * keep their relative order.
+ */
 function interleave(live: IndexedList, applied: IndexedList, emit: Emit): void {
   const shared = applied.elements.filter((element) => live.byElement.has(element));
   let nextShared = shared.shift();

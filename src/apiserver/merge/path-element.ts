@@ -6,23 +6,23 @@ import { isJsonObject, parseJson, stringifyJson } from "../../object/index.ts";
  */
 export type PathElement = string;
 
-/** The step to a named field. */
+/** The path element for a named field. */
 export function fieldElement(name: string): PathElement {
   return `f:${name}`;
 }
 
-/** The step to the item of a set. */
+/** The path element for an item of a set. */
 export function valueElement(value: unknown): PathElement {
   return `v:${goJson(value)}`;
 }
 
-/** The step to the item of a map list with these keys; `entries` may come in any order. */
+/** The path element for the map list item that has these keys. `entries` may be in any order. */
 export function keyElement(entries: readonly (readonly [string, unknown])[]): PathElement {
   const sorted = entries.length < 2 ? entries : [...entries].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
   return `k:{${sorted.map(([name, value]) => `${JSON.stringify(name)}:${goJson(value)}`).join(",")}}`;
 }
 
-/** The field's name, if the step is a field. */
+/** The field name in an `f:` path element; undefined for other elements. */
 export function fieldNameOf(element: PathElement): string | undefined {
   return element.startsWith("f:") ? element.slice(2) : undefined;
 }
@@ -48,7 +48,7 @@ export function parsePathElement(text: string): PathElement | undefined {
   }
 }
 
-/** A step as error messages write it: `.name`, `[name="x"]`, `[="x"]`, `[0]`. */
+/** Formats a path element for error messages: `.name`, `[name="x"]`, `[="x"]`, `[0]`. */
 export function describeElement(element: PathElement): string {
   const body = element.slice(2);
   switch (element.slice(0, 2)) {
@@ -68,12 +68,12 @@ export function describeElement(element: PathElement): string {
   }
 }
 
-/** A whole path as error messages write it. */
+/** Formats a whole path for error messages. */
 export function describePath(path: readonly PathElement[]): string {
   return path.map(describeElement).join("");
 }
 
-/** The order in which structured-merge-diff keeps elements: fields, keys, values, indexes; each by content. */
+/** Sorts path elements like structured-merge-diff: first by type (fields, keys, values, indexes), then by content. */
 export function compareElements(a: PathElement, b: PathElement): number {
   const kinds = "fkvi";
   const kind = kinds.indexOf(a.charAt(0)) - kinds.indexOf(b.charAt(0));

@@ -1,4 +1,4 @@
-/** A value that does not fit its type: where (`.spec.ports`), and why, in the API server's words. */
+/** A value that does not fit its type: the value's path (`.spec.ports`), and the message that kube-apiserver would give. */
 export interface SchemaProblem {
   readonly path: string;
   readonly message: string;

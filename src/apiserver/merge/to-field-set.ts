@@ -4,7 +4,7 @@ import { type FieldSet, FieldSetBuilder } from "./field-set.ts";
 import { elementOfItem } from "./list-items.ts";
 import { fieldElement, type PathElement } from "./path-element.ts";
 
-/** The fields that a value of `type` sets: its leaves, list items, undeclared keys, and empty or null containers. */
+/** The set of fields that are present in `value`: leaves, list items, undeclared keys, and empty or null maps and lists. */
 export function toFieldSet(value: unknown, type: TypeNode): FieldSet {
   const builder = new FieldSetBuilder();
   visit(value, type, [], builder);

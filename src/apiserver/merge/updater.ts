@@ -10,7 +10,7 @@ import { removeItems } from "./remove.ts";
 import { SchemaMismatch } from "./schema-errors.ts";
 import { toFieldSet } from "./to-field-set.ts";
 
-/** The fields of one manager, at the version in which it last wrote. */
+/** The fields that one manager owns, and the apiVersion of that manager's last write. */
 export interface VersionedSet {
   readonly set: FieldSet;
   readonly version: string;
@@ -20,7 +20,7 @@ export interface VersionedSet {
 /** The owners of an object's fields, by manager identifier. */
 export type Managers = ReadonlyMap<string, VersionedSet>;
 
-/** An object with the type of its apiVersion. */
+/** An object, paired with the schema type for its apiVersion. */
 export interface TypedObject {
   readonly value: JsonObject;
   readonly type: TypeNode;
@@ -30,7 +30,7 @@ export interface TypedObject {
 export interface Versions {
   /** The object in another version; undefined if that version no longer exists. Throws if the conversion fails. */
   convert(object: TypedObject, apiVersion: string): TypedObject | undefined;
-  /** Fields that the API sets itself, per version: never owned, never in conflict. */
+  /** The fields that the server sets itself in this version. They have no owner and never cause a conflict. */
   ignored(apiVersion: string): FieldSet | undefined;
 }
 
@@ -65,7 +65,7 @@ export class Updater {
     this.#versions = versions;
   }
 
-  /** The owners after `manager` (an Update) changed `live` to `next`. */
+  /** Returns the field owners after `manager` changed `live` to `next` with an Update operation. */
   update(
     live: TypedObject,
     next: TypedObject,
@@ -83,7 +83,7 @@ export class Updater {
     return managers;
   }
 
-  /** Merges what `manager` applies into `live`. Throws {@link ApplyConflict} or a SchemaMismatch. */
+  /** Merges `config`, applied by `manager`, into `live`. Throws {@link ApplyConflict} or a SchemaMismatch. */
   apply(
     live: TypedObject,
     config: TypedObject,
@@ -102,7 +102,7 @@ export class Updater {
     return { object: equalValues(live.value, next.value) ? undefined : next.value, managers };
   }
 
-  /** Removes the changed fields from every other manager, and returns the changes. Mutates `managers`. */
+  /** Removes the changed fields from the field sets of all other managers, and returns the changes. Mutates `managers`. */
   #takeOver(change: {
     live: TypedObject;
     next: TypedObject;
@@ -157,7 +157,7 @@ export class Updater {
     const out = new Map<string, VersionedSet>();
     for (const [manager, owned] of managers) {
       const typed = this.#versions.convert(live, owned.version);
-      // Entries of a removed version are dropped.
+      // Drop the manager's entry if its apiVersion no longer exists.
       if (typed === undefined) continue;
       const set = reconcileWithSchema(owned.set, typed.type);
       out.set(manager, set === owned.set ? owned : { ...owned, set });
@@ -195,7 +195,8 @@ export class Updater {
     for (const entry of managers.values()) {
       owned.set(entry.version, (owned.get(entry.version) ?? FieldSet.EMPTY).union(entry.set));
     }
-    // Start with the pruned version, because fields added back there may be needed to convert to the others.
+    // Start with the version in which the object was pruned, because fields that are restored in that version may be needed
+    // to convert the object to other versions.
     const order = [version, ...[...owned.keys()].filter((other) => other !== version)];
     let [whole, rest] = [merged, pruned];
     for (const at of order) {

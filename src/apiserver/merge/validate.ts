@@ -5,7 +5,8 @@ import { describeElement } from "./path-element.ts";
 import { SchemaMismatch, type SchemaProblem } from "./schema-errors.ts";
 
 /**
- * Throws {@link SchemaMismatch} if `value` does not fit `type`. Duplicate list items are allowed only in live objects.
+ * Throws {@link SchemaMismatch} if `value` does not fit `type`. `allowDuplicates` permits duplicate list items, which only
+ * live objects may have.
  */
 export function validateTyped(value: unknown, type: TypeNode, options: { readonly allowDuplicates: boolean }): void {
   const problems: SchemaProblem[] = [];

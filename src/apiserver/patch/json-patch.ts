@@ -2,7 +2,7 @@ import { isJsonObject } from "../../object/index.ts";
 import { equalValues } from "../merge/index.ts";
 import { copyJson } from "../strategy/index.ts";
 
-/** A JSON patch that cannot be applied. `malformed` means that it is not a valid patch at all. */
+/** A JSON patch that cannot be applied. `malformed` is true if the patch is not a valid JSON patch at all. */
 export class JsonPatchError extends Error {
   readonly malformed: boolean;
 

@@ -15,7 +15,10 @@ export class StrategicPatchError extends Error {
   }
 }
 
-/** Applies a strategic merge patch: maps merge, lists merge by their patch key where the type says so. */
+/**
+ * Applies a strategic merge patch. Maps are merged. A list is merged by its merge key if its type has the `merge` patch
+ * strategy.
+ */
 export function applyStrategicPatch(document: JsonObject, patch: JsonObject, type: TypeNode): JsonObject {
   return mergeMap(document, patch, type) ?? {};
 }
@@ -84,7 +87,7 @@ function mergeField(out: Record<string, unknown>, key: string, value: unknown, t
   else out[key] = dropDirectives(value);
 }
 
-/** Cleans a patch value that has nothing to merge with: drops directives, nulls and deleted items. */
+/** Removes directives, nulls and deleted items from a patch value that has no existing value to merge with. */
 function dropDirectives(value: unknown): unknown {
   if (Array.isArray(value)) {
     return value

@@ -46,7 +46,7 @@ export class BuiltinTypes {
     return name === undefined ? undefined : this.named(name);
   }
 
-  /** A type by its short name, `meta.v1.ObjectMeta`. */
+  /** Looks up a type by its short name, such as `meta.v1.ObjectMeta`. */
   named(name: string): TypeNode {
     const known = this.#nodes.get(name);
     if (known !== undefined) return known;

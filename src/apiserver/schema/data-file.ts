@@ -29,7 +29,7 @@ export interface CompactMap {
   readonly a?: string;
 }
 
-/** A reference to a named type. `a` overrides whether it is atomic or granular. */
+/** A reference to a named type. `a` overrides whether that type is atomic or granular. */
 export interface CompactRef {
   readonly r: string;
   readonly a?: string;
@@ -47,7 +47,7 @@ export interface CompactModel {
   readonly a?: string;
 }
 
-/** A subresource. `gv` is the apiVersion of its kind, if that differs from the resource's. */
+/** A subresource. `gv` is the subresource's apiVersion, if it differs from the parent resource's apiVersion. */
 export interface CompactSubresource {
   readonly n: string;
   readonly k: string;

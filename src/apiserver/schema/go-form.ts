@@ -11,7 +11,7 @@ export class DecodeError extends Error {
   }
 }
 
-/** A decoded object, and the paths of fields that its type does not have (they are dropped). */
+/** A decoded object, and the paths of the unknown fields that were dropped from it. */
 export interface Decoded {
   readonly object: JsonObject;
   readonly unknownFields: readonly string[];
@@ -27,7 +27,7 @@ export function toGoForm(object: JsonObject, type: TypeNode, options: { readonly
   const codec = new GoCodec(type.name ?? "", options.stored === true);
   const { apiVersion, kind, ...rest } = object;
   const struct = codec.struct(rest, type);
-  // TypeMeta is not a field of the struct here, so it is copied unchanged.
+  // Copy `apiVersion` and `kind` unchanged, because the data file's struct types do not include them.
   return { object: { apiVersion, kind, ...struct }, unknownFields: codec.unknownFields };
 }
 
@@ -70,7 +70,7 @@ class GoCodec {
     return this.#path.join(".").replaceAll(".[", "[");
   }
 
-  /** What is written for a field; undefined leaves it out. */
+  /** The value that Go would serialize for a field; undefined if Go would omit the field. */
   #field(given: unknown, field: FieldNode): unknown {
     const { type } = field;
     if (given === undefined || given === null) {
@@ -82,7 +82,8 @@ class GoCodec {
     switch (type.go) {
       case "list":
       case "map":
-        // An empty list differs from an absent one in memory, but not in storage.
+        // Treat an empty list or map as unset if the field has `omitempty`, or in storage, which cannot tell empty from
+        // absent.
         return isEmpty(value) && (field.omitEmpty || this.#stored) ? this.#zero(field) : value;
       case "string":
       case "int32":
@@ -96,7 +97,7 @@ class GoCodec {
     }
   }
 
-  /** What Go writes for a field that was never set. */
+  /** The value that Go would serialize for a field that was never set. */
   #zero(field: FieldNode): unknown {
     if (field.omitZero) return undefined;
     switch (field.type.go) {

@@ -46,7 +46,7 @@ function parse(text: string): Quantity | undefined {
     : round({ mantissa, exponent: exponent - fraction.length, format: "decimal" });
 }
 
-/** The smallest unit is a nano. Finer values are rounded away from zero. */
+/** Rounds a quantity away from zero to whole nano units (1e-9), the finest precision that quantities have. */
 function round(quantity: Quantity): Quantity {
   if (quantity.exponent >= SMALLEST_EXPONENT) return quantity;
   const factor = 10n ** BigInt(SMALLEST_EXPONENT - quantity.exponent);
@@ -59,7 +59,7 @@ function writeBinary(quantity: Quantity): string {
   let value = quantity.mantissa;
   if (quantity.exponent < 0) {
     const factor = 10n ** BigInt(-quantity.exponent);
-    // A fraction of a byte cannot be written in powers of 1024 without loss.
+    // Use decimal notation for a fractional value, because powers of 1024 cannot represent it exactly.
     if (value % factor !== 0n) return writeDecimal(quantity);
     value /= factor;
   }

@@ -1,6 +1,6 @@
 /**
- * The type of a value for server-side apply: the atoms of structured-merge-diff (scalar, list or map), and how Go's
- * JSON codec treats it ({@link GoKind}; absent for custom resources).
+ * Schema types for server-side apply. A type says whether structured-merge-diff treats a value as a scalar, list or map.
+ * For built-in kinds it also says how Go's JSON codec treats the value ({@link GoKind}).
  */
 
 /** The scalar kinds of structured-merge-diff. */
@@ -30,7 +30,7 @@ export interface ListNode {
   readonly keys: readonly string[];
 }
 
-/** One declared field of a map, with what the Go struct tag says. */
+/** One declared field of a map, with the options from its Go struct tag. */
 export interface FieldNode {
   readonly type: TypeNode;
   /** The schema's default value. Used for an omitted list key, and when defaults are applied to an object. */
@@ -46,14 +46,16 @@ export interface FieldNode {
   readonly patchMergeKey?: string;
 }
 
-/** A struct or a map. `element` is the type of undeclared keys; if it is undefined, they are not allowed. */
+/**
+ * A struct or a map. `element` is the type for undeclared keys. If `element` is undefined, undeclared keys are not allowed.
+ */
 export interface MapNode {
   readonly fields: ReadonlyMap<string, FieldNode>;
   readonly element: TypeNode | undefined;
   readonly atomic: boolean;
 }
 
-/** A type. If it has several of `scalar`, `list` and `map`, the value decides which one applies. */
+/** A schema type. If more than one of `scalar`, `list` and `map` is set, the actual value decides which applies. */
 export interface TypeNode {
   readonly name?: string;
   readonly scalar?: ScalarKind;
@@ -79,9 +81,9 @@ function buildUntyped(): { readonly untyped: TypeNode; readonly deduced: TypeNod
 
 const common = buildUntyped();
 
-/** Anything, owned as a whole (kube-openapi: `__untyped_atomic_`). */
+/** Accepts any value, and the value is owned as a whole (kube-openapi: `__untyped_atomic_`). */
 export const UNTYPED_ATOMIC: TypeNode = common.untyped;
-/** Anything, maps granular and lists atomic (kube-openapi: `__untyped_deduced_`). */
+/** Accepts any value. Maps are owned key by key, and lists as a whole (kube-openapi: `__untyped_deduced_`). */
 export const UNTYPED_DEDUCED: TypeNode = common.deduced;
 
 /** The type of `key` in a map: the declared field's type if there is one, otherwise the type for undeclared keys. */

@@ -63,7 +63,7 @@ function hasItems(value: unknown): boolean {
   return Array.isArray(value) && value.length > 0;
 }
 
-/** Requests default to the limits only in a Pod, not in a template. */
+/** Sets a Pod's defaults. Resource requests default to the limits here, but not in Pod templates. */
 function defaultPod(pod: Draft): void {
   const spec = ensureObject(pod, "spec");
   for (const container of [...objectsAt(spec, "containers"), ...objectsAt(spec, "initContainers")]) {
@@ -154,7 +154,7 @@ export const CORE_DEFAULTS: Readonly<Record<string, Defaulter>> = {
   "core.v1.DownwardAPIVolumeSource": defaults({ defaultMode: 0o644 }),
   "core.v1.ProjectedVolumeSource": defaults({ defaultMode: 0o644 }),
   "core.v1.ServiceAccountTokenProjection": defaults({ expirationSeconds: 3600 }),
-  // The server stores an explicit empty type.
+  // Default the type to "", which kube-apiserver stores explicitly.
   "core.v1.HostPathVolumeSource": (source) => {
     if (source.type === undefined || source.type === null) source.type = "";
   },

@@ -17,7 +17,7 @@ const defaults =
   (target) =>
     setDefaults(target, values);
 
-/** Builds the defaults on each call, so that objects do not share the maps in them. */
+/** Sets a webhook's defaults. They are rebuilt on each call, so that two objects never share the same selector map. */
 const webhookDefaults =
   (extra: Readonly<Record<string, unknown>>): Defaulter =>
   (target) =>
@@ -40,7 +40,7 @@ function defaultDeployment(deployment: Draft): void {
   }
 }
 
-/** In apps/v1 the template generation lives in an annotation, which is always written. */
+/** The annotation in which apps/v1 stores a DaemonSet's template generation. It is always set. */
 const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 
 function defaultDaemonSet(daemonSet: Draft): void {

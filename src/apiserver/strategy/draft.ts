@@ -3,7 +3,7 @@ import type { JsonObject } from "../../object/index.ts";
 /** A freshly decoded object that is not shared, so a strategy may modify it. */
 export type Draft = { [field: string]: unknown };
 
-/** Defaults one struct. Runs before the defaulters of its fields, like Go's generated ones. */
+/** Sets the defaults of one struct. Runs before the defaulters of the struct's fields, as in Kubernetes' generated Go code. */
 export type Defaulter = (target: Draft) => void;
 
 /** The object at `key`; undefined if there is none. */
@@ -45,12 +45,12 @@ export function numberAt(parent: JsonObject | undefined, key: string): number | 
   return typeof value === "number" ? value : typeof value === "bigint" ? Number(value) : undefined;
 }
 
-/** Whether Go would see `value` as unset: absent, null or the empty text. */
+/** Whether Go would see `value` as unset: absent, null or the empty string. */
 export function isUnset(value: unknown): boolean {
   return value === undefined || value === null || value === "";
 }
 
-/** Sets fields that are unset. */
+/** Copies each of `defaults` into `target` if that field is unset. */
 export function setDefaults(target: Draft, defaults: Readonly<Record<string, unknown>>): void {
   for (const [key, value] of Object.entries(defaults)) if (isUnset(target[key])) target[key] = value;
 }

@@ -7,7 +7,7 @@ export interface FieldError {
   readonly message: string;
 }
 
-/** Collects an object's validation errors, in the API server's words. */
+/** Collects an object's validation errors, worded as kube-apiserver reports them. */
 export class FieldErrors {
   readonly list: FieldError[] = [];
 

@@ -7,7 +7,7 @@ const CONFIG_KEY = /^[-._a-zA-Z0-9]+$/;
 const ENV_NAME = /^[ -<>-~]+$/;
 const PORT_NAME = /^[-a-z0-9]+$/;
 
-/** Why a string is not a DNS label, in apimachinery's words; undefined if it is valid. */
+/** Why a string is not a DNS label, worded as apimachinery reports it; undefined if the string is valid. */
 export function labelProblem(text: string): string | undefined {
   if (text.length > 63) return "must be no more than 63 characters";
   return LABEL.test(text)
@@ -31,7 +31,7 @@ export function subdomainProblem(text: string): string | undefined {
     : "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
 }
 
-/** Why a text cannot be one segment of a URL path (names of RBAC objects). */
+/** Why a string is not a valid URL path segment. This is the rule for the names of RBAC objects. */
 export function pathSegmentProblem(text: string): string | undefined {
   if (text === "." || text === "..") return `may not be '${text}'`;
   for (const part of ["/", "%"]) if (text.includes(part)) return `may not contain '${part}'`;

@@ -13,7 +13,7 @@ export class ServiceAllocator {
     this.#services = services;
   }
 
-  /** Gives a new or changed Service the cluster IP, families and node ports that it lacks. */
+  /** Assigns a cluster IP, IP families and node ports to a new or changed Service, if they are missing. */
   allocate(service: Draft, old: JsonObject | undefined, errors: FieldErrors): void {
     const spec = objectAt(service, "spec");
     if (spec === undefined) return;
@@ -95,7 +95,7 @@ function isSameObject(a: JsonObject, b: JsonObject): boolean {
   return left?.name === right?.name && left?.namespace === right?.namespace;
 }
 
-/** This cluster is single-stack. */
+/** Rejects dual-stack settings, because this cluster is single-stack. */
 function requireSingleStack(spec: Draft, errors: FieldErrors): void {
   if (spec.ipFamilyPolicy === "RequireDualStack") {
     errors.invalid(
@@ -135,7 +135,7 @@ export function needsNodePort(spec: JsonObject): boolean {
   return spec.type === "NodePort" || spec.type === "LoadBalancer";
 }
 
-/** An update that omits allocated values keeps them. */
+/** Copies the allocated cluster IPs and node ports from the old spec if an update omits them. */
 function keepAllocated(spec: Draft, before: JsonObject): void {
   if (spec.type !== "ExternalName" && before.type !== "ExternalName") {
     if (textAt(spec, "clusterIP") === "") spec.clusterIP = before.clusterIP;
@@ -167,7 +167,9 @@ function syncClusterIps(spec: Draft, before: JsonObject | undefined): void {
   else spec.clusterIPs = [single];
 }
 
-/** When the type changes, drops the fields that the new type does not allow, unless the client changed them. */
+/**
+ * When a Service's type changes, drops the fields that the new type does not allow, unless the client changed those fields.
+ */
 export function dropTypeDependentFields(spec: Draft, before: JsonObject): void {
   const dropUnchanged = (...fields: readonly string[]): void => {
     for (const field of fields) if (JSON.stringify(spec[field]) === JSON.stringify(before[field])) delete spec[field];

@@ -23,9 +23,9 @@ export interface Strategy {
   readonly statusResets?: readonly (readonly string[])[];
   /** PUT may leave out `metadata.resourceVersion`; default true. */
   readonly unconditionalUpdate?: boolean;
-  /** PUT may create; default false. */
+  /** Whether a PUT may create the object; default false. */
   readonly createOnUpdate?: boolean;
-  /** A new object keeps the status that it was sent with; default false. */
+  /** Whether a create stores the status that the client sent; default false. */
   readonly createsStatus?: boolean;
   readonly prepareCreate?: (object: Draft) => void;
   readonly prepareUpdate?: (object: Draft, old: JsonObject) => void;
@@ -70,7 +70,7 @@ function updateDaemonSet(daemonSet: Draft, old: JsonObject): void {
   setTemplateGeneration(daemonSet, isSame ? before : before + 1);
 }
 
-/** A Job without a manual selector gets one that matches only its own Pods. */
+/** Unless `manualSelector` is set, generates a selector and template labels that match only this Job's Pods. */
 function prepareJob(job: Draft): void {
   const spec = ensureObject(job, "spec");
   if (spec.manualSelector === true) return;

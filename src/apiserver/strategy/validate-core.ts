@@ -31,7 +31,10 @@ function decodedLength(base64: string): number {
   return Math.floor((base64.replace(/=+$/, "").length * 3) / 4);
 }
 
-/** An immutable ConfigMap or Secret keeps its content and stays immutable. */
+/**
+ * Rejects a change to a Secret's type. If a ConfigMap or Secret is immutable, also rejects changes to its data and to
+ * `immutable`.
+ */
 export function validateImmutableData(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   if (object.kind === "Secret") checkImmutable("type", object.type, old.type, errors);
   if (old.immutable !== true) return;
@@ -49,7 +52,7 @@ const SECRET_KEYS: Readonly<Record<string, readonly string[]>> = {
   "kubernetes.io/tls": ["tls.crt", "tls.key"],
 };
 
-/** Checks a Secret: keys, size, and the keys that its type asks for. */
+/** Checks a Secret's key names and size, and that it has the keys that its type requires. */
 export function validateSecret(object: JsonObject, errors: FieldErrors): void {
   const data = objectAt(object, "data") ?? {};
   let size = 0;
@@ -149,7 +152,7 @@ function validateTargetPort(target: unknown, path: string, errors: FieldErrors):
   }
 }
 
-/** A Service's first cluster IP is immutable, unless its type changes from or to ExternalName. */
+/** Rejects a change to a Service's first cluster IP, unless the Service's old or new type is ExternalName. */
 export function validateServiceUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(object, "spec") ?? {};
   const before = objectAt(old, "spec") ?? {};
@@ -165,7 +168,7 @@ export function validateServiceUpdate(object: JsonObject, old: JsonObject, error
   }
 }
 
-/** Only a Service of type LoadBalancer has a load balancer. */
+/** Rejects `status.loadBalancer.ingress` unless the Service's type is LoadBalancer. */
 export function validateServiceStatus(object: JsonObject, errors: FieldErrors): void {
   const ingress = objectsAt(objectAt(objectAt(object, "status"), "loadBalancer"), "ingress");
   if (ingress.length > 0 && objectAt(object, "spec")?.type !== "LoadBalancer") {
@@ -207,7 +210,7 @@ export function validateClaimUpdate(object: JsonObject, old: JsonObject, errors:
   );
 }
 
-/** The fields of a PersistentVolume's spec other than its source. */
+/** The fields of a PersistentVolume's spec that are not part of the volume source. */
 const BESIDE_SOURCE: ReadonlySet<string> = new Set([
   "accessModes",
   "capacity",
@@ -220,7 +223,10 @@ const BESIDE_SOURCE: ReadonlySet<string> = new Set([
   "volumeMode",
 ]);
 
-/** A volume's source and mode are immutable. The real server's message also includes a diff of its Go structs. */
+/**
+ * Rejects changes to a PersistentVolume's source and `volumeMode`. Unlike kube-apiserver's message, ours includes no diff
+ * of Go structs.
+ */
 export function validateVolumeUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(object, "spec") ?? {};
   const before = objectAt(old, "spec") ?? {};
@@ -252,7 +258,7 @@ export function validateQuota(object: JsonObject, errors: FieldErrors): void {
 
 const LIMIT_ORDER = ["min", "defaultRequest", "default", "max"];
 
-/** Checks a LimitRange: types, and that minimum, default and maximum are in order. */
+/** Checks a LimitRange: the limit types, and that min <= default <= max. */
 export function validateLimitRange(object: JsonObject, errors: FieldErrors): void {
   const seen = new Set<string>();
   for (const [index, limit] of objectsAt(objectAt(object, "spec"), "limits").entries()) {

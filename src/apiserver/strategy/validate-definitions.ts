@@ -41,7 +41,7 @@ export function validateCrd(definition: JsonObject, errors: FieldErrors): void {
   }
 }
 
-/** The commonly violated rules of structural schemas: every node needs a type, and map lists need keys. */
+/** Checks the rules for structural schemas that are most often broken: every node needs a type, and map lists need keys. */
 function checkStructural(schema: JsonObject, path: string, errors: FieldErrors): void {
   const isAny =
     schema["x-kubernetes-int-or-string"] === true || schema["x-kubernetes-preserve-unknown-fields"] === true;

@@ -79,10 +79,11 @@ function validateSubject(subject: JsonObject, path: string, binding: JsonObject,
   }
 }
 
-/** A binding's role never changes. */
+/** Rejects a change to a binding's `roleRef`. */
 export function validateBindingUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   if (JSON.stringify(sorted(object.roleRef)) === JSON.stringify(sorted(old.roleRef))) return;
-  // kube-apiserver's message prints its internal struct, which has Go field names instead of JSON names.
+  // Report `roleRef` with Go field names instead of JSON names, because kube-apiserver's message prints its internal
+  // struct.
   const { apiGroup, kind, name } = objectAt(object, "roleRef") ?? {};
   errors.invalid("roleRef", { APIGroup: apiGroup, Kind: kind, Name: name }, "field is immutable");
 }
@@ -275,7 +276,7 @@ function checkForbiddenChange(object: JsonObject, old: JsonObject, field: string
   }
 }
 
-/** A PriorityClass keeps its value and its preemption policy. */
+/** Rejects changes to a PriorityClass's value and preemption policy. */
 export function validatePriorityClassUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   if ((object.value ?? 0) !== (old.value ?? 0)) errors.forbidden("value", "may not be changed in an update.");
   checkImmutable("preemptionPolicy", object.preemptionPolicy, old.preemptionPolicy, errors);
@@ -302,7 +303,7 @@ export function validateIngressClass(object: JsonObject, errors: FieldErrors): v
     errors.invalid("spec.controller", controller, 'must be a domain-prefixed path (such as "acme.io/foo")');
 }
 
-/** An IngressClass keeps its controller. */
+/** Rejects a change to an IngressClass's controller. */
 export function validateIngressClassUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   checkImmutable("spec.controller", objectAt(object, "spec")?.controller, objectAt(old, "spec")?.controller, errors);
 }

@@ -98,7 +98,7 @@ function validateFinalizers(metadata: JsonObject, isCustom: boolean, errors: Fie
   }
 }
 
-/** Checks that an update does not change the object's identity. */
+/** Rejects an update that changes immutable metadata, or that adds a finalizer to a terminating object. */
 export function validateMetadataUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   const metadata = metadataOf(object);
   const before = metadataOf(old);
@@ -124,10 +124,10 @@ export function validateMetadataUpdate(object: JsonObject, old: JsonObject, erro
   }
 }
 
-/** The server's words for a field that must not change. */
+/** kube-apiserver's message for a change to an immutable field. */
 export const IMMUTABLE = "field is immutable";
 
-/** Reports a field that changed though it must not. */
+/** Reports an error if an immutable field has changed. */
 export function checkImmutable(path: string, value: unknown, old: unknown, errors: FieldErrors): void {
   if (!equalValues(value ?? null, old ?? null)) errors.invalid(path, value, IMMUTABLE);
 }

@@ -24,7 +24,7 @@ export function validatePodSpec(spec: JsonObject, path: string, errors: FieldErr
   if (!policies.includes(policy)) errors.notSupported(`${path}.restartPolicy`, policy, policies);
 }
 
-/** Only an init container that keeps running (a sidecar) may have probes. */
+/** Rejects probes and lifecycle hooks on an init container. Only sidecars (`restartPolicy: Always`) may have them. */
 function forbidProbes(container: Draft, path: string, errors: FieldErrors): void {
   for (const field of ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"]) {
     if (isDraft(container[field]))
