@@ -16,9 +16,9 @@ import { ServiceAllocator } from "./strategy/index.ts";
 
 /** Options of {@link startApiServer}. */
 export interface ApiServerOptions extends ControllersOptions {
-  /** Port on 127.0.0.1; default 0, any free one. */
+  /** The port on 127.0.0.1. The default, 0, picks a free port. */
   readonly port?: number;
-  /** Path of the data file of built-in kinds; default: the one beside the program. */
+  /** Path of the data file of built-in kinds. Defaults to the file that ships with the program. */
   readonly dataFile?: string;
   readonly clock?: Clock;
   /** Serves HTTPS with this certificate and key (PEM); default plain HTTP. */
@@ -31,9 +31,11 @@ export interface ApiServerOptions extends ControllersOptions {
 export interface ApiServer {
   /** `http://127.0.0.1:<port>`. */
   readonly url: string;
-  /** A kubeconfig for it, as YAML. */
+  /** A kubeconfig for this server, as YAML. */
   readonly kubeconfig: string;
-  /** Everything that is stored, for {@link ApiServerOptions.snapshot} of a later start. */
+  /**
+   * Returns all stored objects. Pass the result as {@link ApiServerOptions.snapshot} to start a server with the same state.
+   */
   snapshot(): StoreSnapshot;
   /** Discards the event history, so that watches from earlier versions get 410. */
   compact(): void;

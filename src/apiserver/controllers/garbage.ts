@@ -14,8 +14,8 @@ interface Located {
 }
 
 /**
- * Runs one garbage collection pass: deletes dependents whose owners are gone, and carries out owners' deletion
- * policies.
+ * Runs one garbage collection pass: deletes dependents whose owners are gone, and carries out the propagation policy of
+ * each terminating owner.
  */
 export function collectGarbage(cluster: ServedCluster): void {
   const all = cluster.apis

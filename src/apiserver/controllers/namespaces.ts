@@ -30,7 +30,10 @@ export function ensureServiceAccount(cluster: ServedCluster, namespace: JsonObje
   ensureExists(cluster, api, { metadata: { name: "default", namespace: metaText(namespace, "name") } }, MANAGER);
 }
 
-/** Deletes the contents of a terminating namespace, and finalizes it once it is empty. Returns whether it is gone. */
+/**
+ * Deletes the contents of a terminating namespace, and finalizes the namespace once it is empty. Returns whether the
+ * namespace is gone.
+ */
 export function finishNamespace(cluster: ServedCluster, namespace: JsonObject): boolean {
   const name = metaText(namespace, "name");
   let left = 0;

@@ -44,7 +44,7 @@ export function mergeInto(
   patchObject(cluster, request, { contentType: MERGE_PATCH, text: JSON.stringify(patch), force: false });
 }
 
-/** Removes a finalizer. If it was the last one of a terminating object, the object is deleted. */
+/** Removes a finalizer. Removing the last finalizer of a terminating object deletes the object. */
 export function removeFinalizer(
   cluster: ServedCluster,
   target: { api: Api; object: JsonObject; manager: string },

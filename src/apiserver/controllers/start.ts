@@ -13,7 +13,7 @@ export interface ControllersOptions {
   readonly controllers?: boolean;
   /** Workloads become ready this many milliseconds after a change. By default their status is not updated. */
   readonly simulateWorkloadsMs?: number;
-  /** Holds the kube-controller-manager Lease for this host. By default there is no Lease. */
+  /** If set, the kube-controller-manager Lease is held under this host name. By default there is no Lease. */
   readonly leaseHost?: string;
 }
 
@@ -36,7 +36,7 @@ export function startControllers(cluster: ServedCluster, options: ControllersOpt
   };
 }
 
-/** Schedules a pass after each relevant change. Changes that arrive before the pass runs are coalesced. */
+/** Schedules a controller pass after each relevant change. Changes that arrive before the pass runs are coalesced. */
 class Reconciler {
   readonly #cluster: ServedCluster;
   #cancel: (() => void) | undefined;

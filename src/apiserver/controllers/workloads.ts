@@ -80,7 +80,7 @@ const STATUS_OF: Readonly<Record<string, StatusOf>> = {
 /** The resources whose readiness is simulated. */
 export const WORKLOAD_TABLES: readonly string[] = Object.keys(STATUS_OF);
 
-/** Whether a workload's status is behind its spec. */
+/** Whether a workload still has to be marked as ready, because its status does not reflect its current spec. */
 export function isBehind(object: JsonObject): boolean {
   const generation = numberAt(metadataOf(object), "generation") ?? 0;
   const status = objectAt(object, "status");

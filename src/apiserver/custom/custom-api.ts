@@ -27,7 +27,7 @@ interface CustomVersion {
   readonly definition: JsonObject;
 }
 
-/** The APIs that a CustomResourceDefinition serves; none while it is being deleted. */
+/** The APIs that a CustomResourceDefinition defines. Empty while the CRD is being deleted. */
 export function customApis(definition: JsonObject, types: BuiltinTypes): readonly Api[] {
   const spec = objectAt(definition, "spec") ?? {};
   const group = textAt(spec, "group");
@@ -137,7 +137,10 @@ function ignoredFields(subresource: string, hasStatus: boolean): FieldSet | unde
   return subresource === "" && hasStatus ? STATUS : undefined;
 }
 
-/** Without a conversion webhook, only the apiVersion changes. Conversion to a removed version fails. */
+/**
+ * Converts a custom resource to another version. There are no conversion webhooks, so only the apiVersion changes.
+ * Conversion to a removed version fails.
+ */
 function convertCustom(
   object: TypedObject,
   to: string,
@@ -160,7 +163,7 @@ function codecOf({ version, storage, metadata }: Source, kind: string): Api["cod
     const draft = copyObject({ ...object, apiVersion: version.apiVersion, kind });
     const meta = toGoForm(isDraft(draft.metadata) ? draft.metadata : {}, metadata);
     unknownFields.push(...meta.unknownFields.map((field) => `metadata.${field}`));
-    // Metadata is decoded as the built-in type, which drops empty values.
+    // Use the metadata as decoded by the built-in ObjectMeta type, which drops empty values.
     const { apiVersion: _, kind: __, ...fields } = meta.object;
     draft.metadata = fields;
     pruneUnknown(draft, version.schema, unknownFields);

@@ -49,7 +49,7 @@ export class CustomResources {
     this.#cluster.store.put(TABLE, metaText(draft, "name"), draft);
   }
 
-  /** Deleting a CRD deletes its objects. */
+  /** Deletes all custom resources of a deleted CRD. */
   #deleteObjects(definition: JsonObject): void {
     const spec = objectAt(definition, "spec");
     const table = `${textAt(objectAt(spec, "names"), "plural")}.${textAt(spec, "group")}`;

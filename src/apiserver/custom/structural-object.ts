@@ -46,7 +46,7 @@ function schemaOfKey(schema: JsonObject, key: string): JsonObject | undefined {
   return isJsonObject(schema.additionalProperties) ? schema.additionalProperties : undefined;
 }
 
-/** Fills in a structural schema's defaults, in place. A null gets the default unless the schema is nullable. */
+/** Fills in a structural schema's defaults, in place. A null value is replaced by the default unless the field is nullable. */
 export function defaultStructural(value: unknown, schema: JsonObject): void {
   if (Array.isArray(value)) {
     if (isJsonObject(schema.items)) for (const item of value) defaultStructural(item, schema.items);

@@ -116,7 +116,7 @@ function validateList(value: readonly unknown[], schema: JsonObject, path: strin
   checkUnique(value, schema, path, errors);
 }
 
-/** Sets and map lists must not contain duplicates. */
+/** Reports duplicate items in a list whose `x-kubernetes-list-type` is `set` or `map`. */
 function checkUnique(value: readonly unknown[], schema: JsonObject, path: string, errors: FieldErrors): void {
   const kind = schema["x-kubernetes-list-type"];
   if (kind !== "set" && kind !== "map") return;

@@ -88,7 +88,7 @@ export function writeRequest(call: ResourceCall, optionsKind: string): WriteRequ
   };
 }
 
-/** The default field manager: the first word of the User-Agent. */
+/** The default field manager: the User-Agent up to its first slash. */
 function managerFromUserAgent(userAgent: string): string {
   const name = [...(userAgent.split("/")[0] ?? "")].filter((c) => c >= " " && c !== "\u007f").join("");
   return name.slice(0, MAX_MANAGER) || "unknown";

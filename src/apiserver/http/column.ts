@@ -2,7 +2,10 @@ import { isJsonObject, type JsonObject } from "../../object/index.ts";
 import { numberAt, objectAt, objectsAt, textAt, textsAt } from "../strategy/index.ts";
 import { ageOf } from "./duration.ts";
 
-/** A column of `kubectl get`. If `wide` is set, only `-o wide` shows it. `cell` computes its value for an object. */
+/**
+ * A column of `kubectl get`. If `wide` is set, the column appears only with `-o wide`. `cell` computes the column's value
+ * for an object.
+ */
 export interface Column {
   readonly name: string;
   readonly type: string;

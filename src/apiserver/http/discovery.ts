@@ -6,11 +6,11 @@ export const AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGro
 
 interface Group {
   readonly name: string;
-  /** Preferred first. */
+  /** The group's versions, with the preferred version first. */
   readonly versions: readonly string[];
 }
 
-/** A document as JSON, with its entity tag. */
+/** A discovery document as JSON text, with its ETag. */
 export interface TaggedDocument {
   readonly text: string;
   readonly etag: string;
@@ -18,7 +18,7 @@ export interface TaggedDocument {
 
 const documents = new WeakMap<ApiRegistry["all"], Readonly<Record<"core" | "groups", TaggedDocument>>>();
 
-/** Aggregated discovery of the core group (`/api`) or of all others (`/apis`). */
+/** The aggregated discovery document for the core group (`/api`) or for all other groups (`/apis`). */
 export function aggregated(apis: ApiRegistry, core: boolean): TaggedDocument {
   const both = documents.get(apis.all) ?? {
     core: tagged(discoveryList(apis, true)),
@@ -74,7 +74,7 @@ function kindOf(apiVersion: string, kind: string, api: Api): JsonObject {
   return { group, version, kind };
 }
 
-/** `/api`. */
+/** The response for `/api`. */
 export function coreVersions(): JsonObject {
   return {
     kind: "APIVersions",
@@ -83,7 +83,7 @@ export function coreVersions(): JsonObject {
   };
 }
 
-/** `/apis`. */
+/** The response for `/apis`. */
 export function groupList(apis: ApiRegistry): JsonObject {
   return {
     kind: "APIGroupList",
@@ -94,7 +94,7 @@ export function groupList(apis: ApiRegistry): JsonObject {
   };
 }
 
-/** `/apis/<group>`. */
+/** The response for `/apis/<group>`. */
 export function groupDocument(apis: ApiRegistry, name: string): JsonObject {
   const group = groupsOf(apis).find((candidate) => candidate.name === name) ?? { name, versions: [] };
   return { kind: "APIGroup", apiVersion: "v1", ...describeGroup(group) };
@@ -105,7 +105,7 @@ function describeGroup({ name, versions }: Group): JsonObject {
   return { name, versions: described, preferredVersion: described[0] };
 }
 
-/** `/apis/<group>/<version>`. */
+/** The response for `/apis/<group>/<version>`. */
 export function resourceList(apis: ApiRegistry, group: string, version: string): JsonObject {
   const resources = apisOf(apis, group, version).flatMap((api) => [
     {

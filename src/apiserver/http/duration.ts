@@ -25,7 +25,7 @@ function parts(seconds: number, [big, bigName]: [number, string], [small, smallN
   return rest === 0 ? `${whole}${bigName}` : `${whole}${bigName}${rest}${smallName}`;
 }
 
-/** The time since an RFC 3339 text, as an AGE column shows it. */
+/** The time since an RFC 3339 timestamp, formatted for an AGE column. */
 export function ageOf(timestamp: unknown, nowMs: number): string {
   if (typeof timestamp !== "string" || timestamp === "") return "<unknown>";
   return humanDuration((nowMs - Date.parse(timestamp)) / 1000);

@@ -23,7 +23,10 @@ export function evict(call: ResourceCall): Answer {
   };
 }
 
-/** There is no disruption controller, so a PodDisruptionBudget's status is computed at each eviction. */
+/**
+ * Throws if a PodDisruptionBudget blocks the Pod's eviction. There is no disruption controller, so each
+ * PodDisruptionBudget's status is computed here.
+ */
 function requireBudgets({ cluster, route }: ResourceCall, pod: JsonObject): void {
   const isHere = (object: JsonObject): boolean => textAt(objectAt(object, "metadata"), "namespace") === route.namespace;
   const pods = [...cluster.store.values("pods")].filter(isHere);
@@ -52,7 +55,10 @@ function isHealthy(pod: JsonObject): boolean {
   return isReady && objectAt(pod, "metadata")?.deletionTimestamp === undefined;
 }
 
-/** Percentages are rounded up, as the disruption controller does. */
+/**
+ * How many of `count` Pods a PodDisruptionBudget requires to be healthy. Percentages are rounded up, as in the disruption
+ * controller.
+ */
 function desiredHealthy({ minAvailable, maxUnavailable }: JsonObject, count: number): number {
   const numberOf = (value: unknown): number => {
     const percent = /^(\d+)%$/.exec(String(value))?.[1];

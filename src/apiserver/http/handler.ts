@@ -78,7 +78,7 @@ async function readBody(request: IncomingMessage): Promise<Buffer> {
   for await (const chunk of request) {
     const part = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));
     size += part.length;
-    // Read and discard the rest, so that the client gets a response instead of a connection reset.
+    // Above the limit, keep reading but discard the data, so that the client gets a response instead of a connection reset.
     if (size <= MAX_BODY_BYTES) chunks.push(part);
   }
   if (size > MAX_BODY_BYTES) throw tooLarge(MAX_BODY_BYTES);
@@ -227,7 +227,7 @@ function represent(
   options: { readonly representation: string; readonly nowMs: number; readonly include: IncludeObject },
 ): JsonObject {
   const isList = Array.isArray(object.items) && object.kind === api.listKind;
-  // A response of another kind than the resource's, such as a Status or a Scale, is returned unchanged.
+  // Return the response unchanged if it is not of the resource's kind, for example a Status or a Scale.
   if (!isList && object.kind !== api.kind) return object;
   if (options.representation === "table") return tableOf(api, object, options);
   if (options.representation !== "metadata") return object;

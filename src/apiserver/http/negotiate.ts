@@ -9,7 +9,7 @@ export interface Accepted {
 
 const JSON_TYPES = new Set(["application/json", "*/*", "application/*", ""]);
 
-/** Picks the first supported type in an Accept header; JSON only. Throws 406 if there is none. */
+/** Picks the first supported media type in an Accept header. Only JSON types are supported. Throws 406 if none matches. */
 export function negotiate(accept: string | undefined): Accepted {
   for (const wish of (accept ?? "*/*").split(",")) {
     const [type = "", ...parameters] = wish.split(";").map((part) => part.trim());

@@ -11,7 +11,10 @@ const MAGIC = Buffer.from("k8s\0");
 type WireValue = bigint | Buffer;
 type Message = ReadonlyMap<number, readonly WireValue[]>;
 
-/** Reads an object that a client sent as protobuf (magic, `runtime.Unknown`, then the object's own message). Throws 400. */
+/**
+ * Decodes an object that a client sent as protobuf: magic bytes, then a `runtime.Unknown` envelope that contains the
+ * object. Throws 400 if the body is malformed.
+ */
 export function decodeProtobuf(body: Buffer, types: BuiltinTypes): JsonObject {
   if (!body.subarray(0, MAGIC.length).equals(MAGIC))
     throw badRequest("provided data does not appear to be a protobuf message");
@@ -93,7 +96,7 @@ function decodeStruct(message: Message, type: TypeNode): JsonObject {
   return out;
 }
 
-/** The occurrences of a field, which may be inside the messages of embedded structs. */
+/** All values of a field in a protobuf message. For a field of an embedded Go struct, descends into the nested message. */
 function valuesOf(message: Message, { proto }: FieldNode): readonly WireValue[] | undefined {
   if (proto === undefined) return undefined;
   let at = message;

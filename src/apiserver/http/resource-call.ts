@@ -32,7 +32,7 @@ export function readResource(call: ResourceCall): Answer {
   return { status: 200, object, warnings: [] };
 }
 
-/** POST, PUT, PATCH and DELETE. */
+/** Handles POST, PUT, PATCH and DELETE requests. */
 export function writeResource(call: ResourceCall, method: string): Answer {
   const { route } = call;
   const virtual = respondToVirtual(call, method);

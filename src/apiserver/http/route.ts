@@ -16,7 +16,7 @@ export type Route =
   | { readonly kind: "openapi"; readonly path: string }
   | { readonly kind: "version" }
   | { readonly kind: "health"; readonly path: string }
-  /** Not served. The 404 is a Status if the group is known, otherwise plain text. */
+  /** A path that is not served. The 404 response is a Status if the API group is known, otherwise plain text. */
   | { readonly kind: "unknown"; readonly plain: boolean };
 
 const HEALTH = new Set(["healthz", "livez", "readyz"]);

@@ -5,13 +5,13 @@ import type { Column } from "./column.ts";
 import { customColumns } from "./custom-columns.ts";
 import { builtinColumns } from "./table-columns.ts";
 
-/** How a client wants objects: as they are, as a table, or their metadata only. */
+/** The form in which a client requests objects: unchanged, as a Table, or as metadata only. */
 export type Representation = "object" | "table" | "metadata";
 
 /** The `includeObject` parameter: how much of each object is embedded in its table row. */
 export type IncludeObject = "None" | "Metadata" | "Object";
 
-/** Writes an object or list as a Table. */
+/** Converts an object or list to a Table. */
 export function tableOf(
   api: Api,
   value: JsonObject,

@@ -6,7 +6,7 @@ import { copyObject, ensureObject, objectAt, textAt } from "../strategy/index.ts
 import { type Answer, parseBody, type ResourceCall, writeRequest } from "./call.ts";
 import { evict } from "./eviction.ts";
 
-/** Review kinds, which are not stored. Every request is allowed. */
+/** Builds the status for each review kind. Reviews are not stored, and access reviews allow everything. */
 const REVIEWS: Readonly<Record<string, (body: JsonObject) => JsonObject>> = {
   SelfSubjectAccessReview: () => ({ allowed: true }),
   SubjectAccessReview: () => ({ allowed: true }),
@@ -20,7 +20,7 @@ const REVIEWS: Readonly<Record<string, (body: JsonObject) => JsonObject>> = {
   TokenReview: () => ({ authenticated: true, user: { username: "sandbox" } }),
 };
 
-/** Handles requests that have no stored object; undefined for all others. */
+/** Handles requests for resources that are not stored, such as access reviews. Returns undefined for any other request. */
 export function respondToVirtual(call: ResourceCall, method: string): Answer | undefined {
   const { api, name, subresource } = call.route;
   const review = REVIEWS[api.kind];
@@ -46,7 +46,7 @@ export function respondToVirtual(call: ResourceCall, method: string): Answer | u
   }
 }
 
-/** PUT of `namespaces/x/finalize` is the only way to change a namespace's own finalizers. */
+/** Handles a PUT to `namespaces/x/finalize`, which is the only way to change a namespace's `spec.finalizers`. */
 function finalizeNamespace(call: ResourceCall, method: string): Answer | undefined {
   const { api, name, subresource } = call.route;
   if (api.table !== "namespaces" || subresource !== "finalize" || method !== "PUT") return undefined;

@@ -5,13 +5,13 @@ import { type Api, ApiError, expired, invalid, type Matcher, matcherOf, type Ser
 import type { StoreEvent } from "../storage/index.ts";
 import { FieldErrors } from "../strategy/index.ts";
 
-/** How often a watch that asked for bookmarks gets one. */
+/** Interval between bookmarks, for watches that requested them. */
 const BOOKMARK_MS = 60_000;
 const DEFAULT_TIMEOUT_SECONDS = 1800;
 /** A watch is disconnected if more than this many bytes are waiting to be sent to its client. */
 const MAX_BUFFERED_BYTES = 64 * 1024 * 1024;
 
-/** How an object is written for the client (as it is, as a table row, its metadata only). */
+/** Converts an object to the form that the client requested: unchanged, a table row, or metadata only. */
 export type Present = (object: JsonObject) => JsonObject;
 
 /** Serves one watch until the client disconnects, the timeout passes, or `signal` fires. */

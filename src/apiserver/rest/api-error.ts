@@ -51,7 +51,7 @@ export function notFound(of: ResourceName, name: string): ApiError {
   });
 }
 
-/** A path that names nothing the server serves. */
+/** The 404 for a path that the server does not serve. */
 export function unknownResource(): ApiError {
   return new ApiError(404, "NotFound", "the server could not find the requested resource", { details: {} });
 }
@@ -79,7 +79,7 @@ export function forbidden(of: ResourceName, name: string, why: string, causes?: 
   return new ApiError(403, "Forbidden", `${qualified(of)} ${JSON.stringify(name)} is forbidden: ${why}`, { details });
 }
 
-/** 422 with the fields that are wrong. */
+/** A 422 error that lists the invalid fields. */
 export function invalid(
   kind: { readonly group: string; readonly kind: string },
   name: string,
@@ -122,7 +122,7 @@ export function tooLarge(limit: number): ApiError {
   return new ApiError(413, "RequestEntityTooLarge", `Request entity too large: limit is ${limit}`);
 }
 
-/** A list or watch from a compacted resourceVersion. */
+/** The 410 for a list or watch that starts from a compacted resourceVersion. */
 export function expired(message: string): ApiError {
   return new ApiError(410, "Expired", message);
 }

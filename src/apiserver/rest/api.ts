@@ -16,13 +16,13 @@ export interface Subresource {
 export interface Codec {
   /** Decodes a request's object into a new object, and drops and reports unknown fields. Throws DecodeError. */
   decode(object: JsonObject): { readonly object: Draft; readonly unknownFields: readonly string[] };
-  /** Fills in defaults; the object must not be shared. */
+  /** Fills in defaults in place, so the object must not be shared. */
   fillDefaults(object: Draft): void;
   /** Normalizes an object as a round trip through storage would, so that equivalent objects compare as equal. */
   canonical(object: JsonObject): JsonObject;
-  /** The stored form of an object of this version. */
+  /** Converts an object from this API version to its stored form. */
   toStored(object: JsonObject): JsonObject;
-  /** An object of this version from its stored form. */
+  /** Converts a stored object to this API version. */
   fromStored(stored: JsonObject): JsonObject;
   /** A new object with nothing set. */
   empty(): JsonObject;
@@ -32,7 +32,7 @@ export interface Codec {
 export interface Api {
   readonly group: string;
   readonly version: string;
-  /** `v1`, `apps/v1`. */
+  /** For example `v1` or `apps/v1`. */
   readonly apiVersion: string;
   readonly resource: string;
   readonly singular: string;
@@ -51,7 +51,10 @@ export interface Api {
   versions(subresource: string): Versions;
   /** Pairs an object with its schema type, for server-side apply. */
   typed(object: JsonObject): TypedObject;
-  /** Additional validation that runs after the strategy's. Custom resources use it to check their structural schema. */
+  /**
+   * Additional validation that runs after the strategy's validation. Custom resources use it to check their structural
+   * schema.
+   */
   validate?(object: JsonObject, old: JsonObject | undefined): readonly FieldError[];
   /** Present for custom resources. */
   readonly custom?: CustomApi;

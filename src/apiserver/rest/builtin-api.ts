@@ -106,7 +106,8 @@ function buildCodec(of: {
   readonly conversion: Conversion | undefined;
 }): Codec {
   const { apiVersion, kind, type, conversion } = of;
-  // The phase of these kinds is defaulted on read, not on creation. Their next write stores it.
+  // PersistentVolumes and claims get their default `status.phase` on read, not on creation. The next write stores the
+  // phase.
   const defaultsOnRead = kind === "PersistentVolumeClaim" || kind === "PersistentVolume";
   return {
     decode(object) {

@@ -14,7 +14,7 @@ export interface ServedCluster {
   readonly apis: ApiRegistry;
   readonly clock: Clock;
   readonly services: ServiceAllocator;
-  /** Field sets of stored managedFields. */
+  /** Caches the parsed field sets of stored managedFields. */
   readonly fieldSets: FieldSetCache;
 }
 
@@ -32,7 +32,7 @@ export interface WriteRequest {
   readonly warnings: string[];
 }
 
-/** The time of a write, in whole seconds. */
+/** The current time in RFC 3339, with whole seconds. */
 export function nowText(cluster: ServedCluster): string {
   return formatTime(cluster.clock.now());
 }
@@ -41,7 +41,7 @@ export function newUid(): string {
   return randomUUID();
 }
 
-/** Has no vowels, so that a random suffix cannot spell a word. */
+/** The characters of a generated name's suffix. There are no vowels, so that a suffix cannot spell a word. */
 const SUFFIX_ALPHABET = "bcdfghjklmnpqrstvwxz2456789";
 const MAX_BASE = 58;
 

@@ -2,7 +2,7 @@ import { isJsonObject, type JsonObject, parseJson, stringifyJson } from "../../o
 import { withMetadata } from "../managers/index.ts";
 import { type Draft, numberAt, objectAt, objectsAt } from "../strategy/index.ts";
 
-/** A kind that is stored in another version or group than it is served in. */
+/** Converts a kind whose stored version or group differs from the served one. */
 export interface Conversion {
   readonly table: string;
   toStored(object: JsonObject): JsonObject;
@@ -53,7 +53,7 @@ function autoscalerFromV1(object: JsonObject): JsonObject {
   }
   const others = typeof metricsText === "string" ? parseJson(metricsText) : [];
   if (Array.isArray(others)) metrics.push(...others);
-  // The default metric of autoscaling/v1.
+  // If there are no metrics, use the default of autoscaling/v1: 80% CPU utilization.
   if (metrics.length === 0)
     metrics.push({
       type: "Resource",

@@ -95,8 +95,8 @@ export function storeNew(cluster: ServedCluster, request: WriteRequest, object: 
 }
 
 /**
- * Deep-copies an object. If defaulting made a Job and its Pod template share one labels map, they share one in the copy
- * too.
+ * Deep-copies an object. If defaulting made a Job and its Pod template share the same labels map, the copy preserves that
+ * sharing.
  */
 function copyWithSharedLabels(object: JsonObject): Draft {
   const draft = copyObject(object);

@@ -27,8 +27,8 @@ function cannotHandle({ api }: WriteRequest): string {
 }
 
 /**
- * Restores an empty managedFields list, which requests a reset but is dropped by decoding. Only for built-in kinds: for
- * custom resources kube-apiserver drops the empty list too, so only `[{}]` resets their managedFields.
+ * Restores `managedFields: []`, which decoding drops although the client sends it to reset managedFields. Use this only for
+ * built-in kinds. For custom resources kube-apiserver drops the empty list too, so only `[{}]` resets their managedFields.
  */
 export function keepReset(draft: Draft, source: JsonObject): Draft {
   const sent = metadataOf(source).managedFields;
@@ -49,7 +49,7 @@ function wrongKind(request: WriteRequest, apiVersion: unknown, kind: unknown): E
   );
 }
 
-/** Unknown fields are an error, a warning or ignored, depending on `fieldValidation`. */
+/** Rejects, warns about or ignores unknown fields, depending on `fieldValidation`. */
 function reportUnknown(request: WriteRequest, unknownFields: readonly string[]): void {
   if (unknownFields.length === 0 || request.fieldValidation === "Ignore") return;
   const messages = unknownFields.map((field) => `unknown field ${JSON.stringify(field)}`);
@@ -67,7 +67,7 @@ export function matchNamespace(request: WriteRequest, object: JsonObject): JsonO
   throw badRequest("the namespace of the provided object does not match the namespace sent on the request");
 }
 
-/** Rejects an object whose name differs from the URL's. */
+/** Rejects an object whose name differs from the name in the URL. */
 export function matchName(request: WriteRequest, object: JsonObject): void {
   const given = metaText(object, "name");
   if (given === "") {

@@ -14,7 +14,7 @@ export interface DeleteOptions {
   readonly gracePeriodSeconds?: number;
 }
 
-/** Reads DeleteOptions; fields that are missing are left out. */
+/** Reads DeleteOptions from the request's body or query. Options that the request does not set are omitted. */
 export function parseDeleteOptions(body: unknown, query: URLSearchParams): DeleteOptions {
   const options = isJsonObject(body) ? body : {};
   const preconditions = objectAt(options, "preconditions");
@@ -57,7 +57,7 @@ const RETURNS_OBJECT = new Set([
   "deviceclasses.resource.k8s.io",
 ]);
 
-/** Kinds whose dependents stay unless the client says otherwise. */
+/** Resources whose dependents are orphaned unless the client sets a propagation policy. */
 const ORPHANS_BY_DEFAULT = new Set(["jobs.batch", "replicationcontrollers"]);
 const IMMORTAL = new Set(["default", "kube-system", "kube-public"]);
 

@@ -48,7 +48,10 @@ export function patchObject(cluster: ServedCluster, request: WriteRequest, patch
   return updateObject(cluster, request, { transform, allowCreate: isApply });
 }
 
-/** The transform for a PATCH. Subresources with their own kind use it too. */
+/**
+ * Builds the function that applies a PATCH to the existing object. Also used for subresources that have their own kind,
+ * such as scale.
+ */
 export function transformOf(
   cluster: ServedCluster,
   request: WriteRequest,
@@ -89,7 +92,7 @@ function parsePatch(text: string): unknown {
   }
 }
 
-/** Parses the body of an apply, which is JSON or YAML. Tries JSON first, because that parser preserves large integers. */
+/** Parses the body of an apply, which is JSON or YAML. Tries JSON first, because the JSON parser preserves large integers. */
 function parseApplied(text: string): unknown {
   try {
     return parseJson(text);
@@ -215,7 +218,7 @@ function applyConfig(cluster: ServedCluster, request: WriteRequest, { existing, 
   }
 }
 
-/** An apply conflict, in the server's words. */
+/** Converts an apply conflict to the error that kube-apiserver would return. */
 function applyConflict(error: ApplyConflict): ApiError {
   const causes = error.conflicts.map(({ manager, path }) => ({
     reason: "FieldManagerConflict",

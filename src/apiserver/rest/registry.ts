@@ -37,7 +37,7 @@ export class ApiRegistry {
     return this.#byKind.get(`${apiVersion}/${kind}`);
   }
 
-  /** One API per resource, regardless of its versions. */
+  /** One API for each resource, even if the resource is served in several versions. */
   perTable(): readonly Api[] {
     return [...new Map([...this.all].reverse().map((api) => [api.table, api])).values()];
   }

@@ -131,7 +131,7 @@ function scaleApi(cluster: ServedCluster, request: WriteRequest): Api {
   const codec: Api["codec"] = {
     decode: (object) => {
       if (object.kind !== "Scale") throw badRequest(`${String(object.kind)} cannot be handled as a Scale`);
-      // Zero replicas are left out, as Go leaves them out.
+      // Decode as the Go type does, which omits `replicas: 0`.
       const decoded = toGoForm(object, template);
       return {
         object: { ...decoded.object, apiVersion: SCALE_VERSION, kind: "Scale" },
@@ -187,9 +187,10 @@ function entriesOf(value: unknown): readonly JsonObject[] {
 }
 
 /**
- * The parent object's managedFields entries after a write to its scale subresource, with the new owners of the replicas. As
- * in kube-apiserver, a manager that updated the replicas through the parent is split into two entries, because Update
- * entries are keyed by apiVersion and a Scale has a different apiVersion. The entry with the replicas has no timestamp.
+ * Computes the parent object's managedFields after a write to its scale subresource, with the new owners of the replicas
+ * field. As in kube-apiserver, a manager that set the replicas with an Update of the parent ends up with two entries,
+ * because Update entries are keyed by apiVersion and a Scale has a different apiVersion. The entry that owns the replicas
+ * has no timestamp.
  */
 function parentEntries(parent: JsonObject, scaleFields: unknown, api: Api): readonly JsonObject[] {
   const path = replicasField(api);

@@ -89,7 +89,10 @@ const FIELDS: Readonly<Record<string, readonly string[]>> = {
 
 const METADATA_FIELDS = ["metadata.name", "metadata.namespace"];
 
-/** Parses a field selector (`metadata.name=x,status.phase!=Failed`). Throws 400 for a field that the resource does not offer. */
+/**
+ * Parses a field selector (`metadata.name=x,status.phase!=Failed`). Throws 400 for a field that is not selectable for this
+ * resource.
+ */
 export function parseFieldSelector(api: Api, text: string): Matcher {
   const known = [...METADATA_FIELDS, ...(FIELDS[api.table] ?? []), ...(api.custom?.selectableFields ?? [])];
   const tests = splitRequirements(text).map((part): Matcher => {
@@ -115,7 +118,7 @@ function fieldText(object: JsonObject, field: string): string {
   return String(value);
 }
 
-/** The matcher of a request's selectors. */
+/** Builds a matcher from a request's label and field selectors. */
 export function matcherOf(api: Api, query: URLSearchParams): Matcher {
   const labels = query.get("labelSelector") ?? "";
   const fields = query.get("fieldSelector") ?? "";

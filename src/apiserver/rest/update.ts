@@ -52,7 +52,7 @@ export function replaceObject(cluster: ServedCluster, request: WriteRequest, bod
   });
 }
 
-/** Updates an object with a transform, or creates it if that is allowed. */
+/** Updates an object with `transform`. If the object does not exist, creates it when the request or the kind allows that. */
 export function updateObject(
   cluster: ServedCluster,
   request: WriteRequest,
@@ -62,8 +62,8 @@ export function updateObject(
   const key = objectKey(api.namespaced ? request.namespace : "", name);
   const stored = cluster.store.get(api.table, key);
   if (stored === undefined) {
-    // If a PUT can create objects of this kind, so can a PUT to the status subresource, provided that the object is valid
-    // without a spec.
+    // For kinds that a PUT can create, a PUT to the status subresource also creates the object, provided that the object is
+    // valid without a spec.
     const isCreatable = subresource === "" || subresource === "status";
     const mayCreate =
       (subresource === "" && change.allowCreate) || (isCreatable && api.strategy.createOnUpdate === true);
@@ -196,7 +196,7 @@ function prepareSubresource(api: Api, subresource: string, draft: Draft, existin
   }
 }
 
-/** A write to a custom resource's status changes nothing else, except managedFields. */
+/** For a write to a custom resource's status: reverts every field except `status` and managedFields to its existing value. */
 function keepAllButStatus(draft: Draft, existing: JsonObject): void {
   const managedFields = metadataOf(draft).managedFields;
   for (const key of new Set([...Object.keys(draft), ...Object.keys(existing)])) {
@@ -218,9 +218,9 @@ function validateChanged(api: Api, draft: Draft, existing: JsonObject, errors: F
 }
 
 /**
- * If a write changes only the timestamps in managedFields, restores them so that the write is a no-op. Built-in objects are
- * compared in stored form. In custom resources an empty map differs from an absent one, so applying an empty map causes a
- * write every time.
+ * If a write would change only the timestamps in managedFields, restores the old timestamps so that the write is a no-op.
+ * Built-in objects are compared in stored form. In custom resources an empty map differs from an absent map, so applying an
+ * empty map causes a write every time.
  */
 function revertTimes(draft: Draft, existing: JsonObject, api: Api): void {
   const metadata = ensureObject(draft, "metadata");

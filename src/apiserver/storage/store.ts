@@ -1,12 +1,14 @@
 import type { JsonObject } from "../../object/index.ts";
 import { metaText, withMetadata } from "../managers/index.ts";
 
-/** The table of one resource: `configmaps`, `deployments.apps`. Versions of a resource share it. */
+/**
+ * The name of one resource's table, such as `configmaps` or `deployments.apps`. All versions of a resource share one table.
+ */
 export type TableName = string;
 
 /**
- * A change to one object. `previous` is the old state. `object` is the new state, or the last one for a deletion, with
- * the event's resourceVersion.
+ * A change to one object. `previous` is the old state. `object` is the new state or, for a deletion, the final state.
+ * `object` carries the event's resourceVersion.
  */
 export interface StoreEvent {
   readonly kind: "added" | "modified" | "deleted";
@@ -25,7 +27,7 @@ export interface StoreSnapshot {
   readonly tables: Readonly<Record<TableName, readonly JsonObject[]>>;
 }
 
-/** How many events are kept for watches that start in the past. */
+/** How many events are kept for watches that start from an earlier resourceVersion. */
 const HISTORY = 5_000;
 
 /** Stores the objects of all tables. As in etcd, they share one resourceVersion sequence. Objects are never mutated. */
@@ -84,7 +86,7 @@ export class Store {
     return stored;
   }
 
-  /** Removes an object; its last state goes to the watchers with the resourceVersion of the removal. */
+  /** Removes an object. Watchers receive the object's final state, with the resourceVersion of the deletion. */
   delete(table: TableName, key: string): void {
     const objects = this.#tables.get(table);
     const previous = objects?.get(key);
@@ -115,7 +117,7 @@ export class Store {
     return this.#history.filter((event) => event.table === table && event.revision > revision);
   }
 
-  /** Forgets the history up to now, so that older watches end with 410. */
+  /** Discards the event history, so that a watch from an earlier resourceVersion gets 410. */
   compact(): void {
     this.#history = [];
     this.#compacted = this.#revision;
