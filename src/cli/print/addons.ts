@@ -59,7 +59,7 @@ function addonCells(addon: AddonStatus, paint: Paint): TableRow {
   return [name, shortVersion(addon) || "-", cellOf(appearanceOfAddon(addon), paint), `${ready}/${objects}`];
 }
 
-/** `coredns 1.46.2 (app 1.13.1) of revision 7 is active, not 1.47.0`. Empty if there is nothing to say. */
+/** Describes the active version, such as `coredns 1.46.2 (app 1.13.1) of revision 7 is active, not 1.47.0`. May be empty. */
 export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): string {
   const { chart, version, nextChart, revision, stage, objects } = addon;
   if (objects === 0) return describeAbsence(addon);
@@ -74,9 +74,9 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
 }
 
 /**
- * Describes an add-on that has no desired objects. An invalid, failed or waiting add-on is still in the source, so it is
- * not described as removed. Nor is it described as not installed: the tool that Keelson takes it over from may have
- * installed it.
+ * Describes an add-on that has no desired objects. For an invalid, failed or waiting add-on, the text avoids "removed",
+ * because the add-on is still in the source. It also avoids "not installed", because another tool may have installed the
+ * add-on before Keelson takes it over.
  */
 function describeAbsence({ held, state, stage, pending }: AddonStatus): string {
   if (held !== undefined && state === "broken") return "its objects stay in the cluster as they are";
@@ -85,7 +85,7 @@ function describeAbsence({ held, state, stage, pending }: AddonStatus): string {
   return stage === "failed" || stage === "waiting" || stage === "hooks" ? "Keelson has not applied it" : "";
 }
 
-/** Shows a line for each add-on while `apply` works, the unfinished ones first. */
+/** Returns a callback that shows one progress line per add-on while `apply` runs, with unfinished add-ons first. */
 export function progressOn({ progress }: Pick<CliHost, "progress">): (addons: readonly AddonStatus[]) => void {
   return (addons) => {
     const rows = addonsOf({ addons }).map((addon) => [

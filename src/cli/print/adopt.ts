@@ -5,7 +5,7 @@ import { formatPlace, formatTitledTable } from "../terminal/table.ts";
 import { printProblems } from "./held.ts";
 import type { Paint } from "./report.ts";
 
-/** Prints the members, the action for each, and their new ApplySet. */
+/** Prints the members of the adopted ApplySet, the action for each, and the ApplySet that they move to. */
 export function printAdopt(report: AdoptReport, paint: Paint): string {
   const { parent, into, tooling, isDryRun, members, problems } = report;
   const rows = members.map((member) => [describeRef(member.object), member.action, formatPlace(member), whyOf(member)]);

@@ -61,7 +61,7 @@ function titleOf({ objects, more = [], waiting = [], findings = [] }: HeldReport
   return `${mayBeHidden ? "Not found in" : "Removed from"} the source, and not deleted:`;
 }
 
-/** Each reason once, with its objects below it. */
+/** Prints the warnings, then each reason once with the affected objects below it. */
 export function printExplanation({ warnings, reasons }: Explanation, paint: Paint): string {
   const warned = (text: string): string => line(1, `Warning: ${text}`, paint.warned);
   const printed = reasons.map(({ cause, remedy, isWarning, outcomes }) =>
@@ -86,8 +86,8 @@ function titled(title: string, body: string): string {
 }
 
 /**
- * Describes the effect of confirming. One digest covers all objects, whatever the reason they are held, so the count
- * includes all of them.
+ * Describes what confirming would do, such as "To delete them". One digest confirms all objects, even if they are held for
+ * different reasons, so the text counts them all.
  */
 function purposeOf(own: HeldReport): string {
   const { objects, more = [], digest, addons = [] } = own;
@@ -108,7 +108,7 @@ function purposeOf(own: HeldReport): string {
   return `To delete ${them}${all ? "" : " that you can confirm"}${anyway}`;
 }
 
-/** The changes of one add-on are confirmed together. */
+/** Prints the held changes, grouped by digest. All changes of one add-on share a digest and are confirmed together. */
 function printChanges(changes: readonly HeldChangeReport[], paint: Paint, confirm: Suggest): readonly string[] {
   const byDigest = new Map<string, HeldChangeReport[]>();
   for (const change of changes) append(byDigest, change.addonDigest ?? change.digest, change);
@@ -122,7 +122,7 @@ function printChanges(changes: readonly HeldChangeReport[], paint: Paint, confir
   });
 }
 
-/** `696 objects (including 202 CustomResourceDefinition, 3 Namespace)`. */
+/** Summarizes deletions, such as `696 objects (including 202 CustomResourceDefinition, 3 Namespace)`. */
 export function describeDeletions({ released, more = [] }: Pick<Confirmation, "released" | "more">): string {
   const kinds = released.filter(isData).map(({ object }) => object.kind);
   const counts = [...new Set(kinds)].map((kind) => `${kinds.filter((each) => each === kind).length} ${kind}`);

@@ -80,7 +80,7 @@ function rowsOfAddon({ revisions }: HistoryReport): readonly TableRow[] {
     String(revision),
     formatAge(time, Date.now()),
     version,
-    // A revision stores only the total of failed objects, not a count for each add-on.
+    // Label the failure count with "set": a revision stores only the total of failed objects, not a count for each add-on.
     `${outcome ?? "-"}${failed === 0 ? "" : ` (set: ${failed} failed)`}`,
     formatSummary({ added, changed, removed }, []),
     cause,

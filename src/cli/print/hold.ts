@@ -17,12 +17,15 @@ export function describeHold(pin: PinReport, now: number = Date.now()): string {
     : `${addon} cannot be pinned to revision ${revision}: ${refused}; ${cause}`;
 }
 
-/** Drops the note that a user's name is not authenticated. The JSON output and the journal keep it. */
+/**
+ * Removes the suffix ", as claimed", which marks a user name as unauthenticated. The JSON output and the journal keep the
+ * suffix.
+ */
 function nameOf(by: string): string {
   return by.replace(/, as claimed$/, "");
 }
 
-/** The active rollbacks, each with the changes that wait for its end. */
+/** Prints the active rollbacks, each with the source changes that will not be applied until the rollback ends. */
 export function printPins({ hold, pins = [] }: Pick<StatusReport, "hold" | "pins">, paint: Paint): string {
   return [hold ?? [], pins]
     .flat()
@@ -34,7 +37,7 @@ function resumeCommand({ addon }: PinReport): string {
   return addon === undefined ? "keelson resume" : `keelson resume ${escapeControls(shellQuote(addon))}`;
 }
 
-/** The changes of the source that wait for the end of a pin. */
+/** Prints the source changes that will not be applied until the pin is removed. */
 export function printWaiting(hold: PinReport, paint: Paint, listsObjects: boolean): string {
   const { waiting } = hold;
   if (waiting === undefined) return "";

@@ -7,7 +7,7 @@ import { printOmitted } from "./omitted.ts";
 import { printCharts } from "./packages.ts";
 import type { Paint } from "./report.ts";
 
-/** The number of ignored files that the short form lists. */
+/** Maximum number of ignored files that the short output lists. */
 const MAX_IGNORED = 5;
 
 /** Prints the problems in the files, and the totals. With `isWhole` it also lists every object and chart. */

@@ -3,7 +3,7 @@ import type { OmittedReport } from "../../operations/index.ts";
 import { countOf, formatPlace, formatTable } from "../terminal/table.ts";
 import type { Paint } from "./report.ts";
 
-/** If there are more objects than this, they are only counted per file. */
+/** Maximum number of objects to list individually. Above this, only a count for each file is printed. */
 const MAX_ROWS = 10;
 
 /**

@@ -7,7 +7,7 @@ export interface PlanGroup {
   /** Undefined for the objects whose add-on is unknown. */
   readonly addon: string | undefined;
   readonly chart: PackagePlan | undefined;
-  /** In the order of execution. */
+  /** The steps, in the order of execution. */
   readonly steps: readonly StepReport[];
 }
 
@@ -17,10 +17,13 @@ export interface RepeatedChange {
   readonly diff: readonly FieldChange[];
 }
 
-/** Minimum number of objects with the same change for which one shared block is shorter than separate diffs. */
+/** Print a change only once if at least this many objects share it. With fewer objects, separate diffs are shorter. */
 const MIN_REPEATS = 3;
 
-/** The add-ons that a plan changes, by name. Removed objects that are not deleted now are left out: `printHeld` lists them. */
+/**
+ * Groups a plan's steps by add-on, sorted by name. Omits objects that were removed from the source but are not deleted now,
+ * because `printHeld` lists them.
+ */
 export function groupsOf({ steps, held, packages = [] }: PlanReport): readonly PlanGroup[] {
   const byAddon = new Map<string | undefined, StepReport[]>(packages.map(({ name }) => [name, []]));
   const waiting = new Set<string | undefined>(held.waiting?.map(({ uid }) => uid));
@@ -31,7 +34,10 @@ export function groupsOf({ steps, held, packages = [] }: PlanReport): readonly P
     .map(([addon, own]) => ({ addon, chart: packages.find(({ name }) => name === addon), steps: own }));
 }
 
-/** Separates the field changes that many objects share from the steps. `rest` omits steps that have no other change. */
+/**
+ * Extracts the field changes that many objects share into `repeated`. `rest` has the steps with their remaining changes,
+ * and omits steps that have none left.
+ */
 export function splitRepeated(steps: readonly StepReport[]): {
   readonly repeated: readonly RepeatedChange[];
   readonly rest: readonly StepReport[];

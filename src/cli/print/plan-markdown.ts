@@ -11,7 +11,7 @@ import { createPaint } from "./report.ts";
 
 const PLAIN = createPaint(false);
 
-/** GitHub rejects a comment with more than 65,536 characters. */
+/** Default size limit for a Markdown plan. GitHub rejects a comment with more than 65,536 characters. */
 export const MAX_COMMENT_BYTES = 60_000;
 
 /** How much of a plan to print as Markdown. */
@@ -45,8 +45,8 @@ const CUTS: readonly Cut[] = [
 const NAMED_ADDONS = 10;
 
 /**
- * A plan for a pull request. The summary and everything that needs attention are visible and always complete, even beyond
- * the limit. The steps are collapsed, and shortened until the plan fits.
+ * Formats a plan as a pull request comment. The summary and everything that needs attention are never collapsed or
+ * shortened, even if they exceed the size limit. The steps are collapsed, and shortened until the plan fits.
  */
 export function printPlanMarkdown(report: PlanReport, view: MarkdownView = { isWhole: false }): string {
   const { maxBytes = MAX_COMMENT_BYTES, isSummary = false } = view;
@@ -111,7 +111,7 @@ function collapsed(group: PlanGroup, steps: readonly StepReport[], view: PlanVie
   return `<details><summary>${title}</summary>\n\n${fenced("diff", lines.join("\n"))}\n</details>\n`;
 }
 
-/** GitHub and GitLab colour a line of a `diff` block by its first character. */
+/** Rewrites a plan line for a `diff` code block, in which GitHub and GitLab colour each line by its first character. */
 function diffLine(line: string): string {
   return line
     .replace(/^[~.] /, "! ")
@@ -119,7 +119,7 @@ function diffLine(line: string): string {
     .replace(/^ {4}(?=[-+ ] )/, "");
 }
 
-/** A fence that is longer than any run of backticks in the text. */
+/** Wraps text in a Markdown code fence that is longer than any run of backticks in the text. */
 function fenced(language: string, text: string): string {
   const longest = [...text.matchAll(/`+/g)].reduce((most, [run]) => Math.max(most, run.length), 2);
   const fence = "`".repeat(longest + 1);

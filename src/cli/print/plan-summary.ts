@@ -17,15 +17,17 @@ const ACTIONS: readonly string[] = [
   "wait",
   "unchanged",
 ];
-/** The maximum number of lines of one kind in an add-on's summary, if the full steps are printed below it. */
+/**
+ * Maximum length of each list (restarts, deletions and so on) in an add-on's summary, if the full steps follow the summary.
+ */
 const MAX_LINES = 5;
 const NAMES_PER_LINE = 8;
 const VALUE_VERBS = { added: "sets", changed: "changes", removed: "removes" } as const;
 
 /**
- * What each add-on's change means for the cluster.
+ * Summarizes the effect of each add-on's changes on the cluster.
  *
- * @param isComplete the reader may not see the steps, so no list is shortened
+ * @param isComplete if true, no list is shortened, because the user may not see the full steps
  */
 export function printPlanSummary(groups: readonly PlanGroup[], paint: Paint, isComplete = false): string {
   if (!isComplete && groups.every(({ addon }) => addon === undefined)) return "";
@@ -100,7 +102,10 @@ function describeTakes({ object, action, takes = [] }: StepReport): readonly str
   return [`deletes with ${describeRef(object)}: ${takes.map(({ kind, count }) => `${count} ${kind}`).join(", ")}`];
 }
 
-/** `Package dns: upgrade coredns 1.45.0 to 1.46.2 (1 create, 12 apply)`, or `Add-on web/: 1 apply`. */
+/**
+ * Formats an add-on's heading: `Package dns: upgrade coredns 1.45.0 to 1.46.2 (1 create, 12 apply)`, or `Add-on web/: 1
+ * apply`.
+ */
 export function describeGroup({ addon, chart: plan, steps }: PlanGroup): string {
   const summary: Record<string, number> = {};
   for (const { action } of steps) summary[action] = (summary[action] ?? 0) + 1;
@@ -132,7 +137,7 @@ function firstOf(lines: readonly string[]): readonly string[] {
   return lines.length <= MAX_LINES + 1 ? lines : [...lines.slice(0, MAX_LINES), `and ${lines.length - MAX_LINES} more`];
 }
 
-/** `3 apply, 120 unchanged; 1 workload restarts`. */
+/** Formats the totals, such as `3 apply, 120 unchanged; 1 workload restarts`. */
 export function describeTotals({ steps, summary, packages = [] }: PlanReport): string {
   const restarts = steps.filter((step) => step.restarts === true).length;
   const changes = steps.some(({ action }) => action === "apply");
@@ -142,7 +147,10 @@ export function describeTotals({ steps, summary, packages = [] }: PlanReport): s
   return `${formatSummary(summary, ACTIONS)}${restarts > 0 ? restarted : changes ? "; nothing restarts" : ""}${rotated}`;
 }
 
-/** The warnings of the dry runs, such as deprecated APIs and fields: each once, with its objects. */
+/**
+ * Prints the API server's warnings from the dry runs, such as deprecated APIs and fields. Each warning appears once, with
+ * the objects that caused it.
+ */
 export function printServerWarnings({ steps }: PlanReport, paint: Paint, isComplete = false): string {
   const objects = new Map<string, ObjectRef[]>();
   for (const { object, warnings = [] } of steps) for (const text of warnings) append(objects, text, object);

@@ -68,7 +68,10 @@ function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
     .join("");
 }
 
-/** Warns that a digest is not valid yet: it is checked against the status, which does not include the planned files. */
+/**
+ * A note that the printed digest cannot be confirmed yet. Digests are checked against the status, and the status does not
+ * reflect the planned files until they have been read by the daemon or `keelson apply`.
+ */
 function describeWhen({ held: { digest, changes } }: PlanReport): string {
   if (digest === undefined && changes === undefined) return "";
   return "A confirmation works only after the daemon or keelson apply has read these files.\n";
@@ -94,12 +97,15 @@ export function printSteps({ steps }: PlanGroup, paint: Paint, view: PlanView): 
   ].join("");
 }
 
-/** Prints a change that many objects share, and lists the objects. If only labels change, it counts them by kind instead. */
+/**
+ * Prints a change that many objects share, and lists the objects. If only labels change, prints a count for each kind
+ * instead of the list.
+ */
 function printRepeated({ steps, diff }: RepeatedChange, paint: Paint): string {
   const byKind = new Map<string, StepReport[]>();
   for (const step of steps) append(byKind, step.object.kind, step);
   const kinds = [...byKind].map(([kind, { length }]) => `${length} ${kind}`).join(", ");
-  // The kinds are put on lines of about 70 characters.
+  // For a label-only change, wrap the counts by kind at about 70 characters. Otherwise list each object.
   const objects = diff.every(({ path }) => LABEL.test(path))
     ? (kinds.match(/\S.{0,68}(?:,|$)|\S.*?(?:,|$)/g) ?? [])
     : steps.map(({ object, reason }) => `${describeRef(object)}: ${reason}`);

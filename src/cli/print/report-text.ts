@@ -16,12 +16,16 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "remedy",
   "warnings",
 ]);
-/** Fields that contain objects or their status, where any key may occur. */
+/**
+ * Report fields that contain Kubernetes objects or their status. Any key can occur inside them, so nested keys are never
+ * treated as message fields.
+ */
 const CONTENT_FIELDS: ReadonlySet<string> = new Set(["after", "before", "manifest", "unready"]);
 
 /**
- * Temporarily replaces the "k" of `keelson` and `kubectl` in user-supplied text, so that it is not mistaken for a suggested
- * command and gets no flags. A Unicode noncharacter, as wide as the "k".
+ * A placeholder for the "k" of `keelson` and `kubectl` in user-supplied text. While it is in place, that text is not
+ * mistaken for a suggested command, so no flags are added to it. The placeholder is a Unicode noncharacter of the same
+ * width as "k".
  */
 const MASK = "\ufdd0";
 
@@ -50,8 +54,8 @@ function prepared<T>(value: T, role: "data" | "message" | "content"): T {
 }
 
 /**
- * Whether a field may contain user-supplied text. The reason for a pin or pause is the user's own. The reason for a write
- * may quote that text, or drifted values.
+ * Whether a field may contain user-supplied text. The reason for a pin or pause is typed by the user. The reason for a
+ * write may quote the user's reason, or drifted values.
  */
 function quotesUser(key: string, owner: object): boolean {
   if (key === "reason") return "by" in owner || ("action" in owner && owner.action !== "wait");

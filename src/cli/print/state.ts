@@ -11,7 +11,7 @@ const COLOURS: Readonly<Record<Tone, keyof Paint>> = {
   quiet: "faint",
 };
 
-/** The dashboard's states, by their names in the status ConfigMap. */
+/** The dashboard's label and colour for each state, keyed by the state's name in the status ConfigMap. */
 const LOOKS = {
   phase: PHASES,
   readiness: READINESS,
@@ -26,7 +26,7 @@ export function stateCell(of: "phase" | "readiness" | "object", state: string, p
   );
 }
 
-/** A state of the dashboard as a cell of a table. */
+/** Converts a state's dashboard label and colour to a table cell. */
 export function cellOf({ label, tone }: Appearance, paint?: Paint): PaintedCell {
   return { text: label.toLowerCase(), paint: paint?.[COLOURS[tone]] ?? String };
 }

@@ -21,7 +21,10 @@ const SHORT_LOG_LINES = 3;
 /** A suggested command and its purpose. */
 export type NextStep = readonly [purpose: string, command: string];
 
-/** Converts the entries of a status to sentences, with one list for each kind of entry. Causes come before their effects. */
+/**
+ * Converts the entries of a status to sentences, with one list for each kind of entry. The lists are ordered so that causes
+ * come before their effects.
+ */
 export function causesIn(report: StatusReport, now: number): readonly (readonly string[])[] {
   const { problems, objects, files = [], pins = [], dependencies = [], pauses = [] } = report;
   const listed = new Set(objects.map(({ object }) => refKey(object)));
@@ -55,7 +58,7 @@ function describeObject({ object, state, since, retry, message, ...place }: Stat
   return `${describeRef(object)}${where}: ${stateCell("object", state).text}${age}${next}\n${message}`;
 }
 
-/** Lines with each failed Pod's stored exit reason and last log lines. */
+/** Formats each failed Pod's exit reason and last log lines, as stored in the status. */
 export function describeFailedPods({ failedPods = [] }: AddonStatus, isWhole: boolean): readonly string[] {
   return failedPods.map(({ pod, message, log }) => {
     const lines = log?.split(/\r?\n/).slice(isWhole ? 0 : -SHORT_LOG_LINES) ?? [];
@@ -63,7 +66,10 @@ export function describeFailedPods({ failedPods = [] }: AddonStatus, isWhole: bo
   });
 }
 
-/** Held prunes and changes without their digests: a digest is only printed with the whole list that it confirms. */
+/**
+ * Describes held prunes and changes. Omits their digests, because a digest is only printed next to the full list that it
+ * confirms.
+ */
 export function describeHeld(held: HeldReport): readonly string[] {
   const isHeld = (item: HeldItem): boolean => canConfirm(item) && item.leftOver !== true;
   const { reasons } = explainRemovals({
@@ -74,7 +80,8 @@ export function describeHeld(held: HeldReport): readonly string[] {
   return [
     ...reasons.map(({ cause, outcomes }) => {
       const all = outcomes.flatMap(({ items }) => items);
-      // Outcomes are printed only if there are `findings`. A status from an earlier release has no per-object outcomes.
+      // Print the outcomes only if the status has `findings`, because a status from an earlier release has no per-object
+      // outcomes.
       const short = withOneWait(outcomes);
       const reported = (held.findings?.length ? short : []).map(({ label, items }) =>
         short.length > 1 ? `${label}: ${describeItems(items)}` : label,
@@ -105,7 +112,7 @@ export function hasHolds({ objects, more = [], changes = [] }: HeldReport): bool
   return changes.length > 0 || [...objects, ...more].some((item) => canConfirm(item) && item.leftOver !== true);
 }
 
-/** The add-on's own message, unless the entries of its status say the same in more detail. */
+/** Returns the add-on's message, unless a problem, dependency or pin in the status already says the same in more detail. */
 export function ownMessage({ stage, message }: AddonStatus, own: StatusReport): readonly string[] {
   const { problems, pins = [], dependencies = [] } = own;
   const isRepeated =
@@ -120,15 +127,15 @@ export function overridePaths({ overrides }: StatusReport): readonly string[] {
   return overrides === undefined ? [] : (overrides.paths ?? [overrides.path]);
 }
 
-/** The suggested commands for an add-on. `own` is its part of the status. */
+/** The suggested commands for an add-on. `own` is the status, filtered to this add-on. */
 export function nextSteps(addon: AddonStatus, own: StatusReport, directory: string): readonly NextStep[] {
   const { problems, pins = [], dependencies = [], pauses = [], upgrades = [] } = own;
   const name = shellQuote(addon.name);
   const isRejected = own.objects.some(({ state }) => state === "failed") && (own.held.changes ?? []).length === 0;
   const awaited = new Set([...dependencies, ...own.objects].flatMap(({ after }) => after ?? []));
   awaited.delete(addon.name);
-  // Without the overrides, the plan would propose to remove them. The environment needs no flag, because the cluster
-  // stores it.
+  // Pass the overrides to the suggested `keelson plan`, which would otherwise propose to revert them. The environment needs
+  // no flag, because the cluster stores it.
   const overrides = overridePaths(own).map((path) => ` --overrides ${shellQuote(path)}`);
   const steps: readonly (readonly [boolean, ...NextStep])[] = [
     [
@@ -139,7 +146,7 @@ export function nextSteps(addon: AddonStatus, own: StatusReport, directory: stri
     ],
     [addon.stage === "failed" && addon.chart !== undefined, "To retry as it is", `keelson retry ${name}`],
     [pins.length > 0, "To see its versions", `keelson history ${name}`],
-    // The message of an automatic rollback names this command already.
+    // Omit `keelson resume` after an automatic rollback, whose message already suggests that command.
     [pins.length > 0 && addon.stage !== "rolled-back", "To end the rollback", `keelson resume ${name}`],
     [upgrades.some(({ reason }) => reason !== undefined), "To roll back now", `keelson rollback ${name}`],
     ...[...awaited].map((other) => [true, "To see why", `keelson status ${shellQuote(other)}`] as const),

@@ -6,7 +6,7 @@ import { cellOf, stateCell } from "./state.ts";
 
 const BAD: ReadonlySet<FileState> = new Set(["broken", "failed"]);
 
-/** The changes since the previous status, one per line. Suitable for a log, because it uses no cursor movement. */
+/** The changes since the previous status, one per line. The output has no cursor movement, so it is suitable for a log. */
 export function statusLines(before: StatusReport | undefined, now: StatusReport): readonly string[] {
   const lines: string[] = [];
   const summary = formatSummary(now.summary, ["desired", "converged", "ready"]);

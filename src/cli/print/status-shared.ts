@@ -1,4 +1,5 @@
-// One outage often affects many add-ons. The short status prints such a reason once, with the affected objects below it.
+// One outage often affects many add-ons for the same reason. The short status prints a shared reason once, with the
+// affected objects below it.
 import type { StatusReport } from "../../controllers/addon/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import { addonOfItem } from "../../operations/index.ts";
@@ -11,24 +12,24 @@ import type { NextStep } from "./status-causes.ts";
 export interface SharedCause {
   readonly title: string;
   readonly cause: string;
-  /** The objects or add-ons that it affects. */
+  /** The affected objects or add-ons. */
   readonly subjects: readonly string[];
   readonly steps: readonly NextStep[];
 }
 
 interface Entry {
-  /** The entry of the status. */
+  /** The original item in the status report. */
   readonly item: object;
   readonly addon: string;
   readonly state: string;
-  /** Equal for entries that have the same reason. */
+  /** The grouping key: equal for entries that have the same reason. */
   readonly reason: string;
   readonly text: string;
   readonly subject: string;
   readonly after?: readonly string[];
 }
 
-/** Minimum number of add-ons with the same reason for which one shared block is shorter than separate blocks. */
+/** Print a reason only once if at least this many add-ons share it. With fewer add-ons, separate blocks are shorter. */
 const MIN_ADDONS = 3;
 /** Matches `Pod NAME: REASON` at the start of an unready object's `why`, and captures the reason. */
 const POD = /^Pod \S+: ([^:]*)/;

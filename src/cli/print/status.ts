@@ -41,13 +41,13 @@ type Shown = StatusReport & { readonly daemon?: DaemonReport; readonly clusterNa
 
 /** How to print a status. */
 export interface PrintStatusOptions {
-  /** Wall clock in milliseconds, from which ages are counted. */
+  /** The current time in milliseconds since the epoch, used to compute ages. */
   readonly now?: number;
-  /** Every entry in full, and held prunes with their digests. */
+  /** Print every entry in full, and include the digests of held prunes. */
   readonly isWhole?: boolean;
   /** Width of the terminal. */
   readonly columns?: number | undefined;
-  /** The add-on directory, for suggested commands, if this machine has it. */
+  /** The add-on directory to use in suggested commands. Set only if the directory exists on this machine. */
   readonly directory?: string | undefined;
 }
 
@@ -61,7 +61,10 @@ interface View {
   readonly common: ReadonlySet<string>;
 }
 
-/** Limits of the short status: table rows, add-ons with causes, causes of one kind, lines of a cause, width in a pipe. */
+/**
+ * Limits for the short status: rows in the table, add-ons whose causes are shown, causes of each kind, lines for each
+ * cause, and the line width if the output is not a terminal.
+ */
 const SHORT = { rows: 50, addons: 10, causes: 2, lines: 7, columns: 120 } as const;
 
 /**
@@ -150,7 +153,7 @@ function printAddon(addon: AddonStatus, report: StatusReport, view: View): strin
   return `${title}${version === "" ? "" : `; ${escapeControls(version)}`}\n${printCauses(causes, { steps, details }, view)}`;
 }
 
-/** The entries that belong to no listed add-on. */
+/** Prints the status entries that do not belong to any of the listed add-ons. */
 function printSetCauses(report: StatusReport, names: ReadonlySet<string>, view: View): string {
   const { hold, suspended, overrides, leftOut, held } = report;
   const isOther = (item: Parameters<typeof addonOfItem>[0]): boolean => !names.has(addonOfItem(item) ?? "");
@@ -191,7 +194,7 @@ function printSetCauses(report: StatusReport, names: ReadonlySet<string>, view: 
   return `${view.paint.strong("The set:")}\n${printCauses(causes, { steps, details }, view)}`;
 }
 
-/** Prints causes and next steps. If a cause was omitted or truncated, it also suggests the command `details`. */
+/** Prints causes and next steps. If a cause was omitted or truncated, adds `details` as a further step. */
 function printCauses(
   causes: readonly (readonly string[])[],
   { steps, details }: { readonly steps: readonly NextStep[]; readonly details: NextStep },

@@ -71,7 +71,7 @@ describe("a command that changes something", () => {
   it.each([
     ["apply", EXIT.ok, ["apply"]],
     ["rollback 7", EXIT.ok, ["rollback 7"]],
-    // A script has not reviewed the list, so nothing is confirmed.
+    // Without `--confirm`, a script has not reviewed the list of deletions, so `prune` confirms nothing.
     ["prune", EXIT.changes, []],
     ["prune --confirm d1", EXIT.ok, ["confirm d1"]],
   ])("does not prompt in a script: %s", async (line, code, expected) => {

@@ -3,7 +3,7 @@ import type { CommandOption, Invocation } from "../command.ts";
 /** `--yes`, for every command that prompts on a terminal. */
 export const YES_OPTION: CommandOption = { name: "yes", short: "y", help: "do not ask for confirmation" };
 
-/** Whether the command may prompt the user. A script is not prompted, because running the command is its consent. */
+/** Whether the command may prompt the user. Scripts are not prompted: running the command counts as consent. */
 export function isInteractive({ host, options }: Pick<Invocation, "host" | "options">): boolean {
   return host.ask !== undefined && !options.has("yes") && (options.get("output") ?? "table") === "table";
 }

@@ -4,7 +4,7 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 
-/** The units that kubectl uses up to each age: `90s`, `3m20s`, `40m`, `5h10m`, `30h`, `4d2h`, `12d`. */
+/** The units that kubectl uses for each range of ages: `90s`, `3m20s`, `40m`, `5h10m`, `30h`, `4d2h`, `12d`. */
 const SCALE: readonly (readonly [below: number, unit: number, sign: string, rest?: readonly [number, string]])[] = [
   [2 * MINUTE, SECOND, "s"],
   [10 * MINUTE, MINUTE, "m", [SECOND, "s"]],
@@ -17,9 +17,7 @@ const SCALE: readonly (readonly [below: number, unit: number, sign: string, rest
   [Number.POSITIVE_INFINITY, YEAR, "y"],
 ];
 
-/**
- * Formats the distance between an RFC 3339 time and now, in either direction, like kubectl. Returns `-` for no time.
- */
+/** Formats the interval between now and a past or future RFC 3339 time, like kubectl. Returns `-` if `time` is missing. */
 export function formatAge(time: string | undefined, now: number): string {
   const age = Math.abs(now - Date.parse(time ?? ""));
   const row = SCALE.find(([below]) => age < below);

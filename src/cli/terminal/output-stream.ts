@@ -1,6 +1,6 @@
 import { escapeControls } from "../../log/index.ts";
 
-/** One of the two output streams. */
+/** stdout or stderr. */
 export interface OutputStream {
   write(text: string): void;
   readonly isTerminal: boolean;
@@ -10,12 +10,15 @@ export interface OutputStream {
   readonly columns?: number | undefined;
 }
 
-/** Text in which every control character except newline and tab is visible. */
+/** Escapes every control character except newline and tab. */
 export function escapeLines(text: string): string {
   return text.replace(/[^\n\t]+/g, (part) => escapeControls(part));
 }
 
-/** A stream for messages, which quote names from files and from the cluster: nothing written to it can control a terminal. */
+/**
+ * Wraps a stream so that control characters are escaped. Messages quote names from files and from the cluster, and those
+ * names must not be able to control the terminal.
+ */
 export function escapingStream(stream: OutputStream): OutputStream {
   return { isTerminal: stream.isTerminal, write: (text) => stream.write(escapeLines(text)) };
 }

@@ -19,7 +19,7 @@ export function createProgress(stream: OutputStream): Progress {
   return {
     show(...lines) {
       if (!stream.isTerminal) return;
-      // A line that wraps or scrolls off the screen could not be erased.
+      // Limit the output to the terminal's size, because a line that wraps or scrolls off the screen could not be erased.
       const [rows, columns] = [Math.max(2, (stream.rows || 24) - 1), (stream.columns || 80) - 1];
       const fitting = lines.length > rows ? [...lines.slice(0, rows - 1), `… ${lines.length - rows + 1} more`] : lines;
       stream.write(erased() + fitting.map((line) => escapeControls(line).slice(0, columns)).join("\n"));

@@ -1,4 +1,4 @@
-/** Text as one word of a POSIX shell, quoted only if necessary. */
+/** Quotes text, if necessary, so that a POSIX shell reads it as one word. */
 export function shellQuote(text: string): string {
   return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -52,12 +52,12 @@ export function formatSummary(summary: Readonly<Record<string, number>>, order: 
   return parts.length === 0 ? "nothing" : parts.join(", ");
 }
 
-/** `1 object`, `2 objects`. */
+/** Formats a count with its noun: `1 object`, `2 objects`. */
 export function countOf(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }
 
-/** The texts that are not empty, with an empty line between them. Each ends in a line break. */
+/** Joins the non-empty sections with a blank line between them. Each section must end in a line break. */
 export function joinSections(sections: readonly string[]): string {
   return sections.filter((section) => section !== "").join("\n");
 }

@@ -12,13 +12,13 @@ export interface Wrapping {
   /** Spaces before the first line. The following lines get two more. */
   readonly indent: number;
   /**
-   * Above this many lines, the middle of the text is omitted, because an error starts with its position and ends with its
-   * cause.
+   * Maximum number of lines. A longer text is cut in the middle, because an error message starts with its position and ends
+   * with its cause.
    */
   readonly maxLines?: number | undefined;
 }
 
-/** A text in lines that fit the terminal, without control characters. */
+/** Wraps text to the terminal's width, and escapes control characters. */
 export function wrapText(text: string, { columns, indent, maxLines = Number.POSITIVE_INFINITY }: Wrapping): string {
   const lines: string[] = [];
   for (const paragraph of text.split("\n")) {
