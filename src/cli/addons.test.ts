@@ -18,7 +18,10 @@ const version = (value: string): Files => ({
   "UP.YAML": labelled("web", value),
 });
 
-/** The real commands on an embedded API server, to which version 1 has been applied from a workstation. */
+/**
+ * Starts an embedded API server and applies version 1 of the add-ons, as from a workstation. The tests run the real
+ * commands against this server.
+ */
 async function cluster() {
   const server = await startServer({ controllers: false });
   const client = clientOfServer(server);

@@ -1,15 +1,15 @@
 import type { StatusReport } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 
-/** `sha256:… (main@sha1:0123abc, https://…)` */
+/** Formats an artifact as `sha256:… (main@sha1:0123abc, https://…)`. */
 export function describeArtifact({ digest, revision, source }: NonNullable<StatusReport["artifact"]>): string {
   const notes = [revision, source].filter((each) => each !== undefined);
   return notes.length === 0 ? digest : `${digest} (${notes.join(", ")})`;
 }
 
 /**
- * Parses `--digest`, either alone or as `REPOSITORY@DIGEST` from flux. An empty value is an error, so that an unset
- * variable does not match every artifact.
+ * Parses `--digest`: a bare digest, or `REPOSITORY@DIGEST` as flux prints it. An empty value is an error, so that an unset
+ * shell variable does not match every artifact.
  */
 export function parseDigest(text: string | undefined): string | undefined {
   const digest = /(?:^|@)(sha256:[0-9a-f]{64})$/.exec(text?.trim() ?? "")?.[1];
@@ -18,7 +18,10 @@ export function parseDigest(text: string | undefined): string | undefined {
   throw new KeelsonError("InvalidFlag", message, { object: "--digest" });
 }
 
-/** Why the status does not show this artifact as applied; undefined if it does, or if no digest is given. */
+/**
+ * Explains why the artifact with this digest is not applied. Returns undefined if the status shows it as applied, or if
+ * `digest` is undefined.
+ */
 export function lackOfArtifact(report: StatusReport, digest: string | undefined): string | undefined {
   if (digest === undefined) return undefined;
   const { artifact, path, problems } = report;
@@ -40,8 +43,8 @@ export function rejectionOf(report: StatusReport | undefined, digest: string | u
 }
 
 /**
- * For `wait --digest`: treats the status as in sync if its only error is a failed check of the OCI tag, which does not
- * affect the active artifact.
+ * For `wait --digest`: treats the status as in sync if the only error is a failure to check the OCI tag for updates. That
+ * failure does not affect the active artifact.
  */
 export function despiteFailedCheck(report: StatusReport, digest: string | undefined): StatusReport {
   return digest !== undefined && report.onlyCheckFails === true ? { ...report, asDeclared: true } : report;

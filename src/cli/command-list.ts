@@ -37,7 +37,7 @@ import { valuesCommand } from "./commands/values.ts";
 import { versionCommand } from "./commands/version.ts";
 import { waitCommand } from "./commands/wait.ts";
 
-/** Every command, in the order of the help. */
+/** All commands, in the order in which the help lists them. */
 export const COMMANDS: readonly Command[] = [
   runCommand,
   planCommand,

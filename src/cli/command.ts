@@ -21,7 +21,7 @@ export interface CommandOption {
   readonly help: string;
   readonly words?: readonly string[];
   readonly fallback?: string;
-  /** Every occurrence is collected, instead of only the last. */
+  /** If true, the flag may be repeated and all values are collected. Otherwise the last value wins. */
   readonly repeated?: boolean;
   readonly required?: boolean;
 }
@@ -39,7 +39,7 @@ export interface Invocation {
   readonly operands: readonly string[];
   /** The command's options by long name. Boolean flags have the value "true". */
   readonly options: ReadonlyMap<string, string>;
-  /** Every value of an option that is `repeated`. */
+  /** Returns all values of a `repeated` option. */
   readonly allOf: (option: string) => readonly string[];
   /** All commands, for commands such as `completion` that describe the others. */
   readonly commands: readonly Command[];
@@ -48,7 +48,7 @@ export interface Invocation {
 /** The arguments of a handler whose command has settings. */
 export interface BackedInvocation extends Invocation {
   readonly settings: Settings;
-  /** The setting flags that were on the command line. DIR and `-f` count as `--addon-path`. */
+  /** The settings that were passed as flags on the command line. DIR and `-f` count as `--addon-path`. */
   readonly givenFlags: ReadonlySet<string>;
   readonly operations: Operations;
   readonly io: OperationIo;
@@ -63,7 +63,7 @@ export interface Example {
   readonly does: string;
 }
 
-/** Groups of commands, in the order of the help, with their headings. */
+/** The command groups and their headings, in the order in which the help lists them. */
 export const COMMAND_GROUPS = {
   keep: "Manage add-ons:",
   inspect: "Inspect:",
@@ -80,7 +80,7 @@ interface CommandBase {
   readonly isHidden?: true;
   /** One line for the list of commands. */
   readonly summary: string;
-  /** For the command's own help. */
+  /** The text for the command's own `--help`. */
   readonly description: string;
   /** Printed after a usage error. */
   readonly hint?: string;
@@ -93,13 +93,13 @@ interface CommandBase {
 
 /** A command's definition and its handler, which returns the exit code. */
 export type Command =
-  /** Needs neither settings nor a cluster. */
+  /** A command that needs neither settings nor a cluster. */
   | (CommandBase & { readonly kind: "plain"; readonly run: (invocation: Invocation) => Promise<number> })
-  /** Loads the settings for the command named in `settings`, and calls an operation. */
+  /** A command that loads settings and calls an operation. `settings` selects which command's settings are loaded. */
   | (CommandBase & {
       readonly kind: "backed";
       readonly settings: SettingsCommand;
-      /** Whether {@link DIRECTORY_OPERAND} among the operands stands in place of `--addon-path`. */
+      /** Whether the command accepts {@link DIRECTORY_OPERAND} as an alternative to `--addon-path`. */
       readonly takesDirectory: boolean;
       readonly run: (invocation: BackedInvocation) => Promise<number>;
     });
@@ -117,7 +117,7 @@ export const OUTPUT_OPTION: CommandOption = {
 /** The directory that `plan`, `apply` and `lint` take. */
 export const DIRECTORY_OPERAND: Operand = { name: "DIR", help: "directory of manifests, in place of --addon-path" };
 
-/** kubectl's way to name the directory or file. */
+/** kubectl-style flags (`-f`, `-R`) for naming the directory or file. */
 export const FILENAME_OPTIONS: readonly CommandOption[] = [
   { name: "filename", short: "f", value: "PATH", repeated: true, help: "the same as DIR, as with kubectl" },
   { name: "recursive", short: "R", help: "accepted as with kubectl; sub-folders are always read" },
@@ -129,7 +129,7 @@ export const TARGET_OPERAND: Operand = {
   help: "an add-on, a file of the directory, KIND/NAMESPACE/NAME, KIND/NAME, or KIND",
 };
 
-/** Follows {@link TARGET_OPERAND} in kubectl's form `deploy web`. */
+/** The object name that follows {@link TARGET_OPERAND} in kubectl's two-word form, such as `deploy web`. */
 export const NAME_OPERAND: Operand = { name: "NAME", help: "the object's name, if TARGET is a kind" };
 
 /** Limits a command to one add-on. Handlers read it as {@link ADDON_OPTION}. */

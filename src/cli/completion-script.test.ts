@@ -46,7 +46,7 @@ describe.skipIf(!has("bash"))("bash completion (needs bash)", () => {
     ["keelson completion z", ["zsh"]],
     ["keelson run --settl", ["--settle"]],
     ["keelson version --settl", []],
-    // Paths are left to bash itself.
+    // The script offers nothing for paths, so bash falls back to its own file name completion.
     ["keelson plan --kubeconfig /", []],
     ["keelson plan /", []],
   ])("offers for %j", async (line, expected) => {
@@ -125,7 +125,7 @@ describe("every script", () => {
   );
 });
 
-/** What is typed before Tab, and the only name that starts with it. */
+/** Pairs of the text that is typed before Tab, and the only name that starts with that text. */
 const TYPED = [
   ["a", "a$(touch MARK).yaml"],
   ["b", "b`touch MARK`;touch MARK"],
@@ -142,7 +142,7 @@ describe.each([
 ])("Tab and Enter in %s", (shell, start, prepare) => {
   it.skipIf(!has(shell) || !has("bash") || process.platform !== "linux")("pass a name as text", async () => {
     const cwd = mkdtempSync(join(directory, shell));
-    // Otherwise fish starts to index all manual pages in the background.
+    // Create this folder so that fish does not start indexing all manual pages in the background.
     mkdirSync(join(cwd, ".local/share/fish/generated_completions"), { recursive: true });
     const names = TYPED.map(([, name]) => `${name}\n`).join("");
     writeFileSync(join(cwd, "names"), names);

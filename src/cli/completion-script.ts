@@ -29,7 +29,7 @@ interface Completed {
 
 /** Placeholders whose values are paths. */
 const PATHS: ReadonlySet<string | undefined> = new Set(["PATH", "DIR", "FILE", "FILE..."]);
-/** The arguments of `keelson` that list the values of a placeholder. */
+/** Maps a placeholder to the `keelson` arguments that list its possible values. */
 const LISTED: ReadonlyMap<string | undefined, string> = new Map([
   ["OBJECT", "names"],
   ["TARGET", "names"],
@@ -38,7 +38,7 @@ const LISTED: ReadonlyMap<string | undefined, string> = new Map([
   ["ENVIRONMENT", "names --environments"],
 ]);
 
-/** A hidden command is not offered, but its flags are completed once it is typed. */
+/** Whether completion offers the command's name. A hidden command is not offered, but its flags are still completed. */
 function isOffered({ command }: Pick<Completed, "command">): boolean {
   return command.isHidden !== true;
 }
@@ -47,7 +47,10 @@ function spellings({ name, short }: CommandFlag): readonly string[] {
   return [`--${name}`, ...(short === undefined ? [] : [`-${short}`])];
 }
 
-/** For paths the script returns no candidates, so bash uses its own file name completion (`complete -o default`). */
+/**
+ * Builds the bash script. It returns no candidates for paths, so bash uses its own file name completion (`complete -o
+ * default`).
+ */
 function bashScript(completed: readonly Completed[]): string {
   const names = completed
     .filter(isOffered)
@@ -95,8 +98,8 @@ complete -o default -F _keelson keelson kubectl-keelson
 }
 
 /**
- * Names come from the cluster. They never pass through `compgen -W`, which expands its words, and they are quoted because
- * bash inserts a reply into the command line as it is.
+ * Helper functions for the bash script. Names come from the cluster, so they are never passed to `compgen -W`, which
+ * expands its words. Names are also quoted, because bash inserts a completion into the command line verbatim.
  */
 const BASH_FUNCTIONS = `_keelson_reply() {
   local word
@@ -209,7 +212,7 @@ function fishScript(completed: readonly Completed[]): string {
 
 function fishFlag(flag: CommandFlag): string {
   const short = flag.short === undefined ? "" : ` -s ${flag.short}`;
-  // fish would treat a one-letter long name as an old-style option.
+  // Declare a one-letter name with `-s`, because fish would treat a one-letter long name as an old-style option.
   const name = flag.name.length === 1 ? `-s ${flag.name}` : `-l ${flag.name}${short}`;
   return `${name} ${fishValues(flag)}-d ${fishQuote(flag.help)}`;
 }

@@ -19,7 +19,10 @@ export class Delivered {
       throw new KeelsonError("InvalidFlag", '--for-source="": expected a directory', { object: "--for-source" });
   }
 
-  /** A value that changes when the daemon reads other files. Undefined if the command expects no particular files. */
+  /**
+   * A value that changes whenever the daemon's source files change. Undefined if `keelson wait` expects no particular
+   * files.
+   */
   versionOf(report: StatusReport | undefined): string | undefined {
     const isExpected = this.#directory !== undefined || report?.sources?.some(({ configMaps }) => configMaps);
     return isExpected ? JSON.stringify([report?.sources, report?.environment]) : undefined;

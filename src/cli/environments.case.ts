@@ -12,7 +12,7 @@ import { clientOfServer, startServer } from "../setup/index.ts";
 import * as operations from "./operations.ts";
 import { type Ran, runCli } from "./test-host.case.ts";
 
-/** The real commands on one add-on directory. In a command line, DIR stands for that directory. */
+/** Runs the real commands on one add-on directory. In a command line, DIR stands for that directory. */
 export interface Checkout {
   readonly root: string;
   readonly warnings: readonly string[];
@@ -80,7 +80,7 @@ export async function cluster(files: Files, variables: Readonly<Record<string, s
   };
 }
 
-/** An override of a descriptor. */
+/** The YAML of an override for an add-on's descriptor. */
 export function addonOverride(name: string, spec: object): string {
   return `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec: ${JSON.stringify(spec)}\n`;
 }

@@ -5,8 +5,8 @@ import { launch } from "./startup/launch.ts";
 import { type PackedFiles, unpack } from "./startup/unpack.ts";
 
 /**
- * The entry point of the single executable (tools/executable), which is Node.js with the program embedded. The
- * program's files are assets, listed in the asset `index.json`.
+ * Unpacks the embedded files, and returns the path of a bundle. This module is the entry point of the single executable
+ * (tools/executable), which is Node.js with the program's files embedded as assets. The asset `index.json` lists them.
  */
 function locate(bundle: string): string {
   const index: Pick<PackedFiles, "name" | "sizes"> = JSON.parse(getAsset("index.json", "utf8"));
@@ -21,6 +21,6 @@ function locate(bundle: string): string {
   }
 }
 
-// As a kubectl plugin, the executable is a link or a copy named kubectl-keelson.
+// Record the name that the executable was called by. As a kubectl plugin, it is a link or a copy named kubectl-keelson.
 process.env.KEELSON_PROGRAM ??= basename(process.argv0);
 void launch(locate);

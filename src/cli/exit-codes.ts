@@ -34,7 +34,7 @@ export function exitCodeOf(error: unknown): number {
   return error.code === "InvalidFlag" ? EXIT.usage : BY_DISPOSITION[error.disposition];
 }
 
-/** The exit code that shells report for a process that a signal ended. */
+/** The exit code that shells report for a process that was killed by this signal. */
 export function exitCodeOfSignal(signal: "SIGINT" | "SIGTERM"): number {
   return 128 + constants.signals[signal];
 }

@@ -5,7 +5,10 @@ import type * as operations from "./operations.ts";
 import type { OutputStream } from "./terminal/output-stream.ts";
 import type { Progress } from "./terminal/progress.ts";
 
-/** The functions that commands call. Failures are thrown as `KeelsonError`; per-object failures are data of the report. */
+/**
+ * The functions that commands call. They throw `KeelsonError` on failure. Failures of single objects are returned in the
+ * report instead.
+ */
 export type Operations = typeof operations;
 
 /** The settings and operations. They are loaded only for commands that need them. */
@@ -20,7 +23,7 @@ export interface Backend {
 /** Adds this invocation's cluster and set flags, such as `--context` and `--set`, to every command suggested in a text. */
 export type Suggest = (text: string) => string;
 
-/** The process as commands see it. Tests pass a fake. */
+/** The process interface that commands use: streams, environment and signals. Tests pass a fake. */
 export interface CliHost {
   readonly stdout: OutputStream;
   readonly stderr: OutputStream;
@@ -35,11 +38,14 @@ export interface CliHost {
   readonly ask?: ((question: string) => Promise<string>) | undefined;
   /** How the program was called: `keelson`, or `kubectl keelson`. */
   readonly programName: string;
-  /** Set by `runProgram` for commands that have settings. It is already applied to reports, stderr and logs. */
+  /**
+   * Adds the cluster and set flags to suggested commands. `runProgram` sets it for commands that have settings. Reports,
+   * stderr and logs already pass through it.
+   */
   readonly suggest?: Suggest | undefined;
   loadBackend(): Promise<Backend>;
   /** A logger on stdout or on a file, for the daemon. */
   openDaemonLog(settings: Settings): Promise<Logger>;
-  /** A logger on stderr, for every other command. */
+  /** Opens a logger on stderr, for all commands except the daemon. */
   openCommandLog(level: LogLevel): Promise<Logger>;
 }

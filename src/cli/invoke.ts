@@ -18,7 +18,10 @@ export interface GivenFlag {
 export interface InvokeOptions {
   readonly command: Command;
   readonly operands: readonly string[];
-  /** In the order of declaration. A repeated flag appears several times. */
+  /**
+   * The flags from the command line, in the order in which the command declares them. A repeated flag appears several
+   * times.
+   */
   readonly flags: readonly GivenFlag[];
   readonly host: CliHost;
   readonly commands: readonly Command[];
@@ -64,8 +67,8 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
 }
 
 /**
- * Separates the ADDON operand from the others. A single operand, as in `plan dns`, is an add-on and not DIR if a flag names
- * the directory, or if no such path exists and the configured source does.
+ * Separates the ADDON operand from the other operands. A single operand, as in `plan dns`, could be DIR or ADDON. It is
+ * ADDON if a flag already names the directory, or if the operand is not an existing path but the configured source exists.
  */
 function splitAddon({ command, operands, flags, host, backend }: InvokeOptions): {
   readonly operands: readonly string[];

@@ -12,7 +12,10 @@ export function localEnvironments(variables: Variables): readonly string[] {
   return [...directoriesOf(variables).flatMap((root) => foldersIn(join(root, ENVIRONMENTS_FOLDER))), "none"];
 }
 
-/** The packages at the top of the directory. Plain add-ons are known only from the cluster. */
+/**
+ * The names of the packages in the directory's top-level folders. Names of plain add-ons are available only from the
+ * cluster.
+ */
 export function localAddons(variables: Variables): readonly string[] {
   const descriptors = directoriesOf(variables).flatMap((root) =>
     foldersIn(root).map((name) => join(root, name, DESCRIPTOR_FILE)),

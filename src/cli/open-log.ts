@@ -41,7 +41,7 @@ export function openDaemonLog(
   }
 }
 
-/** The log of all other commands. It goes to stderr, because stdout is for the report. */
+/** The log for all commands except the daemon. It goes to stderr, because stdout is for the report. */
 export function openStderrLog(level: LogLevel, progress: Progress): Logger {
   const sink = descriptorSink(STDERR);
   process.once("exit", () => sink.close());

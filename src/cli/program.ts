@@ -46,7 +46,7 @@ export async function runProgram(options: ProgramOptions): Promise<number> {
     let exitCode: number = EXIT.ok;
     // Use the plain host: help and usage lines show syntax, so the cluster flags must not be added to them.
     const program = buildProgram({ ...options, host: plainHost });
-    // --version prints Keelson's version even after a command name, unless that command has its own --version flag.
+    // Let `--version` print Keelson's version even after a command name, unless that command has its own `--version` flag.
     program.enablePositionalOptions(asked?.options.some(({ name }) => name === "version") === true);
     for (const command of commands) {
       addCommand(program, command, {
@@ -67,7 +67,7 @@ export async function runProgram(options: ProgramOptions): Promise<number> {
   }
 }
 
-/** As with kubectl, flags may come before the command: `-n x status` is `status -n x`. */
+/** Moves the command name to the front, because flags may precede it as with kubectl: `-n x status` becomes `status -n x`. */
 async function commandFirst({ args, host, commands }: ProgramOptions): Promise<readonly string[]> {
   if (!args[0]?.startsWith("-") || ["-h", "--help", "--version"].includes(args[0])) return args;
   const backend = await host.loadBackend();
@@ -79,7 +79,7 @@ async function commandFirst({ args, host, commands }: ProgramOptions): Promise<r
   return [...args.slice(at, at + 1), ...args.toSpliced(at, 1)];
 }
 
-/** Hides the value of an unknown flag, which may be a mistyped secret flag. */
+/** Hides the value in an "unknown option" error, because the flag may be a mistyped flag that carries a secret. */
 function withoutValue(text: string): string {
   return text.replace(/(unknown option '--?[^=']+)=.*'/s, "$1=…'");
 }
@@ -147,8 +147,8 @@ function commanderOption(flag: CommandFlag): Option {
 }
 
 /**
- * Boolean flags become "true". That includes `--no-…` flags, which commander reports as false under the name without
- * `no-`.
+ * Converts a flag's value from commander to strings. Any boolean becomes "true", because commander reports a `--no-x` flag
+ * as `x: false`.
  */
 function textsOf(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.map(String);

@@ -16,14 +16,15 @@ const BROKEN_PIPE = 141;
 
 /** Runs the command line of this process, and ends the process. */
 export async function start(): Promise<never> {
-  // All requests in flight listen to one AbortSignal, so more than ten listeners is not a leak.
+  // Disable Node's warning about more than ten listeners. All requests in flight listen to one AbortSignal, so that is not
+  // a leak.
   setMaxListeners(0);
   const stdout = outputStream(process.stdout);
   const stderr = outputStream(process.stderr);
   const progress = createProgress(stderr);
   const signals = stopSignals(process);
   const guard = crashGuard({ process, stop: signals.stop, stderr });
-  // A closed stdout, as in `keelson plan | head`, ends a command. The daemon keeps running.
+  // Exit if stdout is closed, as in `keelson plan | head`. Only the daemon keeps running.
   process.stdout.on("error", () => {
     if (!guard.isDaemon) process.exit(BROKEN_PIPE);
   });
@@ -70,7 +71,7 @@ async function loadBackend(): Promise<Backend> {
 async function askOnTerminal(question: string, signal: AbortSignal): Promise<string> {
   const { createInterface } = await import("node:readline/promises");
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
-  // Ctrl-C answers no.
+  // Treat Ctrl-C as the answer "no".
   terminal.on("SIGINT", () => terminal.close());
   const closed = new Promise<string>((resolve) => terminal.once("close", () => resolve("")));
   try {

@@ -4,7 +4,7 @@ import { KeelsonError } from "../errors/index.ts";
 import type { PlanReport } from "../operations/index.ts";
 import { type RunOptions, runCli } from "./test-host.case.ts";
 
-/** How the error of a command is printed. */
+/** Runs a command whose operation fails with `message`, and returns the error as printed. */
 async function printed(args: readonly string[], message: string, options: RunOptions = {}): Promise<string> {
   const fail = (): never => {
     throw new KeelsonError("NotFound", message);

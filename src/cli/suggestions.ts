@@ -22,10 +22,13 @@ interface KeptFlag {
 const SET_FLAGS: readonly string[] = ["set", "revision-namespace"];
 /** kubectl flags that are not added to suggested commands, because they are secret or do not select a cluster or user. */
 const DROPPED_FLAGS: readonly string[] = ["token", "request-timeout", "v"];
-/** The kubectl commands that get the cluster flags. `apply` is excluded: messages mention it only as an object's origin. */
+/**
+ * The kubectl commands that get the cluster flags. `apply` is excluded, because messages mention `kubectl apply` only to
+ * say how an object was created.
+ */
 const KUBECTL_VERBS =
   "annotate|cordon|create namespace|delete|describe|edit|get|label|logs|patch|rollout|scale|uncordon";
-/** How an error quotes the user's input: `Invalid value: "…"` or `--flag="…"`. */
+/** Matches user input that is quoted in an error: `Invalid value: "…"` or `--flag="…"`. */
 const QUOTED_INPUT = String.raw`(?:value: |=)"(?:[^"\\\n]|\\.)*"`;
 
 /** Wraps a host so that the commands suggested in reports, stderr and logs get this invocation's cluster and set flags. */
@@ -57,9 +60,9 @@ function suggestingLog(log: Logger, suggest: Suggest): Logger {
 }
 
 /**
- * Builds the function that adds the cluster and set flags to suggested commands. It runs when a message is printed, because
- * the reader's flags are unknown when the message is created, and many messages are stored in the cluster. The flags go
- * before the operands, because a sentence does not show where the operands end.
+ * Builds the function that adds the cluster and set flags to suggested commands. The flags are added when a message is
+ * printed, because the user's flags are unknown when the message is created, and many messages are stored in the cluster.
+ * The flags go before the operands, because there is no way to tell where the operands end in a sentence.
  */
 function suggester(options: SuggesterOptions): Suggest {
   const { args, commands, backend, host } = options;
@@ -90,8 +93,8 @@ function suggester(options: SuggesterOptions): Suggest {
 }
 
 /**
- * Whether `-n` means the same in the suggested command and in the running command. In `plan` and `apply` it is the default
- * namespace. Every other command gives it a meaning of its own.
+ * Whether `-n` means the same in the suggested command and in the running command. In both `plan` and `apply`, `-n` sets
+ * the default namespace. In every other command, its meaning is specific to that command.
  */
 function sharesNamespace(suggested: Command | undefined, given = ""): boolean {
   const name = suggested?.name ?? "";

@@ -74,7 +74,8 @@ export const addCommand: Command = {
         "InvalidFlag",
         "give FILE (manifests or a chart), --chart, --version, or new values with -f",
       );
-    // Use only the flag. KEELSON_ENVIRONMENT describes a cluster, and must not change which file is edited.
+    // Take the environment only from `--environment`. KEELSON_ENVIRONMENT describes a cluster, and must not change which
+    // file is edited.
     const [environment, second] = (givenFlags.has("--environment") && settings.environment) || [];
     if (second !== undefined)
       throw new KeelsonError("InvalidFlag", "--environment: name the one environment whose override is to change");
@@ -96,7 +97,7 @@ export const addCommand: Command = {
   },
 };
 
-/** If there are more files than this, only their number is printed. */
+/** Maximum number of files to list by name. Above this, only the count is printed. */
 const MAX_FILES = 5;
 
 function printAdded(report: AddReport): string {

@@ -83,8 +83,8 @@ export const applyCommand: Command = {
 };
 
 /**
- * Shows the plan and, unless it is empty, asks for confirmation. Returns the uids of the listed deletions, or null if
- * the user declines.
+ * Shows the plan and asks for confirmation, unless the plan is empty. Returns the uids of the objects that the plan
+ * deletes, or null if the user declines.
  */
 async function agreedDeletions(invocation: BackedInvocation): Promise<ReadonlySet<string> | null> {
   const { operations, settings, io, host, options } = invocation;

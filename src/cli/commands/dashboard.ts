@@ -54,7 +54,7 @@ function accountOf(text: string | undefined): { readonly namespace: string; read
   throw new KeelsonError("InvalidFlag", `--account="${text}": expected NAMESPACE/NAME`, { object: "--account" });
 }
 
-/** Errors are ignored, because the URL has already been printed. */
+/** Opens the URL in a browser. Errors are ignored, because the URL has already been printed. */
 function openBrowser(url: string): void {
   const program = process.platform === "darwin" ? "open" : "xdg-open";
   spawn(program, [url], { stdio: "ignore", detached: true })

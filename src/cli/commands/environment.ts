@@ -4,7 +4,7 @@ import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { formatTable } from "../terminal/table.ts";
 
-/** Shows or changes the environment that a cluster remembers. */
+/** Shows or changes the environment that is recorded in the cluster. */
 export const environmentCommand: Command = {
   kind: "backed",
   name: "environment",

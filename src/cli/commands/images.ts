@@ -2,7 +2,7 @@ import { type Command, DIRECTORY_OPERAND, FILENAME_OPTIONS, OUTPUT_OPTION } from
 import { EXIT } from "../exit-codes.ts";
 import { formatPlace } from "../terminal/table.ts";
 
-/** Lists images for a registry mirror. */
+/** Lists a directory's container images, for example to fill a registry mirror. */
 export const imagesCommand: Command = {
   kind: "backed",
   name: "images",

@@ -35,7 +35,7 @@ export const namesCommand: Command = {
       return EXIT.ok;
     };
     const { localAddons, localEnvironments } = await import("../local-names.ts");
-    // In a comma-separated list, keep the names that are already typed.
+    // The value is a comma-separated list, so prefix each candidate with the names that are already typed.
     if (options.has("environments"))
       return print(localEnvironments(host.environment).map((name) => beginning.replace(/[^,]*$/, "") + name));
     const local = options.has("addons") || options.has("releases") ? localAddons(host.environment) : [];

@@ -21,10 +21,10 @@ const FORMAT_OPTION: CommandOption = {
   help: "output format; markdown is for a comment on a pull request",
 };
 
-/** The approximate size of the flags that are added to one suggested command. */
+/** Approximate size in bytes of the cluster and set flags that are added to one suggested command. */
 const SUGGESTION_BYTES = 200;
 
-/** Previews the changes of a pass. */
+/** Previews the changes that one reconciliation pass would make. */
 export const planCommand: Command = {
   kind: "backed",
   name: "plan",
@@ -119,7 +119,7 @@ function limitOf(options: BackedInvocation["options"]): number | undefined {
   return Number(text) || Number.POSITIVE_INFINITY;
 }
 
-/** The command that prints the same plan as text. The cluster and set flags are added when it is printed. */
+/** The `keelson plan` command line that prints the same plan as text. The cluster and set flags are added later, on output. */
 function commandOf({ settings, options }: BackedInvocation, { environment = [] }: PlanReport): string {
   const flags = [
     ...["addon", "snapshot"].map((name) => [name, options.get(name)]),
@@ -143,8 +143,8 @@ async function printPlanned(
     const within = (bytes: number): string =>
       reportText(host, report, (plan) => printPlanMarkdown(plan, { ...view, maxBytes: bytes, command }));
     let text = within(maxBytes);
-    // The cluster and set flags are added to suggested commands after truncation. If that exceeds the limit, truncate
-    // further.
+    // If the text is still over the limit, truncate further. That can happen because the cluster and set flags are added to
+    // suggested commands after truncation.
     for (let room = maxBytes, round = 0; Buffer.byteLength(text) > maxBytes && round < 3; round += 1) {
       room -= 4 ** round * (Buffer.byteLength(text) - maxBytes + SUGGESTION_BYTES);
       text = within(room);

@@ -18,7 +18,7 @@ function workload(name: string, needs: string): string {
   return JSON.stringify({ apiVersion: "apps/v1", kind: "Deployment", metadata: { name, labels }, spec });
 }
 
-/** A cluster to which `files` were applied. They were then removed from the source, which was applied again. */
+/** Creates a cluster, applies `files`, removes them from the source, and applies the source again. */
 async function removed(files: Record<string, string>, staying = {}): Promise<Cluster> {
   const made = await cluster({ ...files, ...staying, "z.yaml": map("z") });
   expect(await made.run("apply DIR")).toMatchObject({ code: 0 });

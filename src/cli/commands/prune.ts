@@ -43,7 +43,7 @@ export const pruneCommand: Command = {
     const { operations, settings, io, host, options } = invocation;
     const digest = options.get("confirm") ?? (await agreedDigest(invocation));
     if (typeof digest === "number") return digest;
-    // An empty digest means that a script's lookup found nothing.
+    // Reject an empty digest, which a script passes when its lookup of the digest found nothing.
     if (digest === "") {
       throw new KeelsonError("InvalidFlag", '--confirm="": empty; expected the digest that keelson prune prints', {
         object: "--confirm",

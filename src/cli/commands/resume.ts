@@ -1,7 +1,7 @@
 import { ADDON_OPERAND, ADDON_OPTION, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Removes the pin of a rollback. */
+/** Ends a rollback by removing its revision pin. */
 export const resumeCommand: Command = {
   kind: "backed",
   name: "resume",

@@ -5,7 +5,7 @@ import { EXIT } from "../exit-codes.ts";
 import { parseRevision } from "../flags/revision-operand.ts";
 import { isAgreed as isConfirmed, isInteractive, YES_OPTION } from "../terminal/ask.ts";
 
-/** The user's reason, which is recorded in the journal, the history and the status. */
+/** `--reason`. The text is recorded in the journal, the history and the status. */
 export const REASON_OPTION: CommandOption = {
   name: "reason",
   value: "TEXT",
@@ -65,7 +65,7 @@ export const rollbackCommand: Command = {
   },
 };
 
-/** Reads `REV`, `ADDON`, `ADDON REV` or `REV ADDON`. */
+/** Parses the operands: `REV`, `ADDON`, `ADDON REV` or `REV ADDON`. */
 async function targetOf({ operations, settings, io, options, operands }: BackedInvocation): Promise<RollbackTarget> {
   const at = operands.findLastIndex((operand) => /^\d+$/.test(operand));
   const [addon, extra] = [options.get("addon"), ...operands.filter((_, index) => index !== at)].filter(

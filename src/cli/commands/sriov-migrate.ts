@@ -41,7 +41,7 @@ export async function migrate({ operations, settings, io, host, options }: Backe
   printReport(host, options, { report: { ...migration, warnings, file, commands }, print });
 }
 
-/** Never overwrites a file that the user may have edited. */
+/** Creates a file. Fails if the file exists with different content, because the user may have edited it. */
 async function writeNew(file: string, text: string): Promise<void> {
   if ((await readFile(file, "utf8").catch(() => undefined)) === text) return;
   try {

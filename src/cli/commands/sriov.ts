@@ -68,8 +68,8 @@ export const sriovCommand: Command = {
 
 async function status({ operations, settings, io, host, options }: BackedInvocation): Promise<number> {
   const found = await operations.sriovStatus(settings, io);
-  // Add the cluster flags to the commands that notes and problems suggest, also in JSON and YAML output. These texts are
-  // generated for this call only.
+  // Add the cluster flags to the commands that are suggested in notes and problems. Do this for JSON and YAML output too,
+  // because these texts are generated for this invocation only.
   const { suggest = (text: string) => text } = host;
   const report = {
     ...found,

@@ -111,7 +111,7 @@ async function viewOf(
 }
 
 /**
- * Truncates the view to the terminal's height, counting wrapped lines. It drops the last lines, so the first stay
+ * Truncates the view to the terminal's height, counting wrapped lines. Lines are dropped from the end, so the top stays
  * visible.
  */
 function fitted(text: string, { rows, columns }: OutputStream): string {

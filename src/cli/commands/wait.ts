@@ -9,7 +9,7 @@ import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
 import { countOf, formatPlace } from "../terminal/table.ts";
 
-/** How long the condition must last. A change in the directory takes about this long to reach the status. */
+/** How long the condition must stay true. A change in the directory takes about this long to appear in the status. */
 const STEADY_MS = 2_000;
 /** Polling interval while the daemon does not have the expected files yet, or Pods are not ready. */
 const COMPARE_AGAIN_MS = 5_000;
@@ -83,7 +83,7 @@ export const waitCommand: Command = {
   },
 };
 
-/** The condition that `keelson wait` waits for, and the last status that it was checked against. */
+/** Tracks the condition that `keelson wait` waits for, and the latest status received. */
 class Wait {
   readonly isReady: boolean;
   readonly delivered: Delivered;
@@ -103,7 +103,10 @@ class Wait {
     this.#digest = parseDigest(invocation.options.get("digest"));
   }
 
-  /** Waits until the condition is met. Resolves to the status if it then lasts long enough. */
+  /**
+   * Waits until the condition is met. Resolves to the status if the condition then stays true for long enough, otherwise to
+   * undefined.
+   */
   async attempt(end: AbortSignal): Promise<StatusReport | undefined> {
     const isMet = await this.#until(end, (report) => {
       const lacking = this.#lackOf(report);
@@ -121,7 +124,7 @@ class Wait {
     );
     const last = this.#last;
     if (hasChanged || lack !== undefined || end.aborted || last === undefined) return undefined;
-    // If the daemon has stopped, this status may be out of date.
+    // Check that the daemon is still running. If it has stopped, this status may be out of date.
     this.#stopped = await stoppedDaemon(this.#invocation, last);
     return (this.#stopped ?? (await this.#readLack(last))) === undefined ? last : undefined;
   }
@@ -221,8 +224,9 @@ async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocati
 }
 
 /**
- * The unready workloads, if lost nodes could be the only reason that the set is not ready. Undefined while automatic
- * rollback considers an upgrade unhealthy, because that upgrade may have taken the nodes down.
+ * Returns the unready workloads if lost nodes could be the only reason that the set is not ready, otherwise undefined. Also
+ * returns undefined while automatic rollback considers an upgrade unhealthy, because that upgrade may have taken the nodes
+ * down.
  */
 function unreadyWorkloads({
   healthy,
@@ -265,7 +269,10 @@ function whyNotInSync(report: StatusReport): string {
   return `${count("converged")} of ${count("desired")} are in sync`;
 }
 
-/** Describes an upgrade in progress. All objects of a package may be in sync while it is rendering or running a hook. */
+/**
+ * Describes an upgrade that is in progress, if any. A package can be rendering or running a hook even though all of its
+ * objects are in sync.
+ */
 function upgradeUnderWay({ addons = [] }: StatusReport): string | undefined {
   const addon = addons.find(({ stage }) =>
     ["hooks", "rendering", "taking-over", "paused", "orphaning"].includes(stage ?? ""),

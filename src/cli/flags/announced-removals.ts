@@ -2,7 +2,10 @@ import { KeelsonError } from "../../errors/index.ts";
 import type { PlanReport } from "../../operations/index.ts";
 import type { CommandOption } from "../command.ts";
 
-/** A guard for pipelines, where a wrong path in `flux push` looks like a release that removes most add-ons. */
+/**
+ * `--may-remove`, a guard for CI pipelines. A wrong path in `flux push` would otherwise look like a release that removes
+ * most add-ons.
+ */
 export const MAY_REMOVE_OPTION: CommandOption = {
   name: "may-remove",
   value: "ADDONS",

@@ -2,7 +2,7 @@ import type { Setting, SettingsCommand } from "../../config/index.ts";
 import type { Command } from "../command.ts";
 import type { Backend } from "../host.ts";
 
-/** Where a flag's value goes. */
+/** What a flag sets: a Keelson setting, a kubectl connection option, or one of the command's own options. */
 export type FlagTarget = "setting" | "kubectl" | "option";
 
 /** One flag of a command, wherever it is declared. */

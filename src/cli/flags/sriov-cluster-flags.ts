@@ -26,10 +26,10 @@ const FLAGS: readonly (readonly [keyof Flags, string, string?])[] = [
 
 /** The flags that make a command act on the same cluster. Each string is empty or starts with a space. */
 export interface ClusterFlags {
-  /** Also valid for Keelson's commands. */
+  /** The flags for kubectl. Keelson's commands accept them too. */
   readonly kubectl: string;
   readonly helm: string;
-  /** The flags that were given, and that Helm has no equivalent of. */
+  /** The flags that the user passed but that have no Helm equivalent. */
   readonly unknownToHelm: readonly string[];
 }
 

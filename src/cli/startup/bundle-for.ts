@@ -1,10 +1,11 @@
 /**
- * The bundle that runs a command line. V8 keeps a bundle's whole text in memory, so long-running commands have smaller ones
- * (tools/build.mjs): `operator.cjs` lacks the other commands, and `daemon.cjs` also lacks the SR-IOV controllers.
+ * Chooses the bundle for a command line. V8 keeps a bundle's whole text in memory, so long-running commands use smaller
+ * bundles (tools/build.mjs). `operator.cjs` contains only the long-running commands, and `daemon.cjs` also omits the SR-IOV
+ * controllers.
  */
 export function bundleFor(args: readonly string[], environment: Readonly<Record<string, string | undefined>>): string {
   if (args[0] === "sriov-webhook") return "operator.cjs";
   if (args[0] !== "run") return "program.cjs";
-  // A false match is harmless: the larger bundle only uses more memory.
+  // Use the operator bundle if SR-IOV is mentioned anywhere. A false match is harmless: that bundle only uses more memory.
   return /sriov/i.test([...args, environment.KEELSON_CONTROLLERS].join(" ")) ? "operator.cjs" : "daemon.cjs";
 }

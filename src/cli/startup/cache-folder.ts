@@ -4,9 +4,9 @@ import { isAbsolute, join } from "node:path";
 const OTHERS_MAY_WRITE = 0o022;
 
 /**
- * The folder `keelson/NAME` in the user's cache folder ($XDG_CACHE_HOME, else ~/.cache). It contains code that will be
- * run, so it is trusted only if the user owns it and its parents, up to the home or cache folder, and no other user can
- * write to them.
+ * The folder `keelson/NAME` in the user's cache folder ($XDG_CACHE_HOME, else ~/.cache). It contains code that will be run,
+ * so it is trusted only if it is private: owned by this user and not writable by others. Each parent up to the home or
+ * cache folder must be private too.
  */
 export class CacheFolder {
   /** The user's home or cache folder, followed by each folder below it down to `path`. */
@@ -30,7 +30,7 @@ export class CacheFolder {
     return this.#folders.every(isOwnFolder);
   }
 
-  /** Creates the missing folders. Returns false as soon as one is not private to this user. */
+  /** Creates the missing folders. Stops and returns false at the first folder that is not private to this user. */
   make(): boolean {
     return this.#folders.every((folder, depth) => {
       if (depth > 0) mkdirSync(folder, { recursive: true, mode: 0o700 });

@@ -20,17 +20,17 @@ const STALE_MS = 86_400_000;
 
 export interface CodeCacheOptions {
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** The command's name. Each command has its own file, because each runs different functions. */
+  /** The command's name. Each command has its own cache file, because each command runs different functions. */
   readonly command: string;
   /** The program's source text. */
   readonly source: string;
 }
 
 /**
- * Caches V8's compiled code between runs, in a {@link CacheFolder} with one file per command. The file name depends on
- * the program, the Node.js version and flags, and the architecture. The code will be run, so a file is used only if its
- * checksum matches and it and its folder are private to this user. Nothing here throws: without a cache, startup only
- * takes 80 ms longer.
+ * Caches V8's compiled code between runs, in a {@link CacheFolder} with one file per command. The file name depends on the
+ * program, the Node.js version and flags, and the architecture. The code will be run, so a file is used only if its
+ * checksum matches and both the file and its folder are private to this user. No method throws: without a cache, startup
+ * only takes 80 ms longer.
  */
 export class CodeCache {
   readonly #folder: CacheFolder;
@@ -83,7 +83,7 @@ export class CodeCache {
       }
       this.#removeStale();
     } catch {
-      // The next run tries again.
+      // Ignore the failure. The next run tries to write the cache again.
     }
   }
 

@@ -17,7 +17,7 @@ export interface CrashGuardOptions {
   /** Starts a graceful shutdown. */
   readonly stop: () => void;
   readonly stderr: OutputStream;
-  /** How long the stop may take; default 5000 ms. */
+  /** How long the graceful shutdown may take; default 5000 ms. */
   readonly graceMs?: number;
 }
 
@@ -33,9 +33,9 @@ export interface CrashGuard {
 const GRACE_MS = 5000;
 
 /**
- * After an uncaught error the state is unknown, and Keelson deletes objects, so it must not continue. A command prints
- * the error and exits. The daemon logs it, shuts down gracefully to release its Lease, and exits with the same code.
- * Its supervisor can then restart it safely, because all of its state is in the cluster.
+ * Ends the process after an uncaught error. Keelson deletes objects, so it must not continue in an unknown state. A command
+ * prints the error and exits. The daemon logs the error, shuts down gracefully to release its Lease, and exits with the
+ * same code as a command. A supervisor can then restart the daemon safely, because all state is in the cluster.
  */
 export function crashGuard({ process, stop, stderr, graceMs = GRACE_MS }: CrashGuardOptions): CrashGuard {
   let daemonLog: Logger | undefined;

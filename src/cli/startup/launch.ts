@@ -3,7 +3,7 @@ import { bundleFor } from "./bundle-for.ts";
 import { loadProgram } from "./load-program.ts";
 import { isLongLived, tuneEngine } from "./tune-v8.ts";
 
-/** Runs the command line of this process; `locate` returns the path of a bundle, and is called only if one is needed. */
+/** Runs the command line of this process. `locate` returns the path of a bundle, and is called only if a bundle is needed. */
 export async function launch(locate: (bundle: string) => string): Promise<void> {
   const [command, ...rest] = process.argv.slice(2);
   // Ignore SIGHUP (rescan) until the daemon installs its handler. The daemon reads the directory at startup anyway.
@@ -13,7 +13,7 @@ export async function launch(locate: (bundle: string) => string): Promise<void> 
     process.stdout.write(versionLine());
     return;
   }
-  // Help compiles almost no code, so it needs neither engine tuning nor the cache.
+  // Skip V8 tuning and the code cache for `--help`, which compiles almost no code.
   const isHelp = rest.some((flag) => flag === "--help" || flag === "-h");
   if (!isHelp && !/^(?:-|help$)/.test(command ?? "help")) tuneEngine(command, process.versions);
   const isCached = !isLongLived(command) && !isHelp;

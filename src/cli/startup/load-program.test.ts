@@ -35,7 +35,7 @@ describe("loadProgram", () => {
 
   function run(args: readonly string[], flags: readonly string[] = [], NODE_OPTIONS = ""): string {
     const env = { ...process.env, XDG_CACHE_HOME: join(work, "cache"), NODE_OPTIONS };
-    // The folder must exist to count as private to this user.
+    // Create the cache folder first, because a missing folder does not count as private to this user.
     const { stdout, stderr } = spawnSync(
       "sh",
       [
@@ -65,7 +65,7 @@ describe("loadProgram", () => {
     utimesSync(join(caches, name), past, past);
     expect(run(["plan"])).toBe(HELLO);
 
-    // The cache was used, because only a run that could not use the file rewrites it.
+    // An unchanged mtime proves that the cache was used: a run rewrites the file only if it could not use it.
     expect(statSync(join(caches, name)).mtime).toEqual(past);
   });
 

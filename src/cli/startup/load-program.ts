@@ -18,7 +18,8 @@ export interface LoadOptions {
  */
 export function loadProgram(file: string, { command = "", isCached }: LoadOptions): unknown {
   const require = createRequire(file);
-  // Node.js reads source maps only for modules that it loads itself.
+  // Use plain `require` if caching is off or source maps are on. Node.js reads source maps only for modules that it loads
+  // itself.
   if (!isCached || process.sourceMapsEnabled === true) return require(file);
   const source = readFileSync(file, "latin1");
   const cache = CodeCache.of({ environment: process.env, command, source });

@@ -28,8 +28,9 @@ export interface StopSignals {
 const TOGETHER_MS = 50;
 
 /**
- * The first SIGTERM or SIGINT starts a graceful shutdown. A second one exits immediately, in case the shutdown hangs.
- * SIGHUP keeps its default action of ending the process unless there is a listener, and bursts of it are coalesced.
+ * Installs the signal handlers. The first SIGTERM or SIGINT starts a graceful shutdown. A second one exits immediately, in
+ * case the shutdown hangs. SIGHUP ends the process, as by default, unless an `onRescan` listener is registered. Bursts of
+ * SIGHUP are coalesced.
  */
 export function stopSignals(source: SignalSource, clock: Clock = systemClock): StopSignals {
   const controller = new AbortController();

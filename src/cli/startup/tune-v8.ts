@@ -2,12 +2,15 @@ import { setFlagsFromString } from "node:v8";
 
 const LONG_LIVED: ReadonlySet<string> = new Set(["run", "sriov-webhook"]);
 
-/** A small heap, and no baseline machine code, which takes 2 MB more than bytecode. */
+/**
+ * V8 flags that save memory: keep the heap small, and disable the baseline compiler, whose code takes 2 MB more than
+ * bytecode.
+ */
 const SMALL = ["--optimize-for-size", "--no-sparkplug"];
 
 /**
- * Delays V8's optimising compilers, with a hundred times the default thresholds. Such a compiler stays in memory once it
- * has run, which is only worthwhile for sets with thousands of objects.
+ * V8 flags that delay the optimising compilers by raising their thresholds a hundredfold. An optimising compiler stays in
+ * memory once it has run, and that cost only pays off for sets with thousands of objects.
  */
 const COMPILE_LATE = [
   "--invocation-count-for-maglev=40000",
@@ -18,7 +21,7 @@ const COMPILE_LATE = [
 
 /**
  * Built-in modules to load before any V8 flag is set. After a flag has changed, V8 rejects Node.js's precompiled code for
- * them, which would cost 40 ms.
+ * these modules, and recompiling them would cost 40 ms.
  */
 const LOAD_FIRST = ["assert", "child_process", "fs/promises", "https", "perf_hooks", "worker_threads", "zlib"];
 
@@ -31,9 +34,11 @@ export function tuneEngine(command: string | undefined, versions: Readonly<Recor
 }
 
 function commandFlags(major: number): readonly string[] {
-  // Node.js 20. With the default budget (132 KiB of executed bytecode), a third of an apply is spent compiling.
+  // On Node.js 20 (V8 11), optimise later. With the default budget (132 KiB of executed bytecode), `keelson apply` spends a
+  // third of its time compiling.
   if (major === 11) return ["--interrupt-budget=1000000"];
-  // Node.js 24 also has Maglev, a cheaper compiler. TurboFan adds 5 MB, and costs an apply more CPU than it saves.
+  // From Node.js 24 (V8 13), disable TurboFan and rely on the cheaper Maglev compiler. TurboFan adds 5 MB, and in `keelson
+  // apply` it uses more CPU than it saves.
   return major >= 13 ? ["--no-turbofan"] : [];
 }
 

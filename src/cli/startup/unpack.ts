@@ -5,7 +5,7 @@ import { CacheFolder } from "./cache-folder.ts";
 
 /** The data files that are embedded in the single executable. */
 export interface PackedFiles {
-  /** Identifies the version and the content, so it differs for each build. */
+  /** A name derived from the version and the file contents, so that each build has a different name. */
   readonly name: string;
   /** The size in bytes of each file, by its `/`-separated path. */
   readonly sizes: Readonly<Record<string, number>>;
@@ -37,7 +37,7 @@ function canMake(cache: CacheFolder): boolean {
   }
 }
 
-/** Compares sizes, because a power failure can leave empty files. */
+/** Whether the folder contains all packed files. Also checks their sizes, because a power failure can leave empty files. */
 function isWhole({ sizes }: PackedFiles, folder: string): boolean {
   return Object.entries(sizes).every(
     ([path, size]) => statSync(join(folder, path), { throwIfNoEntry: false })?.size === size,
@@ -51,7 +51,7 @@ function replace(packed: PackedFiles, folder: string): void {
     rmSync(folder, { recursive: true, force: true });
     renameSync(draft, folder);
   } catch (error) {
-    // A concurrent first start may have renamed its folder into place already.
+    // Ignore the error if another process has unpacked the same files at the same time and renamed its folder first.
     if (!isWhole(packed, folder)) throw error;
   } finally {
     rmSync(draft, { recursive: true, force: true });
