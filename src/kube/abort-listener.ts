@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 
-/** Node warns about more than ten listeners on a signal, but one signal here can cancel hundreds of requests. */
+/** Disables Node's warning about more than ten listeners on a signal. One signal here can cancel hundreds of requests. */
 export function allowManyListeners(signal: AbortSignal | undefined): void {
   if (signal !== undefined) setMaxListeners(0, signal);
 }

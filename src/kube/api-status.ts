@@ -5,7 +5,7 @@ import { isJsonObject, parseJson } from "../object/index.ts";
 export interface ApiStatus {
   /** HTTP status. */
   readonly code: number;
-  /** "" if the server gives none, as for schema errors of server-side apply. */
+  /** The Status reason. "" if the server sends none, as for schema errors in server-side apply. */
   readonly reason: string;
   readonly message: string;
   /** Whether the response was a Status. A plain-text 404 means an unknown path, not a missing object. */

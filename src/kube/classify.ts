@@ -7,16 +7,16 @@ export interface Asked {
   readonly verb: string;
   /** The target, formatted for messages: `Deployment kube-system/dns`. */
   readonly object: string;
-  /** Plural of the kind addressed; "" for raw paths. */
+  /** The resource's plural name, such as `secrets`; "" for raw paths. */
   readonly resource: string;
   readonly body?: string | undefined;
-  /** For a JSON patch, a failed `test` returns 422 without details. */
+  /** Whether the request is a JSON patch. If so, a 422 without details means that a `test` operation failed. */
   readonly isJsonPatch?: boolean | undefined;
 }
 
 /**
- * The only place that turns API server responses into errors. It matches message text only if the response has nothing
- * else to distinguish the cases. Each such text was observed on kube-apiserver 1.37.
+ * The only place that turns API server responses into errors. It matches on message text only if nothing else in the
+ * response distinguishes the cases. Every matched message was observed on kube-apiserver 1.37.
  */
 export function classify(received: ApiStatus, asked: Asked, retryAfterMs?: number): KeelsonError {
   const code = codeOf(received, asked);
@@ -45,7 +45,10 @@ function withoutMaskedValues(status: ApiStatus, body = ""): ApiStatus {
   return { ...masked(status), details: { ...status.details, causes: status.details.causes.map(masked) } };
 }
 
-/** Schema errors name their fields in the text alone: `.spec.replica: field not declared in schema`, `unknown field "spec.x"`. */
+/**
+ * Extracts the field path from a schema error, which names the field only in its message: `.spec.replica: field not
+ * declared in schema`, `unknown field "spec.x"`.
+ */
 const SCHEMA_FIELD =
   /(?:^|[\s:(])(\.[A-Za-z_$][^\s:]*): (?=field not declared|expected|errors?\b)|(?:unknown|duplicate) field "([^"]+)"/g;
 
@@ -53,7 +56,7 @@ function schemaCauses(message: string): readonly { readonly field: string }[] {
   return [...message.matchAll(SCHEMA_FIELD)].map(([, path, name]) => ({ field: path ?? name ?? "" }));
 }
 
-/** The server quotes the values that it rejects, and a Secret's values must not reach the log. */
+/** Masks the rejected values that the server quotes in a message, because a Secret's values must not reach the log. */
 function withoutValues(message: string): string {
   return message.replace(
     /(got (?=&)|Invalid value: |Unsupported value: |Duplicate value: |Too long: ).*$/s,
@@ -71,7 +74,7 @@ const HINTS: Partial<Readonly<Record<ErrorCode, string>>> = {
 };
 
 function codeOf(status: ApiStatus, asked: Asked): ErrorCode {
-  // A 403 on create. Checked first, because RBAC also returns 403.
+  // Check for a terminating namespace first. A create in such a namespace returns 403, the same code as an RBAC denial.
   if (status.details.causes.some((cause) => cause.reason === "NamespaceTerminating")) return "NamespaceTerminating";
   switch (status.code) {
     case 400:
@@ -128,7 +131,7 @@ function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
   // A JSON patch whose `test` fails or whose path is missing: the object changed after the caller read it.
   if (asked.isJsonPatch && details.causes.length === 0) return "Conflict";
   const { causes } = details;
-  // The uid in the body differs from the live object's: it was deleted and recreated meanwhile.
+  // The uid in the request differs from the live object's uid, so the object was deleted and recreated in the meantime.
   if (causes.some((cause) => cause.field === "metadata.uid")) return "Conflict";
   const isImmutable = causes.some(
     ({ reason, message }) =>
@@ -149,7 +152,10 @@ const UNRELIABLE_TRACKING = [
   ": field not declared in schema",
 ];
 
-/** Manifest errors of server-side apply come as HTTP 500 without a reason (kubernetes/kubernetes#94275 and others). */
+/**
+ * Message prefixes of schema errors in an applied manifest. Server-side apply returns these errors as HTTP 500 without a
+ * reason (kubernetes/kubernetes#94275 and others).
+ */
 const SCHEMA_ERRORS = ["failed to create typed patch object", "failed to convert new object"];
 
 function serverErrorCode({ reason, message }: ApiStatus): ErrorCode {

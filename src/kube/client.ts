@@ -66,8 +66,8 @@ type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 const DEFAULT_PAGE_SIZE = 500;
 /**
- * CRDs are listed in small pages: one CRD can have hundreds of kilobytes, and a page is in memory as bytes, text and
- * objects at once.
+ * Page size for listing CRDs. It is small because one CRD can take hundreds of kilobytes, and a page is held in memory
+ * three times: as bytes, as text and as objects.
  */
 const CRD_PAGE_SIZE = 50;
 
@@ -193,7 +193,7 @@ class HttpKubeClient implements KubeClient {
       path: withQuery(objectPath(resource, target, options.subresource), writeQuery(options)),
       headers: JSON_CONTENT,
       body,
-      // Without a resourceVersion, a repeated PUT could overwrite another client's write.
+      // Retry only if the body has a resourceVersion. Otherwise a repeated PUT could overwrite another client's write.
       isRepeatable: () => hasResourceVersion(body),
       ...sendingOf(options),
     });
@@ -236,7 +236,7 @@ class HttpKubeClient implements KubeClient {
     const value = parseResponse(answer.text, describeTarget(resource, target));
     if (value.kind === "Status" && value.apiVersion === "v1") return { kind: "deleted", warnings };
     const object = toKubeObject(value, resource);
-    // Some kinds return the object on DELETE. It is gone unless it has a deletionTimestamp.
+    // Some kinds return the object on DELETE. The object is already gone unless it has a deletionTimestamp.
     return object.metadata.deletionTimestamp === undefined
       ? { kind: "deleted", warnings }
       : { kind: "terminating", object, warnings };

@@ -6,11 +6,11 @@ export type PemSource =
   | { readonly kind: "inline"; readonly pem: string }
   | { readonly kind: "file"; readonly path: string };
 
-/** How the connection is secured and the client identified by certificate. */
+/** TLS settings: how to verify the server, and which client certificate to present. */
 export interface TlsSettings {
   /** Default: the system's root certificates. */
   readonly certificateAuthority?: PemSource | undefined;
-  /** SSL_CERT_FILE. Like `rootsDirectories` (SSL_CERT_DIR), it locates system root certificates. */
+  /** The value of SSL_CERT_FILE. This file and `rootsDirectories` (SSL_CERT_DIR) contain system root certificates. */
   readonly rootsFile?: string | undefined;
   /** A file of additional root certificates, from a flag such as `--registry-ca`. */
   readonly extraRootsFile?: string | undefined;
@@ -45,7 +45,7 @@ export interface AuthProvider {
   readonly user: string;
 }
 
-/** The `oidc` auth-provider, with the variables that apply to connections to its issuer. */
+/** The `oidc` auth-provider, with the environment variables that apply to connections to the OIDC issuer. */
 export interface OidcProvider extends AuthProvider {
   readonly env: Environment;
 }
@@ -55,7 +55,7 @@ export type Authentication =
   | { readonly kind: "none" }
   /** With `oidc`, the token is an ID token that is refreshed when it expires. */
   | { readonly kind: "token"; readonly token: string; readonly oidc?: OidcProvider | undefined }
-  /** `fallback` is sent until the file can be read. */
+  /** A token that is read from a file. The `fallback` token is sent until the file can be read. */
   | { readonly kind: "token-file"; readonly path: string; readonly fallback?: string | undefined }
   | { readonly kind: "basic"; readonly username: string; readonly password: string }
   | { readonly kind: "exec"; readonly plugin: ExecPlugin };
@@ -70,9 +70,9 @@ export interface Impersonation {
 
 /** Everything needed to connect to one cluster, from a kubeconfig or the Pod's ServiceAccount. */
 export interface ClusterConfig {
-  /** URL with scheme; may have a path. */
+  /** The API server's URL. Includes the scheme, and may include a path. */
   readonly server: string;
-  /** Never empty. */
+  /** The default namespace. Never empty. */
   readonly namespace: string;
   readonly tls: TlsSettings;
   readonly authentication: Authentication;
@@ -81,13 +81,13 @@ export interface ClusterConfig {
   readonly proxyUrl?: string | undefined;
   /** Timeout of a whole call, including retries; 0 for none. */
   readonly requestTimeoutMs: number;
-  /** Where this comes from, for messages: `context dev of /root/.kube/config`. */
+  /** The source of this configuration, for messages: `context dev of /root/.kube/config`. */
   readonly origin: string;
   /** The kubeconfig's context, if any. */
   readonly context?: string | undefined;
 }
 
-/** kubectl's global flags; each overrides the kubeconfig as kubectl's does. */
+/** kubectl's global flags. They override the kubeconfig in the same way as in kubectl. */
 export interface KubeconfigFlags {
   readonly kubeconfig?: string | undefined;
   readonly context?: string | undefined;
@@ -104,7 +104,7 @@ export interface KubeconfigFlags {
   readonly clientKey?: string | undefined;
   readonly tlsServerName?: string | undefined;
   readonly insecureSkipTlsVerify?: boolean | undefined;
-  /** As kubectl reads it: seconds, or a Go duration (`30s`, `1m30s`); `0`: none. */
+  /** In kubectl's format: seconds, or a Go duration (`30s`, `1m30s`). `0` means no timeout. */
   readonly requestTimeout?: string | undefined;
   readonly proxyUrl?: string | undefined;
 }

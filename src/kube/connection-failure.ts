@@ -2,11 +2,14 @@ import { type ErrorCode, KeelsonError, messageOf } from "../errors/index.ts";
 
 /** How far a request had got when its connection failed. */
 export type ConnectionStage =
-  /** The server cannot have seen it. */
+  /** The server cannot have received the request. */
   | "before-sending"
-  /** On a keep-alive socket, before any byte of the response. Most likely the server had just closed it. */
+  /**
+   * The request was sent on a reused keep-alive socket, and no response byte arrived. Most likely the server had just
+   * closed the socket.
+   */
   | "on-reused-socket"
-  /** The server may have executed it. */
+  /** The server may have executed the request. */
   | "after-sending";
 
 /** A request that received no complete response. */
@@ -51,7 +54,10 @@ export function connectionFailure(error: unknown, server: string, point: Connect
   return new ConnectionFailure(code, `${server}: ${reasonOf(error)}${hint}`, { point, cause: error });
 }
 
-/** If all addresses of a host fail, Node throws an AggregateError with an empty message. */
+/**
+ * Returns an error's message. If all addresses of a host fail, Node throws an AggregateError with an empty message, so the
+ * inner messages are joined instead.
+ */
 function reasonOf(error: unknown): string {
   if (error instanceof AggregateError && error.message === "") return error.errors.map(messageOf).join("; ");
   return messageOf(error);

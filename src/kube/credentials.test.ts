@@ -19,7 +19,7 @@ function temporaryDirectory(): string {
 
 interface Script {
   readonly plugin: ExecPlugin;
-  /** How often it was started. */
+  /** How many times the plugin has been run. */
   readonly runs: () => number;
   readonly directory: string;
 }

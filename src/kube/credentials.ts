@@ -16,7 +16,10 @@ export interface Credential {
 /** Supplies the current credential. */
 export interface CredentialSource {
   current(): Promise<Credential>;
-  /** Gets new credentials after a 401 on a request that sent `used`. Returns whether they differ. */
+  /**
+   * Fetches new credentials after a request that sent `used` got a 401. Returns whether the new credentials differ from
+   * `used`.
+   */
   renew(used: Credential): Promise<boolean>;
 }
 
@@ -60,7 +63,7 @@ function fixed(authorization: string | undefined): CredentialSource {
 
 /**
  * How long a token from a file is cached. A ServiceAccount token lives at least ten minutes and the kubelet renews it after
- * 80 % of that time, so the old token stays valid for at least two minutes. This is half of that margin.
+ * 80 % of that time, so the old token stays valid for at least two more minutes. We cache for half of those two minutes.
  */
 const TOKEN_FILE_MS = 60_000;
 
@@ -121,7 +124,10 @@ const PLUGIN_PAUSE_MS = 5_000;
 /** Renewal starts this long before expiry, or a tenth of the credential's lifetime before expiry if that is shorter. */
 const MAX_RENEWAL_LEAD_MS = 60_000;
 
-/** Credentials of an exec plugin or an OIDC issuer: one run at a time, renewed in the background before they expire. */
+/**
+ * Credentials from an exec plugin or an OIDC issuer. They are renewed in the background before they expire, and only one
+ * renewal runs at a time.
+ */
 class PluginCredentials implements CredentialSource {
   readonly #fetch: () => Promise<PluginCredential>;
   readonly #pauseMs: number;
@@ -141,7 +147,8 @@ class PluginCredentials implements CredentialSource {
     const held = this.#held;
     const now = this.#clock.now();
     if (held === undefined || now >= held.expiresAt) return (await this.#run()).credential;
-    // The credential is still valid, so a renewal failure is only reported after it has expired.
+    // Renew in the background and ignore a failure, because the credential is still valid. Failures are reported once it
+    // has expired.
     if (now >= held.renewAt) this.#run().catch(() => {});
     return held.credential;
   }
@@ -149,7 +156,8 @@ class PluginCredentials implements CredentialSource {
   async renew(used: Credential): Promise<boolean> {
     if (this.#held?.credential === used) {
       const now = this.#clock.monotonic();
-      // Requests that get a 401 while the plugin is running also wait for its result.
+      // Do not rerun the plugin within `pauseMs` of the last renewal. If the plugin is already running, wait for its
+      // result.
       if (this.#running === undefined && now - this.#renewedAt < this.#pauseMs) return false;
       this.#renewedAt = now;
       await this.#run();

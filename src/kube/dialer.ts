@@ -7,10 +7,10 @@ import { KeelsonError, messageOf } from "../errors/index.ts";
 
 export interface DialerOptions {
   readonly server: URL;
-  /** Expected in the server's certificate instead of the URL's host. */
+  /** The name to expect in the server's certificate, instead of the URL's host. */
   readonly serverName?: string | undefined;
   readonly insecureSkipVerify: boolean;
-  /** URL of a CONNECT or SOCKS5 proxy; user and password in it are sent to the proxy. */
+  /** URL of a CONNECT or SOCKS5 proxy. A user and password in the URL are sent to the proxy. */
   readonly proxyUrl?: string | undefined;
   readonly clock: Clock;
 }
@@ -65,7 +65,8 @@ export class Dialer {
       rejectUnauthorized: !insecureSkipVerify,
       ALPNProtocols: ["http/1.1"],
       ...(context !== undefined && { secureContext: context }),
-      // SNI does not allow IP addresses. Without it, the certificate is checked against the host.
+      // Send SNI only for host names, because SNI does not allow IP addresses. Without SNI, the certificate is checked
+      // against the host.
       ...(isIP(name) === 0 && { servername: name }),
       // A resumed session skips certificate verification, so only reuse it with the same root certificates.
       ...(this.#session?.context === context && { session: this.#session?.ticket }),
@@ -75,7 +76,7 @@ export class Dialer {
       this.#session = { ticket, context };
     });
     return this.#ready(socket, "secureConnect").catch((error: unknown) => {
-      // A session that the server no longer accepts must not fail the next connection too.
+      // Drop the cached TLS session. If the server no longer accepts it, the next connection would fail too.
       this.#session = undefined;
       throw error;
     });
@@ -101,7 +102,8 @@ export class Dialer {
       const settle = (): void => {
         cancelTimeout();
         socket.off("error", fail).off("close", onClose).off(event, onEvent);
-        // The agent adds its listener on the next tick; an error before that would crash the process.
+        // Ignore errors until the HTTP agent adds its own listener on the next tick. An unhandled error would crash the
+        // process.
         socket.on("error", () => {});
       };
       socket.once("error", fail).once("close", onClose).once(event, onEvent);
@@ -117,7 +119,7 @@ export class Dialer {
         .setKeepAlive(true, KEEP_ALIVE_PROBE_MS)
         .on("error", () => {});
     } catch (error) {
-      // Do not attach the library's error as `cause`: it contains the proxy's password.
+      // Do not attach the library's error as `cause`, because that error contains the proxy's password.
       throw new KeelsonError("Unreachable", `proxy ${proxy.host}: ${messageOf(error)}`);
     }
   }

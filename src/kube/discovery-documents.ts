@@ -6,11 +6,11 @@ export interface ServedVersion {
   readonly group: string;
   readonly version: string;
   readonly resources: readonly ApiResource[];
-  /** Its aggregated API server did not respond, so `resources` is outdated or empty. */
+  /** True if the aggregated API server for this group-version did not respond, so `resources` is outdated or empty. */
   readonly isStale: boolean;
 }
 
-/** Requests aggregated discovery (KEP-3352), with the plain group list as the fallback. */
+/** The Accept header that requests aggregated discovery (KEP-3352), with the plain group list as the fallback. */
 export const AGGREGATED_ACCEPT: string = [
   ...["v2", "v2beta1"].map((v) => `application/json;g=apidiscovery.k8s.io;v=${v};as=APIGroupDiscoveryList`),
   "application/json",
@@ -41,7 +41,10 @@ export function parseAggregated(document: JsonObject): readonly ServedVersion[] 
   });
 }
 
-/** A group-version from the plain lists `/api` and `/apis`. Each needs its own request. */
+/**
+ * A group-version from the non-aggregated lists at `/api` and `/apis`. Its resources must be fetched with a separate
+ * request.
+ */
 export interface ListedVersion {
   readonly group: string;
   readonly version: string;
@@ -82,7 +85,8 @@ function aggregatedResource(entry: JsonObject, group: string, version: string): 
   const responseKind = isJsonObject(entry.responseKind) ? entry.responseKind : {};
   const kind = text(responseKind.kind);
   const resource = text(entry.resource);
-  // An aggregated API server may list a virtual resource that exists for its subresources alone: it has no kind.
+  // Skip entries without a kind. An aggregated API server may list a virtual resource that exists only for its
+  // subresources.
   if (kind === "" || resource === "") return [];
   return [
     {

@@ -17,7 +17,7 @@ import type { ApiResource } from "./resource.ts";
 
 /** The resources that a server serves at one point in time. */
 interface Snapshot {
-  /** By group-kind; in the server's order of preference. */
+  /** The resources for each group-kind, with the server's preferred version first. */
   readonly byGroupKind: ReadonlyMap<string, readonly ApiResource[]>;
   readonly unavailableGroups: readonly string[];
 }
@@ -66,7 +66,8 @@ export class CachedDiscovery implements Discovery {
 
   invalidate(): void {
     this.#loaded = undefined;
-    // A request in flight may predate the change that caused this call, so later callers start a new one.
+    // Forget any load in flight, so that later callers start a new load. The old one may predate the change that caused
+    // this call.
     this.#loading = undefined;
   }
 
@@ -77,7 +78,7 @@ export class CachedDiscovery implements Discovery {
   #snapshot(signal: AbortSignal | undefined): Promise<Snapshot> {
     if (this.#loaded !== undefined) return Promise.resolve(this.#loaded);
     this.#loading ??= this.#load();
-    // All callers share the load, so an aborted caller only stops waiting for it.
+    // All callers share one load, so a caller's signal only ends that caller's wait and does not cancel the load.
     return signal === undefined ? this.#loading : waitFor(this.#loading, signal);
   }
 
@@ -161,8 +162,8 @@ export class CachedDiscovery implements Discovery {
 }
 
 /**
- * A group-version whose server is down keeps its previously known kinds. Unchanged resources stay the same objects, because
- * callers detect changes by reference.
+ * Reuses the previous resource list if the group-version's server is down, or if the list is unchanged. Unchanged resources
+ * must stay the same objects, because callers detect changes by reference.
  */
 function keepKnown(served: ServedVersion, before: ServedVersion | undefined): ServedVersion {
   if (before === undefined) return served;

@@ -21,9 +21,9 @@ export interface RecordedEvent {
   readonly reason: string;
   /** The human-readable message; truncated to 1024 bytes. */
   readonly note: string;
-  /** What was done or tried, CamelCase; default the reason. */
+  /** The action that was taken or attempted, in CamelCase. Defaults to `reason`. */
   readonly action?: string | undefined;
-  /** The key that identifies repetitions of the same Event; default the note. */
+  /** The key that identifies repetitions of the same Event. Defaults to `note`. */
   readonly about?: string | undefined;
   /**
    * Marks a routine, high-volume Event. Minor Events share one rate limit across all objects: a burst of 25, then five per
@@ -38,7 +38,7 @@ export interface EventRecorderOptions {
   readonly clock: Clock;
   /** Default `keelson`. */
   readonly component?: string | undefined;
-  /** This instance: the host's or the Pod's name. */
+  /** The reporting instance: the name of this host or Pod. */
   readonly instance: string;
   /** Called when the API server rejects an Event for a missing RBAC permission (403). */
   readonly onForbidden?: (error: KeelsonError) => void;
@@ -48,7 +48,7 @@ export interface EventRecorderOptions {
 export interface EventRecorder {
   /** Never blocks, never throws. */
   record(event: RecordedEvent): void;
-  /** Events not written because of the rate limit, a full queue, or rejection by the server. */
+  /** The number of Events that were not written because of the rate limit, a full queue, or rejection by the server. */
   readonly dropped: number;
   /** Resolves when all recorded Events are written or dropped. Delayed count updates are written immediately. */
   flush(): Promise<void>;
@@ -80,14 +80,14 @@ const MAX_QUEUED = 256;
 const MAX_NOTE = 1_024;
 const MAX_REASON = 128;
 
-/** One Event of the last ten minutes. */
+/** An Event from the last ten minutes, with the count of its repetitions. */
 interface Series {
   readonly event: RecordedEvent;
   readonly target: Target;
   readonly firstAt: number;
   lastAt: number;
   count: number;
-  /** When the count was last written to the server. */
+  /** The time at which the count was last written to the server. */
   writtenAt: number;
   writtenCount: number;
   /** Cancels the delayed count update. */
@@ -102,7 +102,7 @@ class SeriesRecorder implements EventRecorder {
   /** Minor Events that wait for a quiet period. */
   #held: Series[] = [];
   #cancelRelease: (() => void) | undefined;
-  /** On the monotonic clock. */
+  /** The time of the last minor Event, on the monotonic clock. */
   #lastMinorAt = 0;
   #heldSince = 0;
   readonly #closed = new AbortController();
@@ -225,7 +225,7 @@ class SeriesRecorder implements EventRecorder {
     }
   }
 
-  /** Writes are sequential, so that Events never crowd out the work that they report. */
+  /** Queues a write. Writes run one at a time, so that Events never compete with the work that they report. */
   #enqueue(write: () => Promise<void>): void {
     if (this.#queued >= MAX_QUEUED) {
       this.#dropped += 1;
@@ -238,7 +238,8 @@ class SeriesRecorder implements EventRecorder {
         if (this.#closed.signal.aborted) this.#dropped += 1;
         else await write();
       } catch (error) {
-        // Only a missing RBAC permission is worth reporting. Other failures (a terminating namespace) are not.
+        // Drop the Event. Report the failure only if an RBAC permission is missing, and not, for example, for a terminating
+        // namespace.
         this.#dropped += 1;
         if (error instanceof KeelsonError && error.code === "Forbidden") this.#options.onForbidden?.(error);
       }
@@ -261,7 +262,7 @@ class SeriesRecorder implements EventRecorder {
       await client.patch(EVENTS, series.target, { type: "merge", body }, this.#writeOptions());
       series.writtenCount = count;
     } catch (error) {
-      // Events expire after an hour by default, so a series can outlive its Event object.
+      // Recreate the Event object if it is gone. Events expire after an hour by default, and a series can last longer.
       if (!isKeelsonError(error, "NotFound")) throw error;
       await this.#create(series);
     }
@@ -281,7 +282,7 @@ class SeriesRecorder implements EventRecorder {
       kind: "Event",
       metadata: { name: target.name, namespace: target.namespace },
       eventTime: timestamp(firstAt),
-      // A series starts with the second occurrence.
+      // Set `series` only from the second occurrence on.
       series: count < 2 ? undefined : { count, lastObservedTime: timestamp(clock.now()) },
       reportingController: component,
       reportingInstance: instance.slice(0, MAX_REASON),
@@ -294,9 +295,12 @@ class SeriesRecorder implements EventRecorder {
   }
 }
 
-/** An Event must be in its object's namespace, or in `default` for a cluster-scoped object. */
+/**
+ * Chooses an Event's name and namespace. An Event must be in its object's namespace, or in `default` for a cluster-scoped
+ * object.
+ */
 function eventTarget({ regarding }: RecordedEvent, clock: Clock): Target {
-  // Object names such as `system:node` are not valid Event names.
+  // Sanitize the object's name, because names such as `system:node` are not valid in an Event name.
   const base = regarding.name
     .toLowerCase()
     .replace(/[^a-z0-9.-]+/g, "-")
@@ -334,7 +338,7 @@ function cut(note: string): string {
     .replace(/\ufffd$/, "")}…`;
 }
 
-/** metav1.MicroTime. */
+/** Formats a time as a metav1.MicroTime. */
 function timestamp(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, -1)}000Z`;
 }

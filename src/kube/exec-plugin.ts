@@ -9,17 +9,17 @@ import { parseClientYaml } from "./kubeconfig-yaml.ts";
 export interface PluginCredential {
   readonly token: string | undefined;
   readonly certificate: { readonly cert: string; readonly key: string } | undefined;
-  /** Milliseconds since the epoch; undefined means valid until the server rejects it. */
+  /** The expiry time in milliseconds since the epoch. If undefined, the credential is valid until the server rejects it. */
   readonly expiresAt: number | undefined;
 }
 
-/** How an exec plugin reaches the user. By default it runs unattended. */
+/** How an exec plugin interacts with the user. By default the plugin runs unattended. */
 export interface LoginOptions {
   /** Receives the plugin's stderr as it arrives: a device code, for example. */
   readonly onOutput?: ((text: string) => void) | undefined;
   /** Whether stdin is a terminal that the plugin may use. If so, the plugin also writes directly to stderr. */
   readonly hasTerminal?: boolean | undefined;
-  /** Default one minute. */
+  /** How long the plugin may run; default one minute. */
   readonly timeoutMs?: number | undefined;
   /** Ends a running plugin. */
   readonly signal?: AbortSignal | undefined;
@@ -66,7 +66,7 @@ function run(plugin: ExecPlugin, clock: Clock, login: LoginOptions): Promise<str
     const kill = (why: string): void => {
       killedFor = why;
       child.kill("SIGKILL");
-      // A grandchild process may keep the pipes open forever.
+      // Close the pipes too, because a child process of the plugin could keep them open forever.
       child.stdout?.destroy();
       child.stderr?.destroy();
     };
@@ -142,7 +142,7 @@ function parseResponse(output: string, plugin: ExecPlugin): { readonly [field: s
     const value = parseClientYaml(output);
     if (isJsonObject(value)) return value;
   } catch {
-    // The text may contain a credential, so neither it nor the parser's message is shown.
+    // Discard the parser's error and never show the plugin's output, because both may contain a credential.
   }
   throw failure(plugin, "did not print an ExecCredential in JSON or YAML");
 }

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Impersonation } from "./cluster-config.ts";
 
-/** Longest wait that a server may ask for. */
+/** Upper limit for a server's `Retry-After`. */
 const MAX_RETRY_AFTER_MS = 60_000;
 
 /** `Retry-After` in milliseconds, at most 60 s. `nowMs` is the wall-clock time, needed if the header is a date. */
@@ -16,7 +16,7 @@ export function retryAfterOf(headers: IncomingHttpHeaders, nowMs: number): numbe
 export function warningsOf(headers: IncomingHttpHeaders): readonly string[] {
   const text = headers.warning;
   if (text === undefined) return [];
-  // Header bytes arrive as latin1; the server writes UTF-8.
+  // Decode the header again as UTF-8. The server writes UTF-8, but Node decodes headers as Latin-1.
   const header = Buffer.from(text.toString(), "latin1").toString("utf8");
   return [...header.matchAll(/\b299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, quoted = ""]) =>
     quoted.replace(/\\(.)/g, "$1"),
@@ -37,7 +37,10 @@ export function impersonationHeaders(impersonation: Impersonation | undefined): 
   };
 }
 
-/** Node sends headers as Latin-1, and the API server reads UTF-8. */
+/**
+ * Encodes a header value so that it is sent as UTF-8. Node writes headers as Latin-1, but the API server reads them as
+ * UTF-8.
+ */
 function asBytes(text: string): string {
   return Buffer.from(text).toString("latin1");
 }

@@ -13,7 +13,7 @@ interface Fixture {
   readonly clock: ManualClock;
   readonly client: KubeClient;
   readonly server: TestServer;
-  /** How often the configuration was read again. */
+  /** How many times the configuration was reloaded. */
   readonly reads: () => number;
   readonly sent: () => readonly (string | undefined)[];
 }

@@ -77,7 +77,7 @@ export class Identity {
 
   #read(readConfig: ReadConfig): Promise<void> {
     this.#reading ??= readConfig()
-      // A file may be missing during a renewal. Keep the previous configuration.
+      // If the reload fails, keep the previous configuration: a file may be missing briefly during a renewal.
       .then(
         (config) => this.#take(config),
         () => {},

@@ -7,7 +7,8 @@ const MAX_IDLE_MS = 75_000;
 /** Relative difference up to which two silences count as equally long. */
 const TOLERANCE = 0.15;
 /**
- * How long a detected timeout is used. The load balancer may be reconfigured, or the detection may have been a coincidence.
+ * How long a detected idle timeout is trusted. It expires because the load balancer may be reconfigured, or the detection
+ * may have been a coincidence.
  */
 const VALID_MS = 3_600_000;
 
@@ -33,19 +34,20 @@ export class IdleTimeout {
     return Math.floor((detected.ms * (1 - TOLERANCE)) / 1000);
   }
 
-  /** A watch was opened, or received an event. */
+  /** Records that a watch was opened or received an event. */
   noteActivity(): void {
     this.#activeAt = this.#clock.monotonic();
   }
 
-  /** A watch was cut. Returns whether an idle timeout explains it. */
+  /** Records that a watch's connection was cut. Returns whether an idle timeout explains the cut. */
   noteCut(): boolean {
     const at = this.#clock.monotonic();
     const ms = at - this.#activeAt;
     const last = this.#lastSilenceMs;
     this.#lastSilenceMs = ms;
     const isIdle = ms >= MIN_IDLE_MS && ms <= MAX_IDLE_MS && Math.abs(ms - last) <= ms * TOLERANCE;
-    // The server should have ended this watch by now. If it did not, it is down, and no idle timeout explains the cut.
+    // A silence longer than `watchSeconds` is not an idle timeout. A running server would have ended the watch by then, so
+    // the server is down.
     if (!isIdle || ms >= (this.watchSeconds ?? Number.POSITIVE_INFINITY) * 1000) return false;
     this.#detected = { ms: Math.min(ms, last), at };
     return true;

@@ -4,7 +4,7 @@ import type { ApiResource, Target } from "./resource.ts";
 
 /** API discovery, cached until {@link invalidate}. Concurrent calls share one request. */
 export interface Discovery {
-  /** Exactly this version of the kind, or undefined if it is not served. */
+  /** The kind in exactly this version, or undefined if that version is not served. */
   find(gvk: GroupVersionKind, signal?: AbortSignal): Promise<ApiResource | undefined>;
   /** The kind in the version that the server prefers. */
   preferred(gk: GroupKind, signal?: AbortSignal): Promise<ApiResource | undefined>;
@@ -17,7 +17,9 @@ export interface Discovery {
    * absent, so the previously discovered ones are kept.
    */
   unavailableGroups(): readonly string[];
-  /** Makes the next call query the server again. If nothing changed, that costs two requests that return 304. */
+  /**
+   * Makes the next call query the server again. If nothing has changed, the reload costs only two requests that return 304.
+   */
   invalidate(): void;
 }
 
@@ -41,7 +43,7 @@ export interface GetOptions extends ReadOptions {
 
 /** Selects objects of one kind. */
 export interface Selection {
-  /** "" or left out: all namespaces. */
+  /** If "" or omitted, all namespaces are selected. */
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
@@ -53,10 +55,13 @@ export interface ListOptions extends Selection, ReadOptions {
   readonly limit?: number;
 }
 
-/** One page of a list; its objects carry `apiVersion` and `kind`, which the server leaves out of built-in lists. */
+/**
+ * One page of a list. Each object has `apiVersion` and `kind`, even though the server omits them from lists of built-in
+ * kinds.
+ */
 export interface ListPage {
   readonly objects: readonly KubeObject[];
-  /** The version of the whole list, equal on all pages. A watch can start from it. */
+  /** The resourceVersion of the whole list, equal on all pages. A watch can start from it. */
   readonly resourceVersion: string;
 }
 
@@ -69,13 +74,13 @@ export interface WriteOptions extends RequestOptions {
   readonly fieldValidation?: "Strict" | "Warn" | "Ignore";
 }
 
-/** Options of a verb that can also write `status` or `scale` alone. */
+/** Options for a verb that can also write a subresource, such as `status` or `scale`. */
 export interface SubresourceWriteOptions extends WriteOptions {
   readonly subresource?: string;
 }
 
 export interface ApplyOptions extends SubresourceWriteOptions {
-  /** Take over fields that others own; default true. */
+  /** Take over fields that other field managers own; default true. */
   readonly force?: boolean;
 }
 
@@ -85,9 +90,12 @@ export interface Patch {
 }
 
 export interface WriteResult {
-  /** The stored object, with managedFields. Check `deletionTimestamp`: applying a terminating object succeeds. */
+  /**
+   * The stored object, with managedFields. Callers should check `deletionTimestamp`, because applying a terminating object
+   * succeeds.
+   */
   readonly object: KubeObject;
-  /** The server returned 201. */
+  /** True if the write created the object (HTTP 201). */
   readonly created: boolean;
   /** Texts of the `Warning:` headers. */
   readonly warnings: readonly string[];
@@ -108,7 +116,7 @@ export type DeleteResult =
   /** Finalizers or a grace period delay the deletion. */
   | { readonly kind: "terminating"; readonly object: KubeObject; readonly warnings: readonly string[] };
 
-/** One event of a watch. ERROR events end the watch as errors (410 is `Expired`). */
+/** One event of a watch. ERROR events are not delivered: they end the watch with an error (`Expired` for 410). */
 export type WatchEvent =
   | { readonly type: "ADDED" | "MODIFIED" | "DELETED"; readonly object: KubeObject }
   | {
@@ -119,15 +127,15 @@ export type WatchEvent =
     };
 
 export interface WatchOptions extends Selection, RequestOptions {
-  /** Where to start; "" with `sendInitialEvents` means "the newest". */
+  /** The resourceVersion to start from. With `sendInitialEvents`, "" means the latest state. */
   readonly resourceVersion: string;
-  /** WatchList (KEP-3157): the objects first, then a bookmark with `initialEventsEnd`. */
+  /** Requests a WatchList (KEP-3157): the server sends all existing objects first, then a bookmark with `initialEventsEnd`. */
   readonly sendInitialEvents?: boolean;
   /** The server ends the stream after this many seconds. */
   readonly timeoutSeconds: number;
   /**
-   * If no byte arrives for this many milliseconds, the watch ends with a `Timeout` error. Called again after every
-   * event. Infinity disables the timeout.
+   * Returns how many milliseconds the stream may stay silent before the watch ends with a `Timeout` error. Called again
+   * after every event. Infinity disables the timeout.
    */
   readonly silenceMs: () => number;
   /** Called synchronously for each event, in order. An exception ends the watch. */
@@ -171,7 +179,7 @@ export interface KubeClient {
   list(resource: ApiResource, options?: ListOptions): AsyncIterable<ListPage>;
   /** Server-side apply of `body` (JSON or YAML). */
   apply(resource: ApiResource, target: Target, body: string, options: ApplyOptions): Promise<WriteResult>;
-  /** POST of `body`. Only the target's namespace is used; its name appears in messages. */
+  /** POST of `body`. The request path uses only the target's namespace. The target's name is used only in messages. */
   create(resource: ApiResource, target: Target, body: string, options: WriteOptions): Promise<WriteResult>;
   /** PUT of `body`. */
   update(resource: ApiResource, target: Target, body: string, options: SubresourceWriteOptions): Promise<WriteResult>;
@@ -179,7 +187,7 @@ export interface KubeClient {
   delete(resource: ApiResource, target: Target, options?: DeleteOptions): Promise<DeleteResult>;
   /** Runs one watch until its stream ends (resolves) or breaks (rejects). Use a reflector to resume and relist. */
   watch(resource: ApiResource, options: WatchOptions): Promise<void>;
-  /** Any other path: `/version`, `/readyz`, a token review. Only GET is retried. */
+  /** Sends a request to any other path, such as `/version`, `/readyz` or a token review. Only GET is retried. */
   raw(method: string, path: string, options?: RawOptions): Promise<RawResponse>;
   /** Destroys all connections. */
   close(): void;
@@ -196,7 +204,7 @@ export interface ClientObserver {
     readonly resource?: ApiResource | undefined;
     readonly code: number;
     readonly ms: number;
-    /** It ended because the caller's signal fired. */
+    /** True if the request ended because the caller's signal fired. */
     readonly isAborted: boolean;
   }) => void;
   /**
@@ -204,6 +212,6 @@ export interface ClientObserver {
    * otherwise the error code.
    */
   readonly onWatchEnd?: (resource: ApiResource, reason: "ended" | ErrorCode) => void;
-  /** A `Warning:` header of the server; not called for list and watch. */
+  /** Called for each `Warning:` header from the server, except in list and watch responses. */
   readonly onWarning?: (text: string, resource: ApiResource | undefined) => void;
 }

@@ -32,7 +32,7 @@ export class Fields {
     return value === null ? undefined : value;
   }
 
-  /** "" if absent. */
+  /** A string field; "" if absent. */
   text(name: string): string {
     const value = this.value(name);
     if (value === undefined) return "";
@@ -40,7 +40,7 @@ export class Fields {
     return value;
   }
 
-  /** false if absent. */
+  /** A boolean field; false if absent. */
   flag(name: string): boolean {
     const value = this.value(name);
     if (value === undefined) return false;
@@ -56,7 +56,7 @@ export class Fields {
     return Buffer.from(text, "base64").toString("utf8");
   }
 
-  /** Empty if absent. */
+  /** A list field; empty if absent. */
   list(name: string): readonly unknown[] {
     const value = this.value(name);
     if (value === undefined) return [];

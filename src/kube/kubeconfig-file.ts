@@ -122,7 +122,7 @@ export function parseKubeconfig(text: string, path: string): Kubeconfig {
  * that has it. The current context comes from the first file that sets one.
  */
 export function mergeKubeconfigs(configs: readonly Kubeconfig[]): Kubeconfig {
-  // A later entry of a Map constructor wins, hence the reversal.
+  // Reverse the files so that the first file wins: the Map constructor keeps the last entry for each key.
   const merged = <V>(pick: (config: Kubeconfig) => ReadonlyMap<string, V>): ReadonlyMap<string, V> =>
     new Map([...configs].reverse().flatMap((config) => [...pick(config)]));
   return {

@@ -33,7 +33,9 @@ export class KubeHome {
   }
 }
 
-/** What to add to the parts of {@link kubeconfig}, as flow-style YAML; `user` replaces its token. */
+/**
+ * Extra YAML for each part of {@link kubeconfig}, in flow style. `user` replaces the default token instead of adding to it.
+ */
 export interface KubeconfigParts {
   readonly cluster?: string;
   readonly user?: string;

@@ -3,7 +3,7 @@ import { messageOf } from "../errors/index.ts";
 import type { ClusterEntry, ExecEntry, UserEntry } from "./kubeconfig-file.ts";
 import { isProxyUrl } from "./proxy-environment.ts";
 
-/** The selected entries, with flags applied. */
+/** The context, cluster and user that were selected from a kubeconfig, with flag overrides applied. */
 export interface ChosenEntries {
   readonly contextName: string;
   readonly clusterName: string;

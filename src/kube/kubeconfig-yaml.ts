@@ -8,7 +8,10 @@ export function decodeKubeconfig(bytes: Buffer): string {
   return bytes.toString("utf8");
 }
 
-/** The first document, as client-go reads it: `yes` is a boolean, a date is a string, and the last of duplicate keys wins. */
+/**
+ * Parses the first YAML document as client-go does: `yes` is a boolean, a date is a string, and the last of duplicate keys
+ * wins.
+ */
 export function parseClientYaml(text: string): unknown {
   return loadAll(text, { schema: CORE_SCHEMA.withTags(boolYaml11Tag, mergeTag), json: true })[0];
 }

@@ -3,8 +3,8 @@ import { KeelsonError } from "../errors/index.ts";
 const NEWLINE = 0x0a;
 
 /**
- * Splits a byte stream into lines. The chunks of an unfinished line are joined once, when it ends, so each byte is
- * copied at most once. It splits before decoding, so a multi-byte character may span two chunks.
+ * Splits a byte stream into lines. The chunks of a line are joined only when the line is complete, so each byte is copied
+ * at most once. Lines are decoded after joining, so a multi-byte character may span two chunks.
  */
 export class LineSplitter {
   readonly #onLine: (line: string) => void;
@@ -12,7 +12,7 @@ export class LineSplitter {
   #pending: Buffer[] = [];
   #pendingBytes = 0;
 
-  /** `maxBytes` bounds one line. */
+  /** `maxBytes` is the maximum length of one line. */
   constructor(onLine: (line: string) => void, maxBytes: number) {
     this.#onLine = onLine;
     this.#maxBytes = maxBytes;

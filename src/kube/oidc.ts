@@ -11,11 +11,14 @@ import { updateAuthProvider } from "./update-auth-provider.ts";
 
 type Config = OidcProvider["config"];
 
-/** As in client-go, a token counts as expired this long before its end. */
+/** As in client-go, a token is treated as expired this long before its actual expiry. */
 const EXPIRY_MARGIN_MS = 10_000;
 const TIMEOUT_MS = 30_000;
 
-/** The ID token of `auth-provider: oidc`. An expired one is refreshed and saved to the kubeconfig, as kubectl does. */
+/**
+ * Supplies the ID token for `auth-provider: oidc`. An expired token is refreshed and saved to the kubeconfig, as kubectl
+ * does.
+ */
 export class OidcTokens {
   readonly #provider: OidcProvider;
   readonly #clock: Clock;
@@ -32,7 +35,8 @@ export class OidcTokens {
     const isValid = (config: Config): boolean => this.#clock.now() < expiryOf(config);
     try {
       if (!isValid(this.#config)) {
-        // kubectl may have refreshed since we read the file, and a refresh token may work only once.
+        // Reread the kubeconfig, and refresh only if the saved token has expired too. kubectl may have refreshed the token
+        // since we read the file, and a refresh token may work only once.
         this.#config = await updateAuthProvider(this.#provider, async (saved) =>
           isValid(saved) ? saved : this.#refresh(saved),
         );
@@ -57,7 +61,8 @@ export class OidcTokens {
         headers: { "content-type": "application/x-www-form-urlencoded", ...headers },
         body: new URLSearchParams({ grant_type: "refresh_token", refresh_token: token, ...fields }).toString(),
       });
-    // Issuers accept client credentials in a header or in the form (RFC 6749, 2.3.1). kubectl tries both in this order.
+    // Send the client credentials in a header first, then in the form, as kubectl does. Issuers may accept either way (RFC
+    // 6749, 2.3.1).
     const basic = btoa([id, secret].map(encodeURIComponent).join(":"));
     const { id_token: idToken, refresh_token: next } = await post({ authorization: `Basic ${basic}` }, {}).catch(() =>
       post({}, { client_id: id, ...(secret !== "" && { client_secret: secret }) }),
@@ -101,7 +106,10 @@ function authorityOf(config: Config): PemSource | undefined {
   return path ? { kind: "file", path } : undefined;
 }
 
-/** Milliseconds since the epoch; 0 if the token is missing or is not a JWT. */
+/**
+ * The time at which the ID token counts as expired, in milliseconds since the epoch; 0 if the token is missing or is not a
+ * JWT.
+ */
 function expiryOf(config: Config): number {
   const { exp } = objectOf(Buffer.from(config["id-token"]?.split(".")[1] ?? "", "base64url").toString());
   return Number(exp) * 1000 - EXPIRY_MARGIN_MS || 0;

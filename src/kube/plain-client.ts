@@ -10,7 +10,7 @@ const REQUEST_TIMEOUT_MS = 30_000;
  */
 export function createPlainClient(options: {
   readonly server: string;
-  /** Where objects without a namespace go. */
+  /** The default namespace for objects that do not specify one. */
   readonly namespace: string;
   /** Describes the server in messages. */
   readonly origin: string;

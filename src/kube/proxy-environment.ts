@@ -4,9 +4,9 @@ import type { Environment } from "./cluster-config.ts";
 
 /**
  * The proxy that HTTPS_PROXY, HTTP_PROXY and NO_PROXY (or their lower-case forms) name for a server, or undefined. The
- * rules are those of Go's httpproxy, which kubectl follows where a kubeconfig has no proxy-url: loopback is never
- * proxied; an entry of NO_PROXY is a domain with its subdomains, `.domain` for the subdomains alone, an address, a CIDR
- * block or `*`, and may end in a port.
+ * rules are those of Go's httpproxy, which kubectl uses if a kubeconfig has no proxy-url. Loopback addresses are never
+ * proxied. A NO_PROXY entry is a domain (which includes its subdomains), `.domain` (subdomains only), an IP address, a
+ * CIDR block or `*`. An entry may end in a port.
  *
  * @throws KeelsonError InvalidKubeconfig if the variable is not the URL of a proxy
  */
@@ -21,7 +21,10 @@ export function proxyFromEnvironment(env: Environment, server: URL): string | un
   return url;
 }
 
-/** Whether the dialer can use this proxy. As in Go, socks5h is the same as socks5: the proxy resolves names. */
+/**
+ * Whether the dialer can use this proxy. As in Go, socks5h and socks5 are equivalent: with both, the proxy resolves host
+ * names.
+ */
 export function isProxyUrl(url: string): boolean {
   return URL.canParse(url) && /^(https?|socks5h?):\/\//i.test(url);
 }

@@ -20,7 +20,10 @@ interface Entry<R> extends Stored<R> {
 export class RecordStore<R> {
   readonly #entries: Map<string, Entry<R>> = new Map();
   #list = 0;
-  /** The sequence number of the first trusted list. resourceVersions seen before that list are not trusted. */
+  /**
+   * The sequence number of the first list since {@link distrust} was last called. resourceVersions from earlier lists are
+   * not trusted.
+   */
   #trustedSince = 0;
 
   get size(): number {
@@ -34,7 +37,8 @@ export class RecordStore<R> {
   set(target: Target, { uid, resourceVersion, record }: Stored<R>): void {
     const key = keyOfTarget(target);
     const known = this.#entries.get(key);
-    // Avoids `...stored`, which would give each of thousands of entries its own hidden class in V8.
+    // List the fields instead of spreading `stored`. A spread would give each of thousands of entries its own hidden class
+    // in V8.
     const entry = { uid: known?.uid === uid ? known.uid : uid, resourceVersion, record, list: this.#list };
     this.#entries.set(known === undefined ? detach(key) : key, entry);
   }
@@ -48,7 +52,7 @@ export class RecordStore<R> {
     return true;
   }
 
-  /** Invalidates all known versions: a restored etcd reuses the same numbers for different states. */
+  /** Stops trusting all cached resourceVersions, because a restored etcd reuses the same numbers for different states. */
   distrust(): void {
     this.#trustedSince = this.#list + 1;
   }
@@ -61,7 +65,7 @@ export class RecordStore<R> {
     return entry;
   }
 
-  /** Starts a list. An interrupted list removes nothing. */
+  /** Starts tracking a new list. No record is removed before `endList`, so an interrupted list removes nothing. */
   beginList(): void {
     this.#list += 1;
   }

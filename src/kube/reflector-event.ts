@@ -4,8 +4,8 @@ import type { Target } from "./resource.ts";
 /** A change to one kind's objects, as reported by a reflector. */
 export type ReflectorEvent<R> =
   /**
-   * Added or modified; a different `uid` means deleted and recreated. `initial` is set if it came from a list or
-   * relist. A relist emits no event for unchanged objects.
+   * An object was added or modified. A changed `uid` means that the object was deleted and recreated. `initial` is true if
+   * the event came from a list or relist. A relist emits no event for unchanged objects.
    */
   | {
       readonly kind: "upsert";
@@ -17,17 +17,20 @@ export type ReflectorEvent<R> =
       readonly before: R | undefined;
       readonly initial: boolean;
     }
-  /** Deleted, or no longer matching the selector; only a GET can tell which. `record` is the last known one. */
+  /** An object was deleted or no longer matches the selector; only a GET can tell which. `record` is the last known record. */
   | {
       readonly kind: "delete";
       readonly target: Target;
       readonly uid: string;
-      /** The version of the deletion if a watch reported it, otherwise the last version seen. */
+      /** The resourceVersion of the deletion if a watch reported it, otherwise the last resourceVersion seen. */
       readonly resourceVersion: string;
       readonly record: R;
       readonly terminalState: "deleted-or-unselected";
     }
-  /** A list at this version is complete, and all its events, including deletions, were emitted. Repeats after each relist. */
+  /**
+   * A list at this resourceVersion is complete, and all its events, including deletions, were emitted. Emitted again after
+   * each relist.
+   */
   | { readonly kind: "synced"; readonly resourceVersion: string }
   /**
    * The kind cannot be listed or watched: 401, 403, 404, 405, an exception in the projection, or repeated server errors

@@ -79,7 +79,7 @@ test.each([403, 429, 503])("after HTTP %d a reflector never waits longer than th
   onTestFinished(() => client.close());
   const waits: number[] = [];
   const note = (what: string, ms: number): void => {
-    // The heartbeat's deadline is two minutes after the wait.
+    // Subtract the two minutes of slack in the heartbeat deadline to get the back-off delay.
     if (what === "waiting to try again") waits.push(ms - 120_000);
   };
   const heartbeat = { expect: note, rest: () => {}, stop: () => {}, fail: () => {} };

@@ -45,7 +45,7 @@ export function describeEvent(event: ReflectorEvent<unknown>): string {
   }
 }
 
-/** Runs a reflector on ConfigMaps that keeps their `data`. */
+/** Runs a reflector that caches the `data` of ConfigMaps. */
 export function reflect(server: TestServer, options: Partial<ReflectorOptions<unknown>> = {}): Fixture {
   const clock = new ManualClock();
   const events: ReflectorEvent<unknown>[] = [];
@@ -70,8 +70,8 @@ export function reflect(server: TestServer, options: Partial<ReflectorOptions<un
 const far = "1000000";
 
 /**
- * A server that responds to the n-th watch or list with the n-th of `answers`, and leaves later ones open. Probes of
- * the current resourceVersion are not counted, and get a high version.
+ * A server that responds to the n-th watch or list with the n-th of `answers`, and leaves later requests open. Probes of
+ * the current resourceVersion use up no answer, and get a high resourceVersion.
  */
 export async function script(
   ...answers: readonly ((response: ServerResponse, request: Received) => void)[]
@@ -94,7 +94,10 @@ export async function scriptAt(
   }, version);
 }
 
-/** A server that handles watches and lists with `answer`, and version probes with `version` (undefined: not ready). */
+/**
+ * A server that handles watches and lists with `answer`, and resourceVersion probes with `version`. If `version` returns
+ * undefined, the server responds as not ready.
+ */
 export async function serve(
   answer: (request: Received, response: ServerResponse) => void,
   version: () => string | undefined = () => far,

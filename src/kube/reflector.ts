@@ -31,9 +31,9 @@ export interface ReflectorOptions<R> extends Selection {
 
 /** The server sends a bookmark every minute, so a stream that is silent this long is dead. */
 const BOOKMARK_SILENCE_MS = 150_000;
-/** Grace period after a watch's `timeoutSeconds`. */
+/** How long a stream may outlast its `timeoutSeconds` before the client gives up on it. */
 const END_SLACK_MS = 30_000;
-/** Timeout between the initial events of a WatchList. They arrive without pauses once the server's cache is fresh enough. */
+/** Maximum gap between the initial events of a WatchList. A server with a fresh cache sends them without pauses. */
 const LISTING_SILENCE_MS = 15_000;
 /** Added to the expected end of a stream or back-off to get the heartbeat deadline. */
 const HEARTBEAT_SLACK_MS = 2 * 60_000;
@@ -43,7 +43,7 @@ const LIST_WITHIN_MS = 15 * 60_000;
 const MAX_UNFINISHED_LISTS = 2;
 /** Probe the server after this long without an event. Watches shortened for a load balancer often get no bookmark. */
 const UNCONFIRMED_MS = 10 * 60_000;
-/** A stream that ends sooner than this counts as rejected. */
+/** If a stream ends sooner than this, the reflector backs off as if the server had rejected the watch. */
 const SHORT_STREAM_MS = 1_000;
 
 /** Maximum back-off after a 401. Short, because rejected credentials block all kinds and may be renewed at any moment. */
@@ -76,9 +76,9 @@ export class Reflector<R> {
   #synced = false;
   #hasWatchList = true;
   #unfinishedLists = 0;
-  /** When the initial events last made progress. */
+  /** The time at which the current WatchList started or last delivered an initial event. */
   #listedAt = 0;
-  /** When an event or a check last showed that the server knows our resourceVersion. */
+  /** The time at which an event or a probe last showed that the server has reached our resourceVersion. */
   #confirmedAt = 0;
   /** Whether the server sends periodic bookmarks, so that silence means a dead stream. */
   #hasBookmarks = false;
@@ -86,7 +86,7 @@ export class Reflector<R> {
   #timeoutSeconds = 0;
   /** Consecutive error responses from a reachable server. */
   #errorResponses = 0;
-  /** The last stream ended unexpectedly, so the address may now lead to a different server or etcd. */
+  /** Set if the server must be probed before the next stream: its address may now lead to another server or etcd. */
   #mustCheckServer = false;
   #unavailable: ErrorCode | undefined;
 
@@ -119,7 +119,7 @@ export class Reflector<R> {
     this.#wake.notify();
   }
 
-  /** A complete list has been seen since the kind was last unavailable. */
+  /** Whether a list has completed since the reflector started or the kind was last unavailable. */
   get synced(): boolean {
     return this.#synced;
   }
@@ -161,7 +161,7 @@ export class Reflector<R> {
     return this.#waitAfterEnd(clock.monotonic() - start, isShortened);
   }
 
-  /** Returns whether a load balancer's idle timeout cut the stream, so that it can resume at once. */
+  /** Records a cut stream. Returns true if a load balancer's idle timeout cut it, so the watch can resume at once. */
   #noteCut(): boolean {
     if (!this.#isListing) return this.#idle.noteCut();
     this.#unfinishedLists += 1;
@@ -182,7 +182,7 @@ export class Reflector<R> {
     return 0;
   }
 
-  /** Probes the server's resourceVersion with a list, whose errors state the cause. A watch would only be told to retry. */
+  /** Reads the server's current resourceVersion with a one-item list. Unlike a watch, a failed list states the cause. */
   async #checkServer(signal: AbortSignal): Promise<void> {
     const { client, resource, namespace, fieldSelector } = this.#options;
     this.#options.heartbeat?.expect("reading the current resourceVersion", LIST_WITHIN_MS);
@@ -194,13 +194,13 @@ export class Reflector<R> {
         break;
       }
     } catch (error) {
-      // A server that throttles us is still up, so the cache stays valid.
+      // Distrust the cache, because etcd may have been restored. A 429 is exempt: it shows that the server is still up.
       if (!isKeelsonError(error, "TooManyRequests") && !isAborted(error)) this.#forget();
       throw error;
     }
   }
 
-  /** etcd may have been restored: discards the resume point and distrusts all cached versions. */
+  /** Discards our resourceVersion and distrusts all cached versions. Called if etcd may have been restored. */
   #forget(): void {
     this.#resourceVersion = undefined;
     this.#store.distrust();
@@ -225,7 +225,7 @@ export class Reflector<R> {
     if (lists) this.#store.beginList();
     this.#isListing = lists;
     this.#options.heartbeat?.expect("opening a stream", LIST_WITHIN_MS);
-    // Jittered so that the streams of all kinds do not end together. Longer if bookmarks show that a stream is alive.
+    // Jitter the timeout so that streams do not end together. With bookmarks to detect a dead stream, it can be longer.
     const baseSeconds = this.#hasBookmarks ? 1_800 : 300;
     const timeoutSeconds = this.#idle.watchSeconds ?? Math.round(baseSeconds * (1 + clock.random()));
     this.#idle.noteActivity();
@@ -243,7 +243,7 @@ export class Reflector<R> {
   }
 
   #silenceMs(timeoutSeconds: number): number {
-    // A server that ignores `sendInitialEvents` may keep sending other events; they do not extend the wait.
+    // While listing, only initial events extend the deadline. A server that ignores `sendInitialEvents` may send others.
     if (this.#isListing) return Math.max(1, this.#listedAt + LISTING_SILENCE_MS - this.#options.clock.monotonic());
     return this.#hasBookmarks ? BOOKMARK_SILENCE_MS : timeoutSeconds * 1000 + END_SLACK_MS;
   }
@@ -275,7 +275,7 @@ export class Reflector<R> {
         this.#upsert(event.object, this.#isListing);
     }
     this.#options.heartbeat?.expect("watching", this.#longestSilenceMs);
-    // Initial events arrive in any order, so a watch can only resume from the end of the list.
+    // Do not record a resume point before the list ends, because initial events are not in resourceVersion order.
     if (this.#isListing) return;
     this.#resourceVersion = event.type === "BOOKMARK" ? event.resourceVersion : event.object.metadata.resourceVersion;
     this.#breakBackoff.reset();
@@ -325,7 +325,7 @@ export class Reflector<R> {
   #waitAfter(thrown: unknown): number {
     const error = asKeelsonError(thrown, this.#options.resource);
     const wait = Math.max(this.#breakBackoff.next(), error.retryAfterMs ?? 0);
-    // As in client-go, the next attempt is a plain list: an old etcd makes the server reject WatchList with HTTP 500.
+    // If a WatchList fails on the server, use a plain list next, as client-go does. An old etcd causes HTTP 500 here.
     const isOfServer = isKeelsonError(error, "ServerError", "Timeout") && !(error instanceof ConnectionFailure);
     if (this.#isListing && isOfServer) this.#unfinishedLists = MAX_UNFINISHED_LISTS;
     switch (error.code) {
@@ -350,7 +350,7 @@ export class Reflector<R> {
     }
   }
 
-  /** Servers without WatchList reject its parameters with 422; some aggregated API servers use 400. */
+  /** Falls back to a plain list if the server rejects WatchList with 422, or with 400 as some aggregated APIs do. */
   #waitAfterBadRequest(error: KeelsonError, wait: number): number {
     if (error.httpStatus === 405) return this.#waitUnavailable(error);
     if (this.#isListing && this.#hasWatchList) {
@@ -389,7 +389,7 @@ function targetOf({ metadata }: KubeObject): Target {
   return { namespace: metadata.namespace ?? "", name: metadata.name ?? "" };
 }
 
-/** An exception from a projection or consumer is a bug in Keelson, and must not stop the watch permanently. */
+/** Wraps an exception from a projection or consumer as `Internal`, so that this bug does not stop the watch for good. */
 function asKeelsonError(error: unknown, resource: ApiResource): KeelsonError {
   if (error instanceof KeelsonError) return error;
   const about = describeTarget(resource, { namespace: "", name: "(all)" });

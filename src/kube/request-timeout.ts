@@ -16,7 +16,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 };
 
-/** Reads `--request-timeout` as kubectl does: whole seconds or a Go duration, in milliseconds; 0 means none. */
+/** Parses `--request-timeout` as kubectl does: whole seconds or a Go duration. Returns milliseconds; 0 means no timeout. */
 export function requestTimeoutOf(text: string | undefined): number {
   if (text === undefined || text === "") return DEFAULT_REQUEST_TIMEOUT_MS;
   if (/^\d+$/.test(text)) return Number(text) * 1000;

@@ -11,12 +11,12 @@ import type { ClientObserver } from "./kube-client.ts";
 import type { ApiResource } from "./resource.ts";
 import { readText, type Transport, type WireRequest, type WireResponse, type WireStream } from "./transport.ts";
 
-/** One call of the API, before credentials and retries. */
+/** One API call, before credentials are added. Retries reuse the same call. */
 export interface ApiCall {
-  /** As metrics and messages name it: get, list, watch, apply, create, update, patch, delete, discovery, raw. */
+  /** The verb for metrics and messages: get, list, watch, apply, create, update, patch, delete, discovery or raw. */
   readonly verb: string;
   readonly method: string;
-  /** With query. */
+  /** The URL path, including the query string. */
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly body?: string | undefined;
@@ -24,7 +24,7 @@ export interface ApiCall {
   readonly object: string;
   readonly resource?: ApiResource | undefined;
   readonly isJsonPatch?: boolean | undefined;
-  /** Whether sending it twice is harmless. Only called before a retry. */
+  /** Whether sending the request twice is harmless. Only called before a retry. */
   readonly isRepeatable: () => boolean;
   /** No retry, whatever the failure. */
   readonly once?: boolean | undefined;
@@ -43,7 +43,7 @@ export interface RequesterOptions {
   /** Timeout of a call including its retries; 0 for none. */
   readonly timeoutMs: number;
   readonly maxRetryDelayMs?: number | undefined;
-  /** On every request: user agent, impersonation. */
+  /** Headers that are sent with every request: user agent and impersonation. */
   readonly headers: Readonly<Record<string, string | string[]>>;
   readonly observer: ClientObserver;
 }
@@ -94,7 +94,7 @@ export class Requester {
     }
   }
 
-  /** Opens a watch stream, without retries. The caller must call its `release`. */
+  /** Opens a watch stream, without retries. The caller must call `release` on the returned stream. */
   async open(call: ApiCall): Promise<WireStream> {
     const { clock, transport } = this.#options;
     await this.authenticate(call.signal);
@@ -211,14 +211,18 @@ class Retries {
   }
 
   #waitAfterRefusal(refusal: KeelsonError): number | undefined {
-    // The server returns 429 before it executes the request, so a retry is always safe.
+    // Retry a 5xx only if the call is repeatable. A 429 is always safe to retry, because the server has not executed the
+    // request.
     if (refusal.code !== "TooManyRequests" && !this.#call.isRepeatable()) return undefined;
     if (refusal.httpStatus === 500) this.#internalErrors += 1;
     if (this.#internalErrors >= MAX_INTERNAL_ERRORS) return undefined;
     return this.#within(refusal.retryAfterMs ?? this.#backoff.next());
   }
 
-  /** Gives up if the delay would pass the deadline. The caller can read `retryAfterMs` from the error. */
+  /**
+   * Returns `ms`, or undefined to give up if waiting that long would pass the deadline. The caller can still read
+   * `retryAfterMs` from the error.
+   */
   #within(ms: number): number | undefined {
     return this.#clock.monotonic() + ms < this.#deadline ? ms : undefined;
   }

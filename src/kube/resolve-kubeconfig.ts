@@ -44,7 +44,7 @@ export async function resolveKubeconfig(source: KubeconfigToResolve): Promise<Cl
   }
   const { cluster, user } = chosen;
   const server = serverUrl(cluster.server, source.place);
-  // As kubectl: over plain http neither certificates nor credentials are sent (`kubectl proxy` adds its own).
+  // Like kubectl, send neither certificates nor credentials over plain http. `kubectl proxy` adds its own credentials.
   const isTls = server.protocol === "https:";
   return {
     server: server.href.replace(/\/+$/, ""),
@@ -72,8 +72,8 @@ function choose({ kubeconfig, flags, place }: KubeconfigToResolve): ChosenEntrie
   const userName = flags.user || context?.user || "";
   const cluster = kubeconfig.clusters.get(clusterName);
   const user = kubeconfig.users.get(userName);
-  // A cluster or user named by a flag must exist. If the context names it, it may be missing as long as flags supply its
-  // settings.
+  // A cluster or user that a flag names must exist. One that only the context names may be missing, as long as flags supply
+  // its settings.
   if (flags.cluster && cluster === undefined) {
     throw new KeelsonError("InvalidKubeconfig", `${place}: cluster ${JSON.stringify(clusterName)} does not exist`);
   }
@@ -110,7 +110,7 @@ function overrideUser(user: UserEntry, flags: KubeconfigFlags): UserEntry {
   return {
     ...user,
     token: flags.token || user.token,
-    // In kubectl ≥ 1.32, `tokenFile` takes precedence over `token`. --token must override both.
+    // Clear `tokenFile` if --token is set. As in kubectl ≥ 1.32, the file would otherwise take precedence over the token.
     tokenFile: flags.token ? "" : user.tokenFile,
     as: flags.as || user.as,
     asUid: flags.asUid || user.asUid,
@@ -152,7 +152,7 @@ function pemSource(path: string, pem: string | undefined): PemSource | undefined
   return path === "" ? undefined : { kind: "file", path };
 }
 
-/** As in kubectl, any other credential takes precedence over the exec plugin. */
+/** Chooses the user's authentication method. As in kubectl, the exec plugin is used only if there is no other credential. */
 async function authenticationOf(chosen: ChosenEntries, env: Environment): Promise<Authentication> {
   const { user } = chosen;
   if (user.tokenFile !== "") return { kind: "token-file", path: user.tokenFile, fallback: user.token || undefined };
@@ -196,7 +196,7 @@ async function execCluster(cluster: ClusterEntry): Promise<Readonly<Record<strin
   };
 }
 
-/** The token is sent in a header, so a line break or other control character in it is a mistake in the file. */
+/** Trims a token, and rejects it if it contains a line break or any other character that cannot be sent in a header. */
 function headerText(token: string): string {
   const text = token.trim();
   if (/^[\x20-\x7e]+$/.test(text)) return text;

@@ -48,7 +48,7 @@ export function parseTargetKey(key: string): Target {
   return { namespace: key.slice(0, slash), name: key.slice(slash + 1) };
 }
 
-/** An object as messages name it: `Deployment kube-system/dns`. */
+/** Formats an object's identity for messages: `Deployment kube-system/dns`. */
 export function describeTarget(resource: ApiResource, target: Target): string {
   return describeRef({ group: resource.group, kind: resource.kind, ...target });
 }
@@ -62,7 +62,7 @@ export function collectionPath(resource: ApiResource, namespace: string): string
 
 /**
  * The path of one object. Rejects a target that names no single object: an empty name would address the whole
- * collection, and DELETE would empty it.
+ * collection, and a DELETE would then delete every object in the collection.
  *
  * @throws KeelsonError BadRequest
  */
@@ -75,7 +75,7 @@ export function objectPath(resource: ApiResource, target: Target, subresource?: 
   return `${collectionPath(resource, target.namespace)}/${pathSegment(target.name)}${suffix}`;
 }
 
-/** Rejects a namespaced target without a namespace, and a namespace that would change the path. */
+/** For a namespaced resource, rejects a namespace that is empty or is not a valid URL path segment. */
 export function requireNamespace(resource: ApiResource, target: Target): void {
   if (!resource.namespaced || isSegment(target.namespace)) return;
   throw new KeelsonError(

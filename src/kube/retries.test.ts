@@ -160,7 +160,7 @@ describe("retries", () => {
 
   test("retries at once on a kept-alive socket that the server had just closed", async () => {
     const server = await startServer(({ number, raw }, response) => {
-      // The second request comes on the first one's socket, and finds it dead.
+      // The second request reuses the first request's socket. Destroy the socket to simulate a stale keep-alive connection.
       if (number === 2) raw.socket.destroy();
       else respond(response, 200, configMap("x"));
     });
@@ -170,7 +170,7 @@ describe("retries", () => {
 
     await client.get(configMaps, x);
 
-    // No back-off: the clock was never moved.
+    // The clock was never advanced, so the retry happened without a back-off.
     expect(server.requests.length).toBe(3);
     expect(server.connections()).toBe(2);
   });

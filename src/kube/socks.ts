@@ -1,7 +1,10 @@
 import type { Socket } from "node:net";
 import { SocksClient } from "socks";
 
-/** Opens a connection through a SOCKS5 proxy, which resolves the name. Bundled separately: few clusters need it. */
+/**
+ * Opens a connection through a SOCKS5 proxy, which also resolves the host name. This module is bundled separately, because
+ * few clusters need it.
+ */
 export async function connectSocks(
   proxy: URL,
   destination: { readonly host: string; readonly port: number },

@@ -9,7 +9,10 @@ import type { PluginCredential } from "./exec-plugin.ts";
 /** How often certificate files are reloaded. They rotate rarely, and the old certificates stay valid for a while. */
 const RECHECK_MS = 60_000;
 
-/** Where distributions store their root certificates. Node's bundled roots lack those that administrators added. */
+/**
+ * The files in which Linux distributions store root certificates. Unlike Node's bundled roots, they include certificates
+ * that administrators added.
+ */
 const SYSTEM_ROOTS = [
   "/etc/ssl/certs/ca-certificates.crt",
   "/etc/pki/tls/certs/ca-bundle.crt",
@@ -99,7 +102,8 @@ async function readAuthority(settings: TlsSettings): Promise<string | undefined>
   const source = settings.certificateAuthority;
   if (source === undefined) return readSystemRoots(settings);
   const pem = await readPem(source, "certificate-authority");
-  // OpenSSL treats text without a certificate as an empty set of roots, and would then trust no server.
+  // Require at least one certificate. OpenSSL would treat any other text as an empty set of roots, and then trust no
+  // server.
   if (pem?.includes("-----BEGIN CERTIFICATE-----")) return pem;
   throw new KeelsonError("InvalidKubeconfig", `certificate-authority${placeOf(source)}: contains no PEM certificate`);
 }
@@ -116,12 +120,13 @@ export async function readSystemRoots({
   const read = (path: string): Promise<string> => readFile(path, "utf8").catch(() => "");
   let roots = "";
   for (const path of SYSTEM_ROOTS) roots ||= await read(path);
-  // Go still scans /etc/ssl/certs if SSL_CERT_FILE is set, so in effect the variables add to the system's roots.
+  // Add SSL_CERT_FILE and SSL_CERT_DIR to the system's roots instead of replacing them. Go does the same in effect, because
+  // it still scans /etc/ssl/certs if SSL_CERT_FILE is set.
   if (rootsFile) roots += `\n${await read(rootsFile)}`;
   for (const directory of rootsDirectories.split(delimiter).filter(Boolean)) {
     for (const name of await readdir(directory).catch(() => [])) roots += `\n${await read(join(directory, name))}`;
   }
-  // Setting any root certificate replaces Node's bundled ones. Keep those, because they stand in for the system's on macOS.
+  // If no roots were found, as on macOS, include Node's bundled roots. Otherwise the extra certificates would replace them.
   if (extraRootsFile) roots = `${roots || rootCertificates.join("\n")}\n${await read(extraRootsFile)}`;
   return roots || undefined;
 }
@@ -144,7 +149,8 @@ function buildContext({ ca, cert, key }: Pems): SecureContext {
   try {
     return createSecureContext({
       minVersion: "TLSv1.2",
-      // Go accepts any configured certificate as a trust anchor. By default, OpenSSL accepts only self-signed certificates.
+      // Accept any configured certificate as a trust anchor, as Go does. By default, OpenSSL accepts only self-signed
+      // certificates.
       allowPartialTrustChain: true,
       ...(ca !== undefined && { ca }),
       ...(cert !== undefined && { cert }),

@@ -7,7 +7,7 @@ interface Bucket {
 
 export interface TokenBucketsOptions {
   readonly burst: number;
-  /** One token comes back per this many milliseconds. */
+  /** Milliseconds that it takes to refill one token. */
   readonly refillMs: number;
   /** Maximum number of buckets. The least recently used one is evicted, and starts full if it is used again. */
   readonly maxKeys: number;
@@ -36,7 +36,10 @@ export class TokenBuckets {
     return true;
   }
 
-  /** Maps keep insertion order, so re-inserting keeps the least recently used key first. */
+  /**
+   * Stores a bucket, and evicts the least recently used bucket if there are too many. A Map keeps insertion order, so
+   * deleting and re-inserting the key marks it as most recently used.
+   */
   #remember(key: string, bucket: Bucket): void {
     this.#buckets.delete(key);
     this.#buckets.set(key, bucket);

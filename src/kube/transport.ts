@@ -10,11 +10,11 @@ import type { Dialer } from "./dialer.ts";
 /** One HTTP request on the wire. */
 export interface WireRequest {
   readonly method: string;
-  /** Path and query, below the server's own path. */
+  /** Path and query, appended to any path in the server's URL. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string | string[]>>;
   readonly body?: string | undefined;
-  /** Watches have sockets of their own, so that they never take one from a request. */
+  /** The socket pool to use. Watches have a separate pool, so that they never occupy the sockets of ordinary requests. */
   readonly pool: "request" | "watch";
   readonly context: SecureContext | undefined;
   /**
@@ -48,14 +48,17 @@ export interface TransportOptions {
   readonly server: URL;
   readonly dialer: Dialer;
   readonly clock: Clock;
-  /** Sockets for requests. */
+  /** Maximum number of sockets for requests other than watches. */
   readonly maxSockets: number;
 }
 
-/** Shorter than the API server's idle timeout (90 s), so that it never closes a socket just as we reuse it. */
+/**
+ * How long an idle socket is kept. Shorter than the API server's idle timeout (90 s), so that the server never closes a
+ * socket just as we reuse it.
+ */
 const IDLE_SOCKET_MS = 55_000;
 
-/** Pools that use replaced certificates are kept for a while, because their requests may still be running. */
+/** How many old socket pools are kept after a certificate change, because their requests may still be running. */
 const MAX_RETIRED_POOLS = 2;
 
 interface Pool {
@@ -83,7 +86,7 @@ export class Transport {
 
   /** Sends a request and reads the whole response. Rejects with {@link ConnectionFailure} or `Aborted`. */
   exchange(wire: WireRequest): Promise<WireResponse> {
-    // The limiter listens to the signal as well.
+    // Raise the signal's listener limit before the limiter adds its listener.
     allowManyListeners(wire.signal);
     return this.#limiter.run(() => this.#exchange(wire), wire.signal);
   }
@@ -94,7 +97,8 @@ export class Transport {
       const response = await exchange.headers;
       const { statusCode: status = 0, headers, socket } = response;
       const text = await exchange.guard(readText(response));
-      // One server behind a load balancer may be broken, so the retry gets a new connection.
+      // Close the socket after a 5xx, so that the retry opens a new connection. Only one server behind a load balancer may
+      // be broken.
       if (status >= 500) socket.destroy();
       return { status, headers, text };
     } finally {
@@ -185,7 +189,7 @@ class DialAgent extends Agent {
     this.#context = context;
   }
 
-  /** Called by Node for each new socket; not in its type declarations. */
+  /** Node calls this method for each new socket, although Node's type declarations do not include it. */
   createConnection(_options: unknown, onSocket: OnSocket): undefined {
     this.#dialer.dial(this.#context).then(
       (socket) => onSocket(null, socket),
@@ -219,10 +223,11 @@ class Exchange {
         this.#isAnswered = true;
         resolve(response);
       });
-      // Not `once`: a destroyed request can emit several errors.
+      // Use `on` instead of `once`, because a destroyed request can emit several errors.
       sent.on("error", (error) => reject(this.failure(error, this.#point())));
       sent.once("close", () => {
-        // "close" also follows every response, and creating an error with its stack trace is costly.
+        // Return early if a response has arrived: "close" follows every response, and creating an error with a stack trace
+        // is costly.
         if (this.#isAnswered) return;
         reject(this.failure(new KeelsonError("Unreachable", "the connection was closed"), this.#point()));
       });
@@ -255,7 +260,7 @@ class Exchange {
     this.#unlink();
   }
 
-  /** Destroys the request; it fails with `why`. */
+  /** Destroys the request, which then fails with the error `why`. */
   stop(why: Error): void {
     this.#stopped = why;
     // Reject directly: if the request is still connecting, Node reports its destruction only when the connection attempt

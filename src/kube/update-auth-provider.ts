@@ -10,7 +10,10 @@ import { decodeKubeconfig, parseClientYaml } from "./kubeconfig-yaml.ts";
 
 type Config = AuthProvider["config"];
 
-/** Replaces the `config` of an auth-provider in its kubeconfig file. Like kubectl, it keeps all values but no comments. */
+/**
+ * Replaces the `config` of an auth-provider in its kubeconfig file. As with kubectl, rewriting the file keeps all values
+ * but drops comments.
+ */
 export async function updateAuthProvider(
   provider: AuthProvider,
   update: (saved: Config) => Promise<Config>,
@@ -23,8 +26,8 @@ export async function updateAuthProvider(
   await access(dirname(path), constants.W_OK);
   const config = await update(saved);
   if (config === saved) return saved;
-  // Take kubectl's lock file only for the write. If it were held during `update`, an interrupted process would leave it
-  // behind.
+  // Take kubectl's lock file only for the write. If the lock were held during `update`, an interrupted process would leave
+  // the lock file behind.
   await writeFile(`${file}.lock`, "", { flag: "wx" });
   try {
     await replaceFile(path, withConfig(decodeKubeconfig(await readFile(path)), { ...provider, config }));
@@ -50,7 +53,7 @@ async function replaceFile(path: string, text: string): Promise<void> {
   const draft = `${path}.${randomUUID()}`;
   try {
     await writeFile(draft, text, { mode, flag: "wx" });
-    // Under sudo, the file must keep its owner.
+    // When running as root, for example under sudo, preserve the file's original owner.
     if (process.getuid?.() === 0) await chown(draft, uid, gid);
     await rename(draft, path);
   } finally {

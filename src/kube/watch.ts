@@ -99,7 +99,7 @@ function parseLine(line: string, asked: Asked): { readonly type?: unknown; reado
     const value = parseJson(line);
     if (isJsonObject(value)) return value;
   } catch {
-    // Reported below without the content, which may belong to a Secret.
+    // Discard the parser's error. The error below omits the line's content, which may belong to a Secret.
   }
   throw malformed(asked, "an event is not a JSON object");
 }

@@ -1,6 +1,9 @@
 import type { ClusterConfig } from "./cluster-config.ts";
 
-/** The same cluster with another user's token, and none of our own credentials or impersonation. */
+/**
+ * Returns a configuration for the same cluster that uses another user's token, without our own credentials or
+ * impersonation.
+ */
 export function withToken(config: ClusterConfig, token: string): ClusterConfig {
   return {
     ...config,
