@@ -19,7 +19,7 @@ const ANNOTATIONS: ReadonlyMap<string, readonly string[]> = new Map([
   ["/Service", ["cloud.google.com/neg-status"]],
 ]);
 
-/** The field of a kind that a controller fills in if it is empty. */
+/** For each kind, the path of the field that a controller fills in if the manifest leaves it empty. */
 const FILLED_IN: ReadonlyMap<string, string> = new Map([
   ["admissionregistration.k8s.io/MutatingWebhookConfiguration", "webhooks[*].clientConfig.caBundle"],
   ["admissionregistration.k8s.io/ValidatingWebhookConfiguration", "webhooks[*].clientConfig.caBundle"],
@@ -47,7 +47,7 @@ export function controllerAnnotationsOf(object: JsonObject): readonly string[] {
   return ANNOTATIONS.get(kindOf(object)) ?? [];
 }
 
-/** The path of the CA bundle, if the manifest has one and also asks for it to be injected. */
+/** The path of the CA bundle field, if the manifest sets that field and also has an annotation that requests CA injection. */
 export function injectedFieldsOf(object: JsonObject): readonly string[] {
   const path = FILLED_IN.get(kindOf(object));
   if (path?.endsWith("caBundle") !== true || !hasInjector(object)) return [];
@@ -55,7 +55,8 @@ export function injectedFieldsOf(object: JsonObject): readonly string[] {
 }
 
 /**
- * Drops a blank value (`caBundle: Cg==`) of a field that a controller fills in, and an injected bundle that is not PEM.
+ * Drops placeholders from the field that a controller fills in. A placeholder is a blank value (`caBundle: Cg==`) or, if
+ * the manifest requests CA injection, any CA bundle that is not PEM.
  */
 export function withoutPlaceholders(object: JsonObject): JsonObject {
   const path = FILLED_IN.get(kindOf(object));

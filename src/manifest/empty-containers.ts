@@ -9,7 +9,7 @@ import { isJsonObject, type JsonObject } from "../object/index.ts";
  */
 export function stripEmptyContainers(object: JsonObject): JsonObject {
   const stripped = change(object, "metadata", (metadata) => withoutEmpty(metadata, METADATA));
-  // Calico and Antrea have custom resources of the kind NetworkPolicy.
+  // Check the API group as well as the kind, because Calico and Antrea have custom resources of the kind NetworkPolicy.
   if (!/^(?:networking|admissionregistration)\.k8s\.io\//.test(String(object.apiVersion))) return stripped;
   switch (object.kind) {
     case "NetworkPolicy":

@@ -58,7 +58,7 @@ function parseBrackets(text: string, from: number): Parsed | undefined {
   return selector === undefined ? undefined : { selector, end: last + 1 };
 }
 
-/** The offset of the `]` that closes the bracket at `from`, ignoring quoted ones. */
+/** The offset of the `]` that closes the bracket at `from`. Brackets inside quotes are ignored. */
 function bracketsEnd(text: string, from: number): number | undefined {
   let isQuoted = false;
   for (let at = from + 1; at < text.length; at += 1) {

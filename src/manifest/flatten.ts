@@ -4,9 +4,9 @@ import { lineAt, type ValueDocument } from "./yaml/index.ts";
 /** One object of a document: the document itself, or an item of a List. */
 export interface FlatItem {
   readonly value: unknown;
-  /** 1-based line of the file on which it starts. */
+  /** The 1-based line of the file on which the object starts. */
   readonly line: number;
-  /** Where it is in its document: [] for the document itself, `["items", 0]` for the first item. */
+  /** The object's path in its document: [] for the document itself, `["items", 0]` for the first item of a List. */
   readonly path: readonly (string | number)[];
 }
 

@@ -58,7 +58,7 @@ interface Live {
   readonly fields: FieldSet | undefined;
 }
 
-/** An atomic value is a leaf in managedFields, which never list the fields inside it. */
+/** Whether the live value is atomic. managedFields show an atomic value as a leaf, and never list the fields inside it. */
 function isAtomic(live: Live | undefined): boolean {
   return live?.fields !== undefined && isLeaf(live.fields);
 }
@@ -82,7 +82,7 @@ function inObject(object: JsonObject, [selector, ...rest]: Path, live: Live | un
 
 function inAtomic(declared: unknown, path: Path, current: unknown): unknown {
   if (path.length === 0) return current;
-  // The manifest may lack the parent of the ignored field too.
+  // If the manifest lacks the parent of the ignored field, start from an empty list or map.
   const parent = declared ?? (Array.isArray(current) ? [] : {});
   const value = inValue(parent, path, { value: current, fields: {} });
   return equalJson(value, parent) ? declared : value;

@@ -5,8 +5,8 @@ const CONTAINER_LISTS: readonly string[] = ["containers", "initContainers", "eph
 /** Matches an image reference, but not the wildcard patterns that admission policies contain. */
 const REFERENCE = /^\w[\w./:@-]*$/;
 /**
- * Matches a reference with a `/` and a tag or digest. In a custom resource, `image` may be only a name that the operator
- * combines with other fields.
+ * Matches an image reference that has a `/` and a tag or digest. Used for custom resources, in which `image` may be just a
+ * name that the operator combines with other fields.
  */
 const COMPLETE_REFERENCE = /\/[^/]*[:@]/;
 
@@ -42,7 +42,7 @@ export function versionOfObjects(objects: readonly ManifestObject[]): string | u
   );
 }
 
-/** Breaks ties by taking the alphabetically last text, so that the order of the objects does not matter. */
+/** The most frequent text. On a tie, the alphabetically last text wins, so that the order of the objects does not matter. */
 function mostFrequent(texts: readonly string[]): string | undefined {
   const counts = new Map<string, number>();
   for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1);

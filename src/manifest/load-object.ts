@@ -18,7 +18,10 @@ import { buildProblem, contentDigest, type ProblemParts } from "./problem.ts";
 import type { DocumentName, ManifestIdentity, ManifestObject, Problem } from "./snapshot.ts";
 import { findTemplateMark, type ValueDocument } from "./yaml/index.ts";
 
-/** State shared by the objects of one document. Anything that scans its text is computed lazily, and only once. */
+/**
+ * State shared by the objects of one document. Values that require a scan of the document's text are computed on first use,
+ * and cached.
+ */
 export class DocumentContext {
   readonly file: string;
   readonly interner: Interner;
@@ -53,8 +56,8 @@ type LoadError = Pick<ProblemParts, "message" | "identity"> & {
 };
 
 /**
- * Converts one item of a document to an object. On error, returns a function that builds the problem, because not every
- * problem is reported.
+ * Converts one item of a document to an object. On error, returns a function that builds the `Problem`, so that problems
+ * beyond the per-file limit are never built.
  */
 export function loadObject(item: FlatItem, context: DocumentContext): ManifestObject | (() => Problem) {
   return new ObjectLoader(item, context).load();
@@ -87,7 +90,8 @@ class ObjectLoader {
     const { fault: lossy } = normalised;
     if (lossy !== undefined) return () => this.#problem({ ...lossy, identity });
     const remarks = [...findings, ...normalised.findings, ...mistypedMarks(normalised.object.metadata)];
-    // The API server may accept it, so apply the object as kubectl would, and warn with the location.
+    // Only warn about this placeholder, with its location. The API server may accept the object, so it is applied as
+    // kubectl would apply it.
     if (placeholder !== undefined) remarks.push({ message: placeholderMessage(placeholder), path: placeholder.path });
     return this.#object(normalised, identity, remarks);
   }
@@ -99,7 +103,7 @@ class ObjectLoader {
     return {
       apiVersion: interner.intern(identity.apiVersion),
       kind: interner.intern(identity.kind),
-      // Interned because labels usually repeat the name.
+      // Intern the name too, because the object's labels usually repeat it.
       name: interner.intern(identity.name),
       namespace: identity.namespace === undefined ? undefined : interner.intern(identity.namespace),
       labels: interner.internRecord(textsOf(metadata.labels)),
@@ -178,7 +182,7 @@ function identityOf(object: JsonObject): ManifestIdentity | LoadError {
   };
 }
 
-/** The name and kind of a document without a full identity. Undefined if the name is missing or a placeholder. */
+/** The name and kind of a document whose identity is incomplete. Undefined if the name is missing or is a placeholder. */
 function nameIn(value: unknown): DocumentName | undefined {
   const metadata = isJsonObject(value) ? value.metadata : undefined;
   if (!isJsonObject(value) || !isJsonObject(metadata)) return undefined;
@@ -197,7 +201,7 @@ function errorOfText(value: unknown, path: FieldPath): LoadError | undefined {
   return { message: `${formatPath(path)} is ${nameOf(value)}: quote it`, path };
 }
 
-/** Label and annotation values must be strings. */
+/** Returns an error for a label or annotation value that is not a string. Checks a Secret's values in the same way. */
 function errorOfMetadata(object: JsonObject, identity: ManifestIdentity): LoadError | undefined {
   const metadata = isJsonObject(object.metadata) ? object.metadata : {};
   for (const field of ["labels", "annotations"]) {

@@ -16,7 +16,7 @@ const MAX_PROBLEMS = 100;
 
 /** The objects and problems of one file. */
 export interface LoadedText {
-  /** In the order of the file. */
+  /** In the order in which they appear in the file. */
   readonly objects: readonly ManifestObject[];
   readonly problems: readonly Problem[];
   /** The file contains kustomize configuration, which is not an API object. */
@@ -64,7 +64,7 @@ export function loadText(source: string | Uint8Array, file: string, interner: In
   return { objects, problems, isKustomization };
 }
 
-/** The objects of one document that is parsed already. */
+/** Loads the objects of a document that has already been parsed. */
 export function loadDocument(
   document: Document,
   file: string,

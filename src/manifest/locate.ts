@@ -24,8 +24,8 @@ export function lineOf(text: string | Uint8Array, line: number, path: string): n
 }
 
 /**
- * Finds line numbers in one document. A list of thousands of items may have an error in each, so the line index is cached,
- * and so is the second parse that finds field positions.
+ * Finds line numbers in one document. Caches the line index and the result of the second parse, which records field
+ * positions, because a List may have thousands of items with an error in each.
  */
 export class DocumentLines {
   readonly #document: ValueDocument;
@@ -52,7 +52,7 @@ export class DocumentLines {
     return this.at(offsetIn(positions, value, selectors) ?? this.#document.start);
   }
 
-  /** Recording positions costs time and memory, so the first parse omits them. */
+  /** Parses the document again to record field positions. The first parse omits them, to save time and memory. */
   #readAgain(): Pick<ValueDocument, "value" | "positions"> {
     const [again] = readDocuments(this.#document.text, { withParts: true });
     return again?.kind === "value" ? again : this.#document;
@@ -76,7 +76,7 @@ function offsetIn(positions: Positions, value: unknown, path: readonly Selector[
 interface Step {
   readonly key: string | number;
   readonly value: unknown;
-  /** How many selectors the step consumes: a key with dots is parsed as several fields. */
+  /** How many selectors this step consumes. More than one if the key contains dots, because the path parser splits at dots. */
   readonly length: number;
 }
 

@@ -13,17 +13,20 @@ import { stripEmptyContainers } from "./empty-containers.ts";
 import { ignoredFieldsOf, withoutIgnoredFields } from "./ignored-fields.ts";
 import { type DuplicateKeys, isBuiltIn, withoutDuplicateKeys } from "./keyed-lists.ts";
 
-/** A change made to an object that its author should be warned about. */
+/** A change that normalisation made to an object, to be reported to the manifest's author as a warning. */
 export interface Finding {
   readonly message: string;
-  /** Used to find the line. */
+  /** The affected field. Used to find the line number for the warning. */
   readonly path: FieldPath;
 }
 
 /** An object as it is applied. */
 export interface Normalised {
   readonly object: JsonObject;
-  /** Includes the fields of `keelson.dev/ignore-fields`, for creating the object. Undefined if there are none. */
+  /**
+   * Like `object`, but including the fields that `keelson.dev/ignore-fields` lists. Used to create the object. Undefined if
+   * no field is ignored.
+   */
   readonly initial: JsonObject | undefined;
   readonly findings: readonly Finding[];
   /** Why the object cannot be applied without changing its meaning. */
@@ -126,7 +129,8 @@ function without(object: JsonObject, names: readonly string[]): JsonObject {
 const fromEntries = (entries: readonly (readonly [string, unknown])[]): JsonObject => Object.fromEntries(entries);
 
 /**
- * Drops null fields at any depth; in a custom resource, only in its metadata. Null list items are left to the server.
+ * Drops null fields at any depth. In a custom resource, drops them only from `metadata`. Null list items are kept, for the
+ * API server to handle.
  */
 function withoutNulls(object: JsonObject): JsonObject {
   if (!containsNull(object)) return object;
@@ -136,7 +140,7 @@ function withoutNulls(object: JsonObject): JsonObject {
   return { ...object, metadata: cleaned(object.metadata) };
 }
 
-/** Few manifests contain a null, so checking first avoids a copy. */
+/** Whether the value contains a null at any depth. Few manifests do, so this check usually saves copying the object. */
 function containsNull(value: unknown): boolean {
   if (typeof value !== "object") return false;
   if (value === null) return true;

@@ -7,12 +7,12 @@ export function inPackage(manifest: ManifestObject, of: PackageRef): ManifestObj
   return withPackage({ ...manifest, digest: detach(digestOf([manifest.digest, of.name, of.mode])) }, of);
 }
 
-/** As {@link inPackage}, for a stored object, whose digest already covers its package. */
+/** Like {@link inPackage}, but keeps the digest. For stored objects, whose digest already includes the package. */
 export function withPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
   return { ...manifest, package: of, labels: { [MODE_LABEL]: of.mode, ...manifest.labels, [PACKAGE_LABEL]: of.name } };
 }
 
-/** An object's body as a tree, with the labels that its package adds. */
+/** Parses an object's body, and adds the labels of its package. */
 export function treeOf(manifest: ManifestObject): KubeObject {
   const object = parseJson(manifest.body) as KubeObject;
   return manifest.package === undefined
@@ -20,7 +20,7 @@ export function treeOf(manifest: ManifestObject): KubeObject {
     : { ...object, metadata: { ...object.metadata, labels: manifest.labels } };
 }
 
-/** The namespace that an object or its package names; undefined if the set's default applies. */
+/** The object's own namespace, or else its package's namespace. Undefined if the add-on set's default namespace applies. */
 export function namespaceOf(manifest: Pick<ManifestObject, "namespace" | "package">): string | undefined {
   return manifest.namespace ?? manifest.package?.namespace;
 }
@@ -30,7 +30,7 @@ export function addonOf(manifest: Pick<ManifestObject, "origin" | "package">): s
   return manifest.package?.name ?? addonOfFile(manifest.origin.file);
 }
 
-/** The add-on of a plain file. */
+/** The add-on name for a file outside any package: its top-level folder, or else the file name. */
 export function addonOfFile(file: string): string {
   const slash = file.indexOf("/");
   // An override has an absolute path, which is returned unchanged.

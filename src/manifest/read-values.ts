@@ -20,6 +20,6 @@ export function readValues(source: string | Uint8Array, file: string): TemplateD
   if (second !== undefined) return refuse(second, "a second document: values are one mapping");
   if (!isJsonObject(first.value))
     return refuse(first, describeLfsPointer(source) ?? "values are a mapping of names to values");
-  // Parsed text contains only JSON values and bigints.
+  // The cast is safe: the parser produces only JSON values and bigints.
   return first.value as TemplateData;
 }

@@ -33,11 +33,11 @@ export interface ManifestIdentity {
 export interface ManifestObject extends ManifestIdentity {
   /** `metadata.labels` of the normalised object. Higher layers interpret them. */
   readonly labels: Readonly<Record<string, string>>;
-  /** The annotations that start with `keelson.dev/`, no others. */
+  /** Only the annotations whose keys start with `keelson.dev/`. */
   readonly annotations: Readonly<Record<string, string>>;
-  /** JSON text of the normalised object; integers are exact. Read it with `parseJson` of the object folder. */
+  /** JSON text of the normalised object. Parse it with `parseJson` from `src/object`, which keeps large integers exact. */
   readonly body: string;
-  /** Like {@link body}, but including ignored fields; used to create the object. Absent if there are none. */
+  /** Like {@link body}, but including ignored fields; used to create the object. Absent if no field is ignored. */
   readonly initial?: string;
   /** Canonical digest of the normalised object. */
   readonly digest: Digest;
@@ -48,16 +48,22 @@ export interface ManifestObject extends ManifestIdentity {
    * {@link body}.
    */
   readonly package?: PackageRef;
-  /** The events of its `helm.sh/hook` annotation; absent without one. */
+  /** The events in the object's `helm.sh/hook` annotation. Absent if the object is not a hook. */
   readonly hooks?: readonly string[];
-  /** For a chart's CRD: the digest of its text in Helm's output, and the digest that the object had when it was parsed. */
+  /**
+   * Lets a later render skip parsing a chart's unchanged CRD. `text` is the digest of the CRD's text in Helm's output, and
+   * `digest` is the object's digest right after parsing.
+   */
   readonly parsedFrom?: { readonly text: string; readonly digest: Digest };
   /**
-   * Only set in plans: the fields that the chart regenerates in each render, and the object's digest without their
-   * values.
+   * Only set in plans. `fields` lists the fields for which the chart generates a new value in each render. `digest` is the
+   * object's digest without those values.
    */
   readonly generated?: { readonly fields: readonly string[]; readonly digest: Digest };
-  /** The fields that overrides have changed, in the order of merging. Absent without overrides, and in stored revisions. */
+  /**
+   * The fields that overrides have changed, in merge order. Absent if no override applies, and always absent in stored
+   * revisions.
+   */
   readonly overridden?: readonly OverriddenField[];
 }
 
@@ -80,13 +86,13 @@ export interface PackageRef {
 
 /** One manifest file of a directory, as it was last read. */
 export interface SourceFile {
-  /** The digest of its bytes. */
+  /** The digest of the file's bytes. */
   readonly digest: string;
   readonly objects: readonly ManifestObject[];
   readonly problems: readonly Problem[];
-  /** Its absolute path with links resolved; absent if it could not be read. */
+  /** The file's absolute path with symlinks resolved. Absent if the file could not be read. */
   readonly realPath?: string;
-  /** Its content; kept only for overrides, and for files that have a descriptor's name. */
+  /** The file's content. Kept only for overrides, and for files that are named like a package descriptor. */
   readonly bytes?: Uint8Array;
 }
 
@@ -100,7 +106,10 @@ export interface Problem {
   readonly file: string;
   /** 1-based line of the error; undefined if it affects the whole file. */
   readonly line: number | undefined;
-  /** Whether the content may declare unknown objects: it is unreadable, unparsable, or has no identity. */
+  /**
+   * Whether the content may declare objects that we cannot identify, because it is unreadable, does not parse, or has no
+   * identity.
+   */
   readonly holds: boolean;
   /** Digest of the unusable bytes or document text; the system error code if nothing could be read. */
   readonly digest: string;
@@ -108,9 +117,12 @@ export interface Problem {
   readonly key: string;
   /** Set if the document identifies an object that cannot be applied. That object still counts as declared. */
   readonly identity: ManifestIdentity | undefined;
-  /** The name that could be read from the document; undefined if it could be any object. */
+  /**
+   * The object name that could be read from the document. Undefined if none could be read, so the document may declare any
+   * object.
+   */
   readonly named: DocumentName | undefined;
-  /** For an override that cannot be merged: the add-on of its target. */
+  /** Set if an override cannot be merged: the name of the add-on whose object the override targets. */
   readonly addon?: string;
 }
 
@@ -131,29 +143,32 @@ export interface FileWarning {
 /** A directory entry that an ignore rule excludes. */
 export interface IgnoredFile {
   readonly file: string;
-  /** Why, as a phrase: `an editor's swap file`. */
+  /** Why the entry is ignored, as a phrase: `an editor's swap file`. */
   readonly reason: string;
 }
 
 /** A change of a manifest's content. */
 export interface ContentChange {
   readonly file: string;
-  /** Monotonic milliseconds. */
+  /** The time of the change, in milliseconds on the monotonic clock. */
   readonly at: number;
 }
 
-/** Whether the root could be read. `missing`: absent, not a directory, or unreadable; `error` is the system code. */
+/**
+ * Whether the root directory could be read. `missing` means that it is absent, not a directory, or unreadable; `error` is
+ * then the system error code.
+ */
 export type SnapshotState =
   | { readonly kind: "read" }
   | { readonly kind: "missing"; readonly error: string; readonly message: string };
 
 /** The OCI artifact that files came from. */
 export interface Artifact {
-  /** The digest of its OCI manifest: `sha256:HEX`. */
+  /** The digest of the artifact's OCI manifest: `sha256:HEX`. */
   readonly digest: string;
-  /** Its annotation `org.opencontainers.image.revision`, usually a Git commit. */
+  /** The artifact's `org.opencontainers.image.revision` annotation, usually a Git commit. */
   readonly revision?: string | undefined;
-  /** Its annotation `org.opencontainers.image.source`, usually a Git repository. */
+  /** The artifact's `org.opencontainers.image.source` annotation, usually a Git repository. */
   readonly source?: string | undefined;
 }
 
@@ -169,13 +184,15 @@ export interface SourceFailure {
 export interface Environments {
   /** The folders in `_environments`, sorted; undefined if the source has no such folder. */
   readonly available: readonly string[] | undefined;
-  /** In the order of merging. Each has the form of an overrides directory, with the root `_environments/NAME`. */
+  /**
+   * The selected environments, in merge order. Each is read like an overrides directory whose root is `_environments/NAME`.
+   */
   readonly selected: readonly { readonly name: string; readonly directory: ManifestSnapshot }[];
 }
 
 /** An immutable snapshot of a source's content. */
 export interface ManifestSnapshot {
-  /** The directory, as given. */
+  /** The directory's path, as the caller specified it. */
   readonly root: string;
   readonly state: SnapshotState;
   /** Increases by one with every snapshot of a source. */
@@ -186,7 +203,7 @@ export interface ManifestSnapshot {
   readonly problems: readonly Problem[];
   readonly warnings: readonly FileWarning[];
   readonly ignored: readonly IgnoredFile[];
-  /** How many manifest files were read or tried. */
+  /** The number of manifest files, including those that could not be read. */
   readonly files: number;
   /**
    * Files that disappeared, shrank or lost an object, each with the monotonic time in milliseconds of its last change.
@@ -197,24 +214,28 @@ export interface ManifestSnapshot {
   readonly reduced: ReadonlyMap<string, number>;
   /** Files that exist but are empty or contain only comments. Removed files are not listed. */
   readonly blank: ReadonlySet<string>;
-  /** Folders that are mount points, relative to the root, which is "". */
+  /** The folders that are mount points, as paths relative to the root. The root itself is "". */
   readonly mounts: ReadonlySet<string>;
   /**
-   * The last time a manifest was added, removed or changed; for a file that is being written, its last write. Timestamp
-   * changes and other files are ignored. Undefined before the first read.
+   * The most recent addition, removal or content change of a manifest. For a file that is still being written, the time is
+   * that of the last write. Ignores files that are not manifests, and changes to timestamps only. Undefined before the
+   * first read.
    */
   readonly lastChange: ContentChange | undefined;
   /** Files that are being written. The snapshot has the objects of their last stable content. */
   readonly unsettled: ReadonlySet<string>;
-  /** Monotonic time in milliseconds at which the oldest change that is new in this snapshot was detected. */
+  /**
+   * The time at which the earliest change since the previous snapshot was detected, in milliseconds on the monotonic clock.
+   */
   readonly oldestChange: number | undefined;
   /**
    * The manifest files in sub-folders, by path, from which packages are built. Absent if the source is not a directory.
    */
   readonly nested?: ReadonlyMap<string, SourceFile>;
   /**
-   * The snapshot of the first overrides directory, if any. It has no objects: all of its files are in `nested`, with their
-   * bytes. Its own `overrides` field is the next overrides directory, which takes precedence.
+   * The snapshot of the first overrides directory, if any. That snapshot has no objects: all of its files are in `nested`,
+   * with their bytes. Further overrides directories are chained through its `overrides` field, and later ones take
+   * precedence.
    */
   readonly overrides?: ManifestSnapshot;
   /**
@@ -223,8 +244,8 @@ export interface ManifestSnapshot {
    */
   readonly contentDigest?: string;
   /**
-   * Present if the directory is a volume: the ConfigMaps that it was built from, according to its marker keys, as
-   * `NAMESPACE/NAME`.
+   * The ConfigMaps from which the directory was built, as `NAMESPACE/NAME`, according to the marker keys in the volume.
+   * Present only if the directory is a volume.
    */
   readonly configMaps?: readonly string[];
   /** Present if the source has the folder `_environments`, or if an environment is selected. */

@@ -28,7 +28,8 @@ function fieldPatch(name: string, { from, to }: Pair<unknown>, strategy: Strateg
   if (equalJson(from, to)) return [];
   if (isJsonObject(from) && isJsonObject(to) && strategy.kind === "default")
     return [[name, mappingPatch({ from, to }, strategy.type)]];
-  // Delete the items one by one, even if none remains, so that the patch keeps any item that an upgrade adds.
+  // If the whole list was removed, treat it as empty. The patch then deletes each item separately, and so keeps any item
+  // that a later upgrade adds.
   const items = to ?? [];
   if (Array.isArray(from) && Array.isArray(items)) {
     if (strategy.kind === "keyed") return keyedPatch(name, { from, to: items }, strategy);
@@ -63,8 +64,8 @@ function setPatch(name: string, { from, to }: Pair<readonly unknown[]>): Entries
 }
 
 /**
- * The `$setElementOrder` directive, if the merged list would be in the wrong order without it. The arguments list the keys
- * of the items.
+ * Returns the `$setElementOrder` directive, if the merged list would be in the wrong order without it. `from`, `to` and
+ * `named` contain the keys of the items, not the items.
  */
 function orderEntry(name: string, { from, to }: Pair<readonly unknown[]>, named: readonly unknown[]): Entries {
   const remaining = new Set(to.map(canonicalJson));

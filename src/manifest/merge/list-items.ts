@@ -9,8 +9,8 @@ interface PatchItem {
 }
 
 /**
- * The items that match every key that the patch's item has. `kubectl patch` compares only the first key, and so
- * confuses 53/UDP with 53/TCP.
+ * The list items that match the patch item in all the key fields that the patch item sets. `kubectl patch` compares only
+ * the first key field, and so confuses 53/UDP with 53/TCP.
  */
 export function matchingItems(items: readonly unknown[], { item, at }: PatchItem, list: KeyedList): readonly unknown[] {
   const mergeKey = list.keys[0]?.name ?? "";
@@ -33,8 +33,9 @@ export function matchingItem(items: readonly unknown[], wanted: PatchItem, list:
 }
 
 /**
- * Orders a merged list as the API server does. The items that the patch lists (`named`) keep the patch's order. Any other
- * item comes before a named item only if it did so in `original`, so new items come as early as possible.
+ * Orders a merged list as the API server does. The items that appear in the patch (`named`) keep the patch's order. Any
+ * other item precedes a patch item only if it also preceded that item in `original`. As a result, new items are placed as
+ * early as possible.
  */
 export function inPatchOrder(
   merged: readonly unknown[],

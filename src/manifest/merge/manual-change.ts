@@ -24,7 +24,7 @@ const INTERACTIVE = /^(?:kubectl(?!-create$|-rollout$)|k9s$|oc$)/;
 export interface Editors {
   /** The field manager that applied the manifest. */
   readonly manager: string;
-  /** Field managers whose added fields count as manual changes, like those of kubectl. */
+  /** Additional field managers to treat like kubectl: the fields that they add count as manual changes. */
   readonly editors: readonly string[];
 }
 
@@ -36,7 +36,10 @@ interface Field {
   readonly manual: FieldSet | undefined;
   /** The fields of all managers, which show whether a value is atomic and how a list is keyed. */
   readonly shape: FieldSet | undefined;
-  /** The object was created instead of applied, so we do not own the zero values that the API server dropped. */
+  /**
+   * True if we have no Apply entry, because we created the object instead of applying it. We then do not own the zero
+   * values that the API server dropped.
+   */
   readonly isCreated: boolean;
 }
 
@@ -65,7 +68,7 @@ function fieldsOf(live: KubeObject, managedFields: readonly ManagedFieldsEntry[]
   return shapeOf({ ...live, metadata: { managedFields } });
 }
 
-/** The value that the manifest would have with the manual change. Undefined if it would lack the field. */
+/** The field's value in a manifest that includes the manual change. Undefined if that manifest would omit the field. */
 function editedValue(field: Field): unknown {
   const { declared, live, ours, manual, shape } = field;
   if (equalJson(declared, live) || (declared === undefined && manual === undefined)) return declared;
@@ -73,7 +76,8 @@ function editedValue(field: Field): unknown {
   const isAtomic = shape !== undefined && isLeaf(shape);
   if (isJsonObject(live) && !isAtomic) return editedMapping(field);
   if (Array.isArray(live) && shape !== undefined && !isAtomic) return editedList(field, live, shape);
-  // A manual change transfers the field to another manager. If we still own it, the API server or a webhook rewrote our value.
+  // Use the live value only if we no longer own the field, because a manual change transfers ownership. If we still own the
+  // field, the API server or a webhook rewrote our value.
   return ours === undefined ? live : declared;
 }
 
@@ -121,8 +125,8 @@ function editedList(field: Field, items: readonly unknown[], shape: FieldSet): r
     const step = stepsById.get(idOf(live)) ?? "";
     const edited = editedValue(below(field, { declared, live }, (fields) => subtree(fields, step)));
     if (!isJsonObject(edited)) return [];
-    // Add the key fields to an item that the manifest lacks. If a controller added the item, the controller owns them, so
-    // `edited` omits them.
+    // If the manifest lacks this item, copy its key fields from the live item. `edited` omits the key fields if a
+    // controller added the item, because the controller then owns them.
     const key = declared === undefined ? keys.map((name) => [name, fieldOf(live, name)]) : [];
     return [{ ...Object.fromEntries(key), ...edited }];
   });

@@ -31,7 +31,10 @@ export interface PatchedField {
   readonly value: unknown;
 }
 
-/** The position of the merge. `fields` collects the changes, except below a field that is replaced. */
+/**
+ * The current position in the merge. `fields` collects the changed fields; it is undefined inside a value that is replaced
+ * as a whole.
+ */
 interface Place extends Omit<PatchedField, "value"> {
   readonly strategy: Strategy;
   readonly isBuiltIn: boolean;
@@ -97,7 +100,7 @@ function mergeObject(target: JsonObject, patch: JsonObject, place: Place): JsonO
 
 /**
  * Removes from `data` the keys that the patch sets to null in `stringData`. Loading a Secret moves `stringData` into
- * `data`, so the patch would otherwise miss them.
+ * `data`, so the patch alone would not remove those keys.
  */
 function withoutRemovedData(secret: JsonObject, patch: JsonObject): JsonObject {
   if (!isJsonObject(secret.data)) return secret;
@@ -137,7 +140,7 @@ function describeType(value: unknown): string {
 }
 
 function mergeMapping(present: JsonObject, patch: JsonObject, place: Place): JsonObject {
-  // A Map, because `__proto__` is a valid key.
+  // Use a Map instead of an object, because `__proto__` is a valid key.
   const merged = new Map(Object.entries(present));
   const directives: string[] = [];
   for (const [name, value] of Object.entries(patch)) {
@@ -203,7 +206,7 @@ function mergeList(present: readonly unknown[], patch: readonly unknown[], place
   return ordered([...new Set([...present, ...patch])], { named: patch, original: present }, place);
 }
 
-/** The item `- $patch: replace`, which replaces the list by the other items. */
+/** Whether this is the item `- $patch: replace`, which means that the patch's other items replace the whole list. */
 function isReplaceMarker(item: unknown): boolean {
   return isJsonObject(item) && item[PATCH] === "replace" && Object.keys(item).length === 1;
 }
@@ -214,7 +217,8 @@ function replacementList(patch: readonly unknown[], place: Place): readonly unkn
     const below = itemPlace(place, index, index);
     if (fieldOf(item, PATCH) !== undefined)
       throw patchError(below.at, `the whole list is replaced, so an item cannot have ${PATCH}: list the items to keep`);
-    // In a custom resource's list, null is a value.
+    // Remove nulls and directives from the item only for built-in kinds. In a custom resource's list, null is an ordinary
+    // value.
     return [place.isBuiltIn && isJsonObject(item) ? mergeMapping({}, item, below) : item];
   });
 }

@@ -18,7 +18,7 @@ export type Strategy =
   /** Mappings merge, and everything else is replaced. */
   | { readonly kind: "default"; readonly type: string }
   | { readonly kind: "replace" }
-  /** A list of scalars, to which the patch adds. */
+  /** A list of scalars. The patch's values are added to the existing values. */
   | { readonly kind: "set" }
   | KeyedList;
 
@@ -30,8 +30,8 @@ export interface KeyedList {
 }
 
 /**
- * The `patchStrategy` of a field. It follows from the list keys of server-side apply, except for the fields named here;
- * a test compares the result with the API server's schema.
+ * The `patchStrategy` of a field. It is derived from the list keys that server-side apply uses, except for the special
+ * cases below. A test compares the result with the API server's schema.
  */
 export function strategyOf(type: string, field: string): Strategy {
   switch (`${type}.${field}`) {
@@ -56,7 +56,7 @@ function parseKey(text: string): ListKey {
   return { name, fallback };
 }
 
-/** The key of a list item, with defaults, as managedFields have it. */
+/** The key fields of a list item, with defaults filled in, as they appear in managedFields. */
 export function keyOfItem(item: unknown, { keys }: KeyedList): JsonObject {
   const entries = keys.map(({ name, fallback }) => [name, fieldOf(item, name) ?? fallback] as const);
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined));

@@ -4,7 +4,10 @@ import { expect, test } from "vitest";
 import { readBlockStyle } from "./block-reader.ts";
 import { type Composed, composeDocument } from "./compose.ts";
 
-/** The general parser is the oracle here; test/integration/manifest-dialect.test.ts compares both with kubectl. */
+/**
+ * Checks that the fast path, if it accepts the text, gives the same result as the general parser. Returns whether it
+ * accepted the text. test/integration/manifest-dialect.test.ts compares both parsers with kubectl.
+ */
 function isReadAlike(text: string): boolean {
   const read = readBlockStyle(text);
   const facts = ({ value, start, positions }: Composed) => [value, start, [...positions.items]];

@@ -14,8 +14,8 @@ const EMPTY_COLLECTION = /\{\}|\[\]/y;
 const LINE_END = / *\n| +#/y;
 
 /**
- * Documents near the token or depth limit are left to the general parser, which enforces both. A key with its value is at
- * most six tokens.
+ * Documents near the token limit or the depth limit are left to the general parser, which enforces those limits. The
+ * divisor 8 is safe because a key with its value takes at most six tokens.
  */
 const MAX_VALUES = MAX_TOKENS / 8;
 const MAX_COLUMN = MAX_DEPTH / 4;
@@ -34,10 +34,10 @@ export function readBlockStyle(text: string): Composed | undefined {
   }
 }
 
-/** Created once, because each error captures a stack trace. */
+/** Thrown for syntax that the fast path does not handle. Created only once, because each new error captures a stack trace. */
 const UNSUPPORTED = new YamlError("not plain block style", 0);
 
-/** After each value, the cursor is on the first token of a later line. */
+/** The fast path's parser. Invariant: after a value has been read, the cursor is on the first token of a later line. */
 class BlockReader {
   readonly #cursor: Cursor;
   readonly #positions: Positions = newPositions(false);

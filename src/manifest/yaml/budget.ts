@@ -6,10 +6,10 @@ const MAX_EXPANDED = 20 * 1024 * 1024;
 
 /** The cost of expanding one alias to a node. */
 export interface Cost {
-  /** The number of nodes that it contains, with aliases expanded. */
+  /** The number of nodes that the aliased node contains, with nested aliases expanded. */
   readonly nodes: number;
   readonly characters: number;
-  /** Levels of nesting below it. */
+  /** The number of nesting levels below the aliased node. */
   readonly height: number;
 }
 
@@ -29,7 +29,7 @@ export class Budget {
   #aliasedNodes = 0;
   #characters = 0;
   #depth = 0;
-  /** Greatest depth since the innermost mark. */
+  /** The greatest nesting depth reached since the innermost {@link Mark} was taken. */
   #deepest = 0;
 
   count(): void {
@@ -84,7 +84,10 @@ export class Budget {
   }
 }
 
-/** How much of a document may come from aliases: Go's guard against exponential documents. */
+/**
+ * The maximum fraction of a document's nodes that may come from aliases. Go's library uses the same limit to prevent
+ * exponential alias expansion.
+ */
 function allowedShare(nodes: number): number {
   const [low, high] = [400_000, 4_000_000];
   if (nodes <= low) return 0.99;

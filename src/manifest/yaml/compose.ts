@@ -10,7 +10,7 @@ import { YamlError } from "./yaml-fault.ts";
 /** One document's value; undefined if the document is empty or has only comments. */
 export interface Composed {
   readonly value: unknown;
-  /** The offset of its first token. */
+  /** The offset of the document's first token. */
   readonly start: number;
   readonly positions: Positions;
 }
@@ -43,7 +43,7 @@ interface Anchor {
   readonly cost: Cost;
 }
 
-/** An anchor is `open` from its `&` until its node is complete. No alias may refer to it during that time. */
+/** An anchor is `open` from its `&` until its node is complete. An alias must not refer to an open anchor. */
 type AnchorState = Anchor | "open";
 
 class Composer {
@@ -53,7 +53,7 @@ class Composer {
   readonly #anchors: Map<string, AnchorState> = new Map();
   readonly #budget: Budget = new Budget();
   #at = 0;
-  /** The kind of the last composed node, for keys and merges. */
+  /** The kind of the most recently composed node. Used to reject a list or mapping as a key. */
   #kind: NodeKind = "scalar";
   #isFloat = false;
 
@@ -88,7 +88,7 @@ class Composer {
     return new YamlError(message, this.#tokens.offset(index));
   }
 
-  /** Composes one node. `mayBeIndentless`: a list at the indentation of its key is allowed. */
+  /** Composes one node. If `mayBeIndentless` is true, the node may be a list with the same indentation as its key. */
   #node(isBlock: boolean, mayBeIndentless: boolean, areItems = false): unknown {
     if (this.#peek() === TOKEN.alias) return this.#alias();
     const start = this.#at;
@@ -123,7 +123,7 @@ class Composer {
     this.#budget.count();
     const value = compose();
     const cost = this.#budget.costSince(mark);
-    // If the node contains an anchor with the same name, that later one wins.
+    // Store the anchor, unless a nested node has redefined the same name. The later definition wins.
     if (this.#anchors.get(name) === "open") {
       this.#anchors.set(name, { kind: this.#kind, value, isFloat: this.#isFloat, cost });
     }
@@ -249,7 +249,7 @@ class Composer {
     return value;
   }
 
-  /** `[a: 1]`: a mapping of one pair. */
+  /** Composes a pair inside a flow sequence, as in `[a: 1]`, to a mapping with one key. */
   #singlePair(): JsonObject {
     this.#at += 1;
     this.#budget.count();
@@ -363,7 +363,10 @@ class Composer {
     throw this.#fault("a number cannot be represented in JSON: quote it", index);
   }
 
-  /** Applies a `<<` merge. As in kubectl, it overrides the keys before it. If it lists several mappings, the first wins. */
+  /**
+   * Applies a `<<` merge. As in kubectl, merged keys override the keys written before the `<<`. If the merge lists several
+   * mappings, the first mapping wins.
+   */
   #merge(mapping: MappingBuilder, { value, index, isAlias }: Pair): void {
     const sources = Array.isArray(value) && isAlias !== true ? value.toReversed() : [value];
     for (const source of sources) {
@@ -382,7 +385,7 @@ interface Pair {
   /** undefined for `<<`. */
   readonly key: string | undefined;
   readonly value: unknown;
-  /** The key's token. */
+  /** The index of the key's token. */
   readonly index: number;
   readonly isAlias?: boolean;
 }

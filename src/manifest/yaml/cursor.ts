@@ -69,7 +69,7 @@ export class Cursor {
     return this.pos - this.lineStart;
   }
 
-  /** The code unit at the cursor, or `ahead` of it; 0 at the end. */
+  /** The UTF-16 code unit `ahead` positions after the cursor; 0 at the end of the text. */
   code(ahead = 0): number {
     return this.text.charCodeAt(this.pos + ahead);
   }
@@ -78,7 +78,10 @@ export class Cursor {
     return this.pos >= this.length;
   }
 
-  /** Consumes one line break and returns its text in a scalar: LF, except that LS and PS are preserved. */
+  /**
+   * Consumes one line break, and returns the character that represents it in a scalar: LF, except that LS and PS are
+   * preserved.
+   */
   takeBreak(): string {
     const code = this.code();
     this.pos += 1;
@@ -103,9 +106,9 @@ export class Cursor {
   }
 
   /**
-   * The end of a sticky pattern's match at the cursor; the cursor's position if it does not match. This is faster than a
-   * loop: V8 compiles a regular expression immediately, but interprets a loop for most of a short CLI run. That matters
-   * because half of a large CRD is indentation.
+   * Matches a sticky pattern at the cursor, and returns the end of the match, or the cursor's position if there is no
+   * match. This is faster than a loop: V8 compiles a regular expression immediately, but interprets a loop for most of a
+   * short CLI run. The speed matters because half of a large CRD is indentation.
    */
   endOf(pattern: RegExp): number {
     pattern.lastIndex = this.pos;

@@ -4,13 +4,13 @@ import type { InvalidDocument } from "./document.ts";
 export interface TextPart {
   readonly kind: "text";
   readonly text: string;
-  /** 1-based line of the file on which it starts. */
+  /** The 1-based line of the file on which this part starts. */
   readonly firstLine: number;
 }
 
 /**
- * Decodes UTF-8, or UTF-16 with a byte order mark, to text with LF line ends. Invalid bytes break only their own
- * document, so the parts before and after it are returned separately.
+ * Decodes UTF-8, or UTF-16 with a byte order mark, to text with LF line ends. If a UTF-8 file contains invalid bytes, each
+ * document is returned as a separate part, so that only the affected document fails.
  */
 export function decodeText(source: string | Uint8Array): readonly (TextPart | InvalidDocument)[] {
   if (typeof source === "string") return [{ kind: "text", text: withLineFeeds(source), firstLine: 1 }];

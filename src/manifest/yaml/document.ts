@@ -9,7 +9,7 @@ export interface ValueDocument {
   readonly text: string;
   /** 1-based line of the file on which {@link text} starts. */
   readonly firstLine: number;
-  /** Offset of its first token. */
+  /** The offset of the document's first token. */
   readonly start: number;
   readonly positions: Positions;
 }
@@ -32,7 +32,7 @@ export function lineAt(document: Pick<Document, "text" | "firstLine">, offset: n
   return document.firstLine + countLines(document.text, 0, offset);
 }
 
-/** Counts the line breaks between two offsets: LF, and the CR of very old files. */
+/** Counts the line breaks between two offsets. Counts both LF and CR, which very old files use as a line break. */
 export function countLines(text: string, from: number, to: number): number {
   const part = text.slice(from, to);
   return countOf(part, "\n") + countOf(part, "\r");

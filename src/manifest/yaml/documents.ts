@@ -20,9 +20,9 @@ export interface ReadOptions {
 }
 
 /**
- * Splits and parses a file like kubectl: first a stream of JSON values if it starts with `{`, then YAML documents
- * separated by `---` lines. Skips empty and `null` documents. A broken document yields one {@link InvalidDocument} and
- * does not affect the others. Documents are yielded one at a time to limit memory use.
+ * Splits and parses a file like kubectl. If the file starts with `{`, it is first read as a stream of JSON values. The rest
+ * is read as YAML documents separated by `---` lines. Skips empty and `null` documents. A broken document yields one {@link
+ * InvalidDocument} and does not affect the others. Documents are yielded one at a time to limit memory use.
  */
 export function* readDocuments(source: string | Uint8Array, options: ReadOptions = {}): Generator<Document, void> {
   for (const part of decodeText(source)) {
@@ -41,7 +41,7 @@ function* readText(text: string, firstLine: number, options: ReadOptions): Gener
   }
 }
 
-/** Returns the offset at which YAML begins. */
+/** Yields the JSON values at the start of the text. Returns the offset at which the YAML part begins. */
 function* readJsonStream(text: string, firstLine: number, options: ReadOptions): Generator<Document, number> {
   let end = 0;
   let line = firstLine;
@@ -62,7 +62,7 @@ function* readJsonStream(text: string, firstLine: number, options: ReadOptions):
     }
   }
   if (end === 0 && text[skipJsonSpace(text, 0)] !== "{") return end;
-  // kubectl drops white space up to the first line feed when it changes from JSON to YAML.
+  // Skip white space up to and including the first line feed, as kubectl does when it switches from JSON to YAML.
   return end + (/^[^\S\n]*\n?/.exec(text.slice(end, end + 1024))?.[0].length ?? 0);
 }
 
@@ -76,7 +76,7 @@ function jsonDocument(read: ReturnType<typeof readJson>, place: Place, base: num
   return { ...place, kind: "value", value: read.value, positions: shift(read.positions, base) };
 }
 
-/** Positions as offsets in the document instead of the file. */
+/** Converts positions from offsets in the file to offsets in the document that starts at `base`. */
 function shift(positions: Positions, base: number): Positions {
   if (base === 0) return positions;
   const shifted = newPositions(positions.parts !== undefined);
@@ -89,7 +89,7 @@ function shift(positions: Positions, base: number): Positions {
 
 interface Chunk {
   readonly text: string;
-  /** 1 if a separator line follows, which belongs to no document. */
+  /** 1 if a `---` line follows the chunk, otherwise 0. That line belongs to no document. */
   readonly separatorLines: number;
   /** The text starts with a separator that has content on its line, which kubectl rejects. */
   readonly hasBadSeparator: boolean;
@@ -118,7 +118,8 @@ function nextSeparator(text: string, from: number): number {
 
 function readChunk(chunk: Chunk & { readonly firstLine: number }, options: ReadOptions): Document | undefined {
   const { firstLine } = chunk;
-  // kubectl's reader ends every line with LF, including the last. After a trailing CR, that forms one CRLF.
+  // End the last line with LF, as kubectl's reader does. Drop a trailing CR first, because CR and the added LF form a
+  // single line break.
   const text = chunk.text.endsWith("\n") ? chunk.text : `${chunk.text.replace(/\r$/, "")}\n`;
   if (chunk.text === "") return undefined;
   try {
@@ -148,7 +149,7 @@ function invalidDocument(fault: YamlError, text: string, firstLine: number): Inv
   if (mark === undefined) {
     return { kind: "fault", code: fault.code, message: fault.message, text, firstLine, start: fault.offset };
   }
-  // Do not quote the text of a Secret, where a password can look like a placeholder.
+  // Show only the placeholder's form, not its text: in a Secret, a password can look like a placeholder.
   const form = mark.text.startsWith("{{") ? "{{ … }}" : "__NAME__";
   const message = `looks like an unrendered template: ${form} is left in it (${fault.message})`;
   return { kind: "fault", code: "UnrenderedTemplate", message, text, firstLine, start: mark.index };

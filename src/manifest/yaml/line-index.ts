@@ -1,4 +1,7 @@
-/** An index of a text's line breaks. Counting them again for each of many lookups would be quadratic. */
+/**
+ * The offsets of a text's line breaks, for fast line lookups. Counting the breaks again for each lookup would take
+ * quadratic time.
+ */
 export class LineIndex {
   readonly #breaks: readonly number[];
 

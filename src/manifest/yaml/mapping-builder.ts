@@ -1,9 +1,9 @@
 import type { JsonObject } from "../../object/index.ts";
 
-/** Builds a mapping, and distinguishes explicit keys from merged ones. */
+/** Builds a mapping, and distinguishes explicitly written keys from keys that a `<<` merge added. */
 export class MappingBuilder {
   readonly value: Record<string, unknown> = {};
-  /** The explicit keys. Only tracked after a merge has added others. */
+  /** The explicitly written keys. Undefined until the first `<<` merge, because before that all keys are explicit. */
   #written: Set<string> | undefined;
 
   /** Adds or replaces a pair. Returns false for a duplicate of an explicit key; overriding a merged key is allowed. */
@@ -20,7 +20,7 @@ export class MappingBuilder {
   }
 
   #assign(key: string, value: unknown): void {
-    // Assigning `__proto__` would set the prototype; here it is a key like any other.
+    // Define `__proto__` as an ordinary key. A plain assignment would set the prototype.
     if (key === "__proto__") {
       Object.defineProperty(this.value, key, { value, enumerable: true, configurable: true, writable: true });
     } else this.value[key] = value;

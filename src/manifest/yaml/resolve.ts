@@ -12,7 +12,7 @@ const WORDS: ReadonlyMap<string, boolean | null | number> = new Map<string, bool
   ...["-.inf", "-.Inf", "-.INF"].map((word) => [word, Number.NEGATIVE_INFINITY] as const),
 ]);
 
-/** First characters of scalars that may not be strings. */
+/** A plain scalar that starts with one of these characters may be a boolean, null or a number instead of a string. */
 const FIRST_OF_WORD = "yYnNtTfFoO~";
 const FIRST_OF_NUMBER = "+-0123456789";
 
@@ -25,14 +25,17 @@ export interface Resolved {
 
 const INTEGER = /^[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+|0[0-7]*|[1-9][0-9]*)$/;
 const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
-/** Go uses a different parser for numbers with a leading dot, which allows `_` only between digits. */
+/** Matches a float with a leading dot. Go uses a separate parser for these numbers, which allows `_` only between digits. */
 const DOT_FLOAT = /^\.[0-9](?:_?[0-9])*(?:[eE][-+]?[0-9](?:_?[0-9])*)?$/;
 /** A quirk of Go's library: it accepts a sign after the `0b` prefix. */
 const SIGN_BEHIND_PREFIX = /^0b[-+][01]+$/;
 
-/** What a plain scalar without a tag means: YAML 1.1 as Go's library reads it, without its base-60 numbers and dates. */
+/**
+ * Resolves a plain scalar without a tag to its value. Follows YAML 1.1 as Go's library implements it, so base-60 numbers
+ * and dates stay strings.
+ */
 export function resolvePlain(text: string): Resolved {
-  // Hot path: no special value that starts with a letter is longer than `false`.
+  // Fast path: text that starts with a letter and is longer than `false` is always a string.
   if (text.length > 5 && text.charCodeAt(0) > 0x40) return { value: text, isFloat: false };
   const first = text.charAt(0);
   if (FIRST_OF_NUMBER.includes(first) && first !== "") return resolveNumber(text) ?? { value: text, isFloat: false };
@@ -114,7 +117,10 @@ function resolveBinary(text: string): Resolved | undefined {
   return { value: decodeLossy(Buffer.from(digits, "base64")), isFloat: false };
 }
 
-/** Decodes like Go's JSON encoder: one replacement character per invalid UTF-8 byte, while Node merges some. */
+/**
+ * Decodes UTF-8 like Go's JSON encoder, with one replacement character for each invalid byte. Node's decoder may use a
+ * single replacement character for several bytes.
+ */
 function decodeLossy(bytes: Buffer): string {
   const text = bytes.toString("utf8");
   if (!text.includes("\ufffd")) return text;

@@ -6,8 +6,8 @@ const ANCHOR_ENDS = "?:,]}%@`";
 const TAG_CHARACTERS = ";/?:@&=+$,.!~*'()[]";
 
 /**
- * The prefix of `!!`. A document cannot declare other prefixes, because `%TAG` must be followed by `---`, where kubectl
- * ends the document.
+ * The prefix that the tag handle `!!` stands for. A document cannot declare other prefixes: a `%TAG` directive must be
+ * followed by `---`, and kubectl ends the document at that line.
  */
 const STANDARD_PREFIX = "tag:yaml.org,2002:";
 

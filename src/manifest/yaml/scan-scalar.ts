@@ -15,7 +15,10 @@ import {
 /** Characters that end a plain scalar inside `[]` or `{}`. For kubectl, `?` ends it even if no blank follows. */
 const FLOW_ENDS = ",?[]{}";
 
-/** Printable ASCII without `#` and `:`, up to the end of a word: nothing in it ends a plain scalar in a block. */
+/**
+ * Matches printable ASCII other than `#` and `:`, up to the end of a word. Outside `[]` and `{}`, none of these characters
+ * can end a plain scalar.
+ */
 const PLAIN_WORDS = /[ !"$-9;-~]*[!"$-9;-~]/y;
 
 /** The context of a plain scalar. */
@@ -31,7 +34,7 @@ export interface PlainScalar {
   readonly endsAfterBreak: boolean;
 }
 
-/** Reads a plain (unquoted) scalar, over as many lines as it takes. */
+/** Reads a plain (unquoted) scalar, which may span several lines. */
 export function scanPlain(cursor: Cursor, context: PlainContext): PlainScalar {
   let value = "";
   let gap = "";
@@ -59,7 +62,7 @@ function scanPlainLine(cursor: Cursor, isFlow: boolean): number {
     if (isSeparator(code)) {
       const next = blanksEnd(text, pos);
       pos = next;
-      // A `#` starts a comment only after a blank, as it does here.
+      // Stop at the end of the line or at a comment. A `#` here follows a blank, so it starts a comment.
       if (isBreakOrEnd(text.charCodeAt(next)) || text.charCodeAt(next) === HASH) break;
       continue;
     }
@@ -92,7 +95,10 @@ function takeFoldedBreaks(cursor: Cursor, indent: number): string {
   }
 }
 
-/** A single line feed becomes a space; of several, the first is dropped. LS and PS are preserved. */
+/**
+ * Folds line breaks: a single line feed becomes a space, and a run of line feeds loses its first one. LS and PS are
+ * preserved.
+ */
 function fold(first: string, more: string): string {
   if (first !== "\n") return first + more;
   return more === "" ? " " : more;
@@ -118,7 +124,10 @@ export function scanQuoted(cursor: Cursor): string {
   return value;
 }
 
-/** Fast path for a single line without escapes. Otherwise consumes nothing and returns undefined. */
+/**
+ * Fast path for a quoted scalar on a single line without escapes. For any other scalar, consumes nothing and returns
+ * undefined.
+ */
 function takeSimpleQuoted(cursor: Cursor, quote: number): string | undefined {
   const { text } = cursor;
   let pos = cursor.pos;
@@ -275,7 +284,10 @@ interface BlockHeader {
   readonly increment: number;
 }
 
-/** Reads `|`'s chomping and indentation indicators, in either order, a comment, and the line break. */
+/**
+ * Reads the rest of a block scalar's header line: the chomping and indentation indicators in either order, a comment, and
+ * the line break.
+ */
 function scanBlockHeader(cursor: Cursor): BlockHeader {
   let chomping = "";
   let increment = 0;

@@ -17,7 +17,7 @@ import { scanBlock, scanPlain, scanQuoted } from "./scan-scalar.ts";
 import { TOKEN, type TokenKind, TokenList } from "./tokens.ts";
 import { YamlError } from "./yaml-fault.ts";
 
-/** The maximum nesting depth. Go's library allows 10,000, but real manifests stay far below either. */
+/** The maximum nesting depth. Go's library allows 10,000 levels, but real manifests stay far below 1,000. */
 export const MAX_DEPTH = 1000;
 
 export const CONTENT_BEHIND = 'content after the end of the document: separate it by "---"';
@@ -32,12 +32,15 @@ const WORD_KEY = /[A-Za-z][\w./-]{0,255}(?=:[ \n])/y;
 /** Characters that cannot start a plain scalar. `-`, `?` and `:` can, unless a blank follows. */
 const INDICATORS = ",[]{}#&*!|>'\"%@`";
 
-/** A node that becomes a key if a `:` follows. There is one for each open flow collection, and one for the block. */
+/**
+ * A node that becomes a key if a `:` follows. The scanner tracks one candidate for each open flow collection, and one for
+ * the block context.
+ */
 interface SimpleKey {
   isPossible: boolean;
   /** Only a key is allowed at this position, so a missing `:` is an error. */
   isRequired: boolean;
-  /** Index of its first token. */
+  /** The index of the node's first token. */
   token: number;
   offset: number;
   line: number;
@@ -89,8 +92,8 @@ export class Scanner {
   }
 
   /**
-   * A fast path for `word:` in a block, which starts most lines. It emits the same tokens as the general path, but needs no
-   * later insertion.
+   * A fast path for `word:` in a block, which starts most lines. It emits the same tokens as the general path, but in
+   * order, so that no token has to be inserted afterwards.
    */
   #scanWordKey(): boolean {
     if (!this.#isKeyAllowed || this.#flowDepth > 0) return false;
@@ -111,7 +114,8 @@ export class Scanner {
   #skipToToken(): void {
     const cursor = this.#cursor;
     for (;;) {
-      // Tabs are not allowed as indentation: at the start of a line, or after a `-`, `?` or `:` that may begin a block.
+      // Skip tabs only if they cannot be indentation. YAML forbids tabs at the start of a line, and after a `-`, `?` or `:`
+      // that may begin a block.
       if (this.#flowDepth > 0 || !this.#isKeyAllowed) cursor.skipBlanks();
       else cursor.skipSpaces();
       if (cursor.code() === HASH) cursor.skipToBreak();
@@ -125,7 +129,7 @@ export class Scanner {
     const cursor = this.#cursor;
     if (cursor.column !== 0) return false;
     if (cursor.text.charAt(cursor.pos) === "%") {
-      // A directive must be followed by `---`, but kubectl ends the document there.
+      // Reject directives. A directive must be followed by `---`, but kubectl ends the document at that line.
       throw cursor.fault("a directive (%) is not accepted: remove the line");
     }
     if (!cursor.isAtDocumentIndicator()) return false;
@@ -141,7 +145,10 @@ export class Scanner {
     return true;
   }
 
-  /** kubectl ignores everything after `...`, so only blank lines and comments are allowed there. */
+  /**
+   * Consumes `...` and the rest of the text. Allows only blank lines and comments, because kubectl would silently ignore
+   * any content.
+   */
   #endDocument(): void {
     const cursor = this.#cursor;
     this.tokens.push(TOKEN.documentEnd, cursor.pos);
@@ -331,7 +338,7 @@ export class Scanner {
     return false;
   }
 
-  /** The limit counts characters; a surrogate pair is one. */
+  /** Whether the key is longer than {@link MAX_SIMPLE_KEY} characters. A surrogate pair counts as one character. */
   #isTooLong(key: SimpleKey): boolean {
     const { pos, text } = this.#cursor;
     const units = pos - key.offset;

@@ -13,7 +13,10 @@ export function findTemplateMark(text: string): TemplateMark | undefined {
   return braces ?? (name === null ? undefined : { text: name[0], index: name.index });
 }
 
-/** Avoids a regular expression, which would scan to the end of the line once for each of many `{{`. */
+/**
+ * Finds the first `{{ … }}` that starts before `end`. Does not use a regular expression, which would rescan the line for
+ * every unclosed `{{`.
+ */
 function findBraces(text: string, end: number): TemplateMark | undefined {
   for (let open = text.indexOf("{{"); open >= 0 && open < end; ) {
     const lineEnd = text.indexOf("\n", open);

@@ -25,10 +25,16 @@ export const TOKEN = {
 
 export type TokenKind = (typeof TOKEN)[keyof typeof TOKEN];
 
-/** Roughly ten megabytes of YAML. Each token uses up to a hundred bytes until the document is parsed. */
+/**
+ * The token limit for one document, which corresponds to roughly ten megabytes of YAML. Each token uses up to a hundred
+ * bytes of memory until the document is parsed.
+ */
 export const MAX_TOKENS = 2_000_000;
 
-/** The tokens of one document, in three parallel arrays: an object for each token would double the time. */
+/**
+ * The tokens of one document, stored in three parallel arrays. Allocating an object for each token would take twice as
+ * long.
+ */
 export class TokenList {
   readonly #kinds: TokenKind[] = [];
   readonly #offsets: number[] = [];
@@ -45,10 +51,11 @@ export class TokenList {
     this.#texts.push(text);
   }
 
-  /** Inserts a token before the one at `index`, because a key is only recognised when its `:` follows. */
+  /** Inserts a token at `index`. Needed because a key is only recognised afterwards, when the scanner reaches its `:`. */
   insert(index: number, kind: TokenKind, offset: number): void {
     this.push(kind, offset);
-    // The key is one or two tokens back: moving those is several times as fast as three splices.
+    // Shift the later tokens in a loop. There are only one or two, so this is several times as fast as three `splice`
+    // calls.
     for (let at = this.#kinds.length - 1; at > index; at -= 1) {
       this.#kinds[at] = this.kind(at - 1);
       this.#offsets[at] = this.offset(at - 1);

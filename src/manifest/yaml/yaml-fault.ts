@@ -1,6 +1,9 @@
 import { KeelsonError } from "../../errors/index.ts";
 
-/** A document is not valid YAML or JSON for kubectl. `offset` is the position, in UTF-16 units of its text. */
+/**
+ * The error for a document that kubectl would not accept as YAML or JSON. `offset` is the position of the error in the
+ * document's text, in UTF-16 units.
+ */
 export class YamlError extends KeelsonError {
   readonly offset: number;
 
