@@ -1,6 +1,6 @@
 /**
- * Parses the field path of an API server cause, such as `spec.ports[1].name` or `metadata.annotations[a/b]`, into names
- * (strings) and list indices (numbers). Undefined if it is not such a path.
+ * Parses the field path from an API error's `details.causes`, such as `spec.ports[1].name` or `metadata.annotations[a/b]`,
+ * into names (strings) and list indices (numbers). Undefined if `field` is not a valid path.
  */
 export function parseCausePath(field: string): readonly (string | number)[] | undefined {
   const steps: (string | number)[] = [];

@@ -1,6 +1,6 @@
 /**
- * A copy of `text` that shares no memory with other strings. V8 keeps the source of a substring, and the parts of a
- * concatenation, alive as long as the result.
+ * Returns a copy of `text` that shares no memory with other strings. In V8, a substring keeps the whole original string in
+ * memory, and a concatenation keeps its parts in memory.
  */
 export function detach(text: string): string {
   return Buffer.from(text, "utf8").toString("utf8");

@@ -5,9 +5,9 @@ import { guessKeyNames, keyOf } from "./list-keys.ts";
 import { maskSecretPair } from "./mask-secret.ts";
 import type { KubeObject } from "./types.ts";
 
-/** One difference: `before` is undefined if the field was added, `after` if it was removed. */
+/** One changed field. `before` is undefined if the field was added, and `after` is undefined if the field was removed. */
 export interface FieldChange {
-  /** As {@link formatPath} writes it: `spec.template.spec.containers[name=c].image`. */
+  /** The field's path, formatted by {@link formatPath}: `spec.template.spec.containers[name=c].image`. */
   readonly path: string;
   readonly before: unknown;
   readonly after: unknown;

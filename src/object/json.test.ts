@@ -33,7 +33,7 @@ describe("parseJson", () => {
     fc.assert(
       fc.property(fc.jsonValue(), fc.constantFrom(undefined, 1, "\t"), (value, indent) => {
         const text = JSON.stringify(value, null, indent);
-        // The sentinel forces the exact reader; the rest of the text must read the same.
+        // The long integer makes `parseJson` use `ExactReader`, which must parse the rest of the text like `JSON.parse`.
         const read = parseJson(`[ 11111111111111111111 , ${text}\n]`);
         expect(stringifyJson(read)).toBe(`[11111111111111111111,${JSON.stringify(JSON.parse(text))}]`);
       }),

@@ -7,8 +7,8 @@ export function isJsonObject(value: unknown): value is JsonObject {
 }
 
 /**
- * A number literal with at least 16 integer digits. It also matches inside some strings (but not in a digest such as
- * `v1:…`), which only means that the slower parser is used.
+ * Matches a number literal with at least 16 integer digits. It also matches inside some strings, though not in a digest
+ * such as `v1:…`. A false match is harmless: it only selects the slower parser.
  */
 const LONG_INTEGER = /(?:^\s*|":\s*|[,[]\s*|"\s+:\s*)-?\d{16}/;
 
@@ -42,7 +42,10 @@ export function canonicalJson(value: unknown): string {
 
 const UNSORTABLE = Symbol("unsortable");
 
-/** A value whose `JSON.stringify` is canonical. Parts that are in order are not copied. */
+/**
+ * Returns `value` with its keys sorted, so that `JSON.stringify` produces canonical JSON, or `UNSORTABLE` if that is not
+ * possible. Parts that are already sorted are not copied.
+ */
 function withSortedKeys(value: unknown): unknown {
   if (typeof value === "string" || typeof value === "boolean" || value === null || value === undefined) return value;
   if (isJsonObject(value)) return sortedObject(value);
@@ -167,7 +170,10 @@ class ExactReader {
     return items;
   }
 
-  /** Steps over the opening bracket or a comma; false once the closing bracket was stepped over. */
+  /**
+   * Advances to the next item by consuming the opening bracket or a comma. If no item is left, consumes the closing bracket
+   * and returns false.
+   */
   #nextPart(close: "}" | "]"): boolean {
     this.#skipSpace();
     if (this.#text.charAt(this.#at) !== close) {

@@ -3,8 +3,8 @@ import { equalJson, fieldNamesOf, fieldOf, isEmptyContainer } from "./json-value
 import type { JsonObject } from "./types.ts";
 
 /**
- * Whether a live value could be the desired one after the server normalised it: a quantity in another notation, a
- * dropped zero value, or defaults inside an atomic value. A heuristic, only used to reduce noise in explanations.
+ * Whether the live value could be the desired value after normalisation by the API server: a quantity in another notation,
+ * a dropped zero value, or defaults inside an atomic value. A heuristic, only used to reduce noise in explanations.
  */
 export function looksEqual(desired: unknown, live: unknown): boolean {
   if (equalJson(desired, live)) return true;
@@ -28,8 +28,8 @@ export function looksEqual(desired: unknown, live: unknown): boolean {
 }
 
 /**
- * Whether the manifest omits `protocol`, which means TCP, while the live item has another protocol. No other list key is
- * left to its default.
+ * Whether the manifest omits `protocol`, which means TCP, while the live item has another protocol. `protocol` is the only
+ * list key that manifests leave to its default.
  */
 function isProtocolChanged(desired: JsonObject, live: JsonObject): boolean {
   return fieldOf(desired, "protocol") === undefined && ["UDP", "SCTP"].includes(String(fieldOf(live, "protocol")));
@@ -40,7 +40,7 @@ function isZero(value: unknown): boolean {
 }
 
 function isSameQuantity(desired: unknown, live: unknown): boolean {
-  // A quantity is a string on at least one side. Two numbers are compared exactly.
+  // Treat the values as quantities only if at least one is a string. Two numbers have already been compared exactly.
   if (typeof desired === "number" && typeof live === "number") return false;
   const [a, b] = [quantityOf(desired), quantityOf(live)];
   return a !== undefined && b !== undefined && Math.abs(a - b) <= Math.abs(b) * Number.EPSILON * 4;

@@ -43,12 +43,15 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   SET_LABEL,
 ]);
 
-/** Quickly rules out most keys, because the typo check runs for every object that is read. */
+/**
+ * Matches keys that may be meant for Keelson or Helm. It quickly rules out most keys, because the typo check runs for every
+ * object that is read.
+ */
 const MAY_BE_MEANT = /^\s*(?:ke+l+s|helm)/i;
 
 /** A label or annotation that seems meant for Keelson, but is not valid. */
 export interface MistypedMark {
-  /** With a suggestion. */
+  /** Describes the mistake and suggests a correction. */
   readonly message: string;
   readonly path: FieldPath;
 }
@@ -58,7 +61,7 @@ export function isPruneDisabled(annotations: Readonly<Record<string, string>>): 
   return annotations[PRUNE_ANNOTATION] === "disabled" || isValid(RESOURCE_POLICY, annotations[RESOURCE_POLICY]);
 }
 
-/** Finds unknown `keelson.dev/*` keys and values, near misses, and annotations that were written as labels. */
+/** Finds unknown `keelson.dev/*` keys and values, misspelled keys, and annotations that were written as labels. */
 export function mistypedMarks(metadata: unknown): readonly MistypedMark[] {
   const found: MistypedMark[] = [];
   for (const field of ["annotations", "labels"] as const) {
@@ -88,7 +91,7 @@ function mistakeIn(field: "annotations" | "labels", key: string, value: string):
   return `${written}: to protect the object, use the annotation ${PRUNE_ANNOTATION}: disabled`;
 }
 
-/** Helm trims and lower-cases the value of its own annotation. */
+/** Whether the value is valid for this annotation. `helm.sh/resource-policy` is trimmed and lower-cased first, as in Helm. */
 function isValid(key: string, value: string | undefined): boolean {
   const valid = USER_ANNOTATIONS.get(key);
   return valid === undefined || valid === (key === RESOURCE_POLICY ? value?.trim().toLowerCase() : value);

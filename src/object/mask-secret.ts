@@ -10,8 +10,8 @@ const MASK_CHANGED = "*** (changed)";
 const OPEN_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind", "metadata"]);
 
 /**
- * Whether an object is a core Secret or a misspelled one. A manifest with `kind: secret` or `apiVersion: core/v1` is
- * rejected, but contains the same confidential values.
+ * Whether an object is a core Secret, even with a misspelled kind or apiVersion. A manifest with `kind: secret` or
+ * `apiVersion: core/v1` is rejected, but its values are still confidential.
  */
 export function isSecret({ apiVersion, kind }: Pick<KubeObject, "apiVersion" | "kind">): boolean {
   return kind.toLowerCase() === "secret" && (!apiVersion.includes("/") || apiVersion.startsWith("core/"));
@@ -27,9 +27,9 @@ export function maskSecret(object: KubeObject): KubeObject {
 }
 
 /**
- * Masks both sides of a comparison. A value becomes `***`, or `*** (changed)` in `after` if the sides differ. This includes
- * kubectl's last-applied annotation, which repeats the values. For objects of any kind, it also masks the fields that the
- * `keelson.dev/masked` annotation of either side lists.
+ * Masks the Secret values on both sides of a comparison. A value becomes `***`, or `*** (changed)` in `after` if the sides
+ * differ. kubectl's last-applied annotation is masked too, because it repeats the values. For objects of any kind, also
+ * masks the fields that the `keelson.dev/masked` annotation lists on either side.
  */
 export function maskSecretPair(
   before: KubeObject | undefined,

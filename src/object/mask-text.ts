@@ -4,9 +4,9 @@ import { isSecret } from "./mask-secret.ts";
 import { maskedLeaves } from "./masked-fields.ts";
 import type { KubeObject } from "./types.ts";
 
-/** Masking shorter values would garble every message. */
+/** The minimum length of a value to mask. Masking shorter values would garble every message. */
 const MIN_VALUE = 4;
-/** A message counts as quoting a value if they share this many consecutive characters. */
+/** If a message and a value have this many consecutive characters in common, that part of the message is masked. */
 const MIN_RUN = 12;
 
 /** The forms in which programs write a value: quoted, URL-encoded, in base64, and line by line. */
@@ -16,7 +16,7 @@ export function formsOf(value: string): readonly string[] {
   return [
     ...value.split("\n").map((line) => line.trim()),
     json,
-    // Go's toJson also escapes the characters of HTML.
+    // Go's `toJson` also escapes `<`, `>` and `&`.
     json.replace(/[<>&]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`),
     value.replaceAll("'", "''"),
     query.replaceAll("*", "%2A").replaceAll("%7E", "~"),
@@ -45,7 +45,8 @@ export function maskText(message: string, values: readonly unknown[]): string {
     for (let from = 0; from + MIN_RUN <= form.length; from += 1)
       for (const at of runs.get(form.slice(from, from + MIN_RUN)) ?? []) hide(at, MIN_RUN);
   }
-  // Also mask matches shorter than MIN_RUN, such as the password from a URL, unless they consist only of letters.
+  // Also mask any word of the message that occurs in a value, even if it is shorter than MIN_RUN, such as the password from
+  // a URL. Skip words that consist only of letters.
   for (const pattern of [/[^\s"']{4,}/g, /[\p{L}\p{N}]{6,}/gu])
     for (const { 0: word, index = 0 } of message.matchAll(pattern))
       if (/[^a-z]/i.test(word) && forms.some((form) => form.includes(word))) hide(index, word.length);

@@ -6,7 +6,10 @@ import { equalJson, fieldOf } from "./json-value.ts";
 import type { JsonObject, KubeObject } from "./types.ts";
 import { LAST_APPLIED_ANNOTATION } from "./well-known.ts";
 
-/** Lists paths such as `spec.containers.env.value`, which have no list indexes. An override adds a suffix to the key. */
+/**
+ * The annotation that lists the confidential fields, as paths without list indexes: `spec.containers.env.value`. An
+ * override uses this key with a suffix.
+ */
 export const MASKED_ANNOTATION = "keelson.dev/masked";
 
 /** A scalar of a tree, with the keys that lead to it. */
@@ -24,7 +27,7 @@ export function isMaskAnnotation(key: string): boolean {
   return key === MASKED_ANNOTATION || key.startsWith(`${MASKED_ANNOTATION}-`);
 }
 
-/** The paths that an object's annotations list. */
+/** The field paths that an object's `keelson.dev/masked` annotations list. */
 export function maskedPaths(annotations: unknown): readonly string[] {
   return Object.entries(isJsonObject(annotations) ? annotations : {})
     .flatMap(([key, text]) => (isMaskAnnotation(key) ? String(text).split(",") : []))
@@ -50,7 +53,7 @@ export function withMaskedLeaves(
   if (!isJsonObject(metadata) || !isJsonObject(annotations)) return object;
   const listed = (depth: number): string => {
     const paths = leaves.map(({ keys }) => pathOf(keys[0] === "metadata" ? keys : keys.slice(0, depth)));
-    // The API server moves a Secret's stringData to data.
+    // Also list each `stringData` path under `data`, because the API server moves a Secret's values there.
     const stored = paths.map((path) => path.replace(/^stringData\b/, "data"));
     const all = [...paths, ...stored, ...maskedPaths({ [key]: annotations[key] ?? "" })];
     return [...new Set(all.filter((path) => !IDENTITY.test(path)))].sort().join(",");
@@ -59,7 +62,7 @@ export function withMaskedLeaves(
   return text === "" ? object : { ...object, metadata: { ...metadata, annotations: { ...annotations, [key]: text } } };
 }
 
-/** The leaves of an object that its annotations list. */
+/** The scalar values of the fields that the object's `keelson.dev/masked` annotations list. */
 export function maskedLeaves(object: unknown): readonly Leaf[] {
   const paths = maskedPaths(fieldOf(fieldOf(object, "metadata"), "annotations"));
   if (paths.length === 0) return [];
@@ -67,9 +70,9 @@ export function maskedLeaves(object: unknown): readonly Leaf[] {
 }
 
 /**
- * The object with `***` for each field that it or `other` lists.
+ * Replaces with `***` each field that a `keelson.dev/masked` annotation of `object` or `other` lists.
  *
- * @param isLater a value that differs from that of `other` becomes `*** (changed)`
+ * @param isLater if true, a value that differs from the same field in `other` becomes `*** (changed)`
  */
 export function maskFields(object: KubeObject, other?: KubeObject, isLater = false): KubeObject {
   const paths = [object, other].flatMap((each) => maskedPaths(each?.metadata?.annotations));

@@ -1,6 +1,6 @@
 /**
- * Caches the results of a pure function of a text. Callers share each result, and must not change it. The cache is emptied
- * when its texts exceed `maxCharacters`, which bounds its memory.
+ * Caches the results of a pure function that takes a string. Callers share each result, and must not change it. To bound
+ * memory use, the cache is emptied when the total length of its keys exceeds `maxCharacters`.
  */
 export function memoizeByText<T>(compute: (text: string) => T, maxCharacters: number): (text: string) => T {
   const results = new Map<string, T>();

@@ -15,7 +15,7 @@ export function parseObjectHead(text: string): ObjectHead {
   return (isComplete ? head : parseJson(text)) as ObjectHead;
 }
 
-/** Parsing fails if the text was cut at a `spec` that is not a top-level field. */
+/** Returns undefined for invalid JSON, which occurs if the text was cut at a nested `spec` instead of the top-level field. */
 function tryParse(text: string): Partial<ObjectHead> | undefined {
   try {
     return parseJson(text) as Partial<ObjectHead>;

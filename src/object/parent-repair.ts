@@ -2,15 +2,19 @@ import type { JsonPatch } from "./json-patch.ts";
 import { replaceParentPatches } from "./replace-parent.ts";
 import type { KubeObject } from "./types.ts";
 
-/** Enough attempts to widen the patch level by level, from a list item in a container up to the Pod template. */
+/**
+ * The maximum number of patches to try. Enough to widen the patch level by level, from a list item in a container up to the
+ * Pod template.
+ */
 const MOST_PATCHES = 6;
 
 type Causes = readonly { readonly field?: string }[];
 
 /**
- * Chooses which parent fields a repair replaces after each rejection. If the server rejects the patch, nothing was
- * written, and a wider one is tried. If it accepts the patch but rejects the following apply, the repair widens only
- * for the original causes, so that an unrelated error does not overwrite other managers' fields.
+ * Chooses the next patch from {@link replaceParentPatches} after each rejection. If the API server rejects a patch, nothing
+ * was written, and a wider patch is tried. If the server accepts the patch but rejects the following apply, only the errors
+ * that the original apply also had lead to a wider patch. An unrelated error therefore cannot make us overwrite other
+ * managers' fields.
  */
 export class ParentRepair {
   readonly #desired: KubeObject;
@@ -19,7 +23,7 @@ export class ParentRepair {
   #causes: Causes;
   #paths = "";
 
-  /** `causes` are those of the rejected apply. */
+  /** `causes` is `status.details.causes` from the response to the rejected apply. */
   constructor(desired: KubeObject, causes: Causes) {
     this.#desired = desired;
     this.#known = new Set(causes.map(withoutIndices));
@@ -31,7 +35,7 @@ export class ParentRepair {
     return this.#paths;
   }
 
-  /** The narrowest patch not yet rejected, guarded by the version of `live`; undefined if none is left. */
+  /** The narrowest patch not yet rejected, guarded by the resourceVersion of `live`. Undefined if none is left. */
   next(live: KubeObject): JsonPatch | undefined {
     if (this.#tried.size === MOST_PATCHES) return undefined;
     const patches = replaceParentPatches(live, this.#desired, this.#causes);
@@ -51,7 +55,7 @@ export class ParentRepair {
   }
 }
 
-/** The paths that a guarded patch replaces: its first operation is the guard. */
+/** The paths that a guarded patch replaces. Skips the first operation, which is the resourceVersion precondition. */
 function pathsOf(patch: JsonPatch): string {
   return patch
     .slice(1)

@@ -3,7 +3,7 @@
 import { isJsonObject } from "./json.ts";
 import { fieldOf } from "./json-value.ts";
 
-/** When an object counts as ready. */
+/** The annotation that defines when an object counts as ready. */
 export const READY_WHEN_ANNOTATION = "keelson.dev/ready-when";
 
 /** A parsed annotation. */
@@ -14,20 +14,20 @@ export type ReadyWhen =
   | { readonly kind: "jsonpath"; readonly select: Select; readonly parents: Select; readonly value: string | undefined }
   | { readonly kind: "invalid"; readonly why: string };
 
-/** The values that a JSONPath matches below a value. */
+/** Evaluates a JSONPath on `value`, and returns the matches. */
 type Select = (value: unknown) => readonly unknown[];
 
 const FIELD = /^\.((?:\\.|[^.[\]{}\s\\=!<>(),@$])+)|^\.?\[\s*'([^']+)'\s*\]/;
 const INDEX = /^\.?\[\s*(-?\d+|\*)\s*\]/;
 const FILTER = /^\[\?\(\s*@([^=!<>()\s]*)\s*(?:(==|!=|<=|>=|<|>)\s*("[^"]*"|'[^']*'|-?[\d.]+|true|false)\s*)?\)\]/;
 
-/** Never throws. */
+/** Parses the annotation's value. Never throws: invalid text gives the kind `invalid`. */
 export function parseReadyWhen(written: string): ReadyWhen {
   const text = written.trim();
   if (text.toLowerCase() === "create") return { kind: "create" };
   const [, type, status = "true"] = /^condition=([^=\s]+)(?:=(\S+))?$/i.exec(text) ?? [];
   if (type !== undefined) return { kind: "condition", type, status };
-  // A command line that is copied into YAML keeps the quotes that the shell would remove.
+  // Accept quotes around the JSONPath. Users copy it from a command line, where the shell would have removed them.
   const [, , braced, bare, value] =
     /^jsonpath=(['"]?)(?:\{([^{}]+)\}|((?:==|[^{}=])+?))\1(?:=([^=].*))?$/.exec(text) ?? [];
   const path = (braced ?? bare)?.trim().replace(/^\$/, "");
@@ -62,7 +62,7 @@ function along(steps: readonly Select[]): Select {
   return (root) => steps.reduce<readonly unknown[]>((values, step) => values.flatMap(step), [root]);
 }
 
-/** The matches and the values that contain them, innermost first. */
+/** Returns a selector for the JSONPath's matches and all of their ancestors, innermost first. */
 function parentsAlong([step, ...rest]: readonly Select[]): Select {
   if (step === undefined) return (value) => [value];
   return (value) => {
@@ -91,7 +91,10 @@ function parseStep(text: string): { readonly length: number; readonly select: Se
   return { length: filter.length, select: (value) => itemsOf(value).filter(matches) };
 }
 
-/** Values of different types never match. kubectl reports an error in that case. */
+/**
+ * Evaluates the comparison in a JSONPath filter. Returns false for values of different types, for which kubectl reports an
+ * error.
+ */
 function compare(left: unknown, operator: string, literal: string): boolean {
   const right = /^['"]/.test(literal)
     ? literal.slice(1, -1)

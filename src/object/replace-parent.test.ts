@@ -5,7 +5,7 @@ import type { KubeObject } from "./types.ts";
 
 const podSpec = ["spec", "template", "spec"];
 
-/** The narrowest patch, without its guard. */
+/** The narrowest patch, without its resourceVersion precondition. */
 function patch(live: KubeObject, desired: KubeObject, ...fields: readonly string[]) {
   return patches(live, desired, ...fields)[0];
 }

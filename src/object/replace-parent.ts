@@ -8,16 +8,17 @@ import type { KubeObject } from "./types.ts";
 
 /**
  * Builds patches for drift that an apply cannot fix. If another manager changed a list key or a union member (or the
- * manifest conflicts with a server default), the apply merges both and is always rejected with 422. Each patch replaces
- * a parent (a list item or struct) of each field in `causes` (the response's `status.details.causes`) with its desired
- * value, guarded by resourceVersion. The caller then applies, and drops the Update entry that the patch leaves.
+ * manifest conflicts with a server default), the apply merges the old and new values and is always rejected with 422.
+ * Each patch replaces a parent (a list item or struct) of each field in `causes` (the response's
+ * `status.details.causes`) with its desired value, guarded by resourceVersion. The caller then applies, and drops the
+ * Update entry that the patch leaves.
  *
- * The narrowest patch comes first. It, or the apply after it, may be rejected too, for example if a volume is replaced
- * without its counterpart. Each further patch is one level wider, up to a field of `spec`; `parent-repair.ts` steps
- * through them. Empty if no parent smaller than `spec` helps.
+ * The narrowest patch comes first. That patch or the following apply may be rejected too, for example if a volume is
+ * replaced without the field that refers to it. Each further patch is one level wider, up to a field of `spec`;
+ * `parent-repair.ts` tries them in order. Returns no patches if no parent smaller than `spec` helps.
  *
- * An index in a cause's path refers to the server's merged list, which the client never sees. The item is instead found
- * by its desired content missing from the live list. If that fails, the whole list is replaced.
+ * An index in a cause's path refers to the server's merged list, which the client never sees. So the index is ignored,
+ * and the list items that differ from their desired content are replaced. If none is found, the whole list is replaced.
  */
 export function replaceParentPatches(
   live: KubeObject,
@@ -54,13 +55,19 @@ function childOf(place: Place, name: string): Place {
   };
 }
 
-/** A repair never replaces `metadata`, which contains other managers' labels and annotations. */
+/**
+ * The smallest parents to replace for one rejected field. Never includes `metadata`, which contains other managers' labels
+ * and annotations.
+ */
 function narrowest(root: Place, field: string | undefined): readonly Place[] {
   const steps = field === undefined ? undefined : parseCausePath(field);
   return steps === undefined || steps[0] === "metadata" ? [] : descend(root, steps);
 }
 
-/** The narrowest parents of the field at `steps` that exist on both sides. A top-level field is returned itself. */
+/**
+ * Follows the path, and returns the deepest parents that exist in both the live and the desired object. If that parent is a
+ * top-level field such as `spec`, returns its child on the path instead.
+ */
 function descend(place: Place, [step, ...rest]: Steps): readonly Place[] {
   if (step === undefined) return [place];
   if (typeof step === "number") return descendList(place, rest);
@@ -72,7 +79,8 @@ function descend(place: Place, [step, ...rest]: Steps): readonly Place[] {
 function descendList(place: Place, rest: Steps): readonly Place[] {
   const { live, desired, pointer } = place;
   if (!Array.isArray(live) || !Array.isArray(desired)) return [place];
-  // Prefer the name to the schema's key: a port whose number was changed is still the same port.
+  // Match items by guessed keys, which prefer `name` to the schema's key: a port whose number was changed is still the same
+  // port.
   const names = guessKeyNames(live, desired);
   if (names === undefined) return [place];
   const identity = (item: unknown): string => canonicalJson(keyOf(item, names));
@@ -93,21 +101,22 @@ function hasField({ live, desired }: Place, step: string | number | undefined): 
   return fieldOf(live, step) !== undefined || fieldOf(desired, step) !== undefined;
 }
 
-/** Whether the parent of a place is still below a top-level field. */
+/** Whether the patch can be widened to this position's parent. The parent must lie below a top-level field such as `spec`. */
 function isWidenable(place: Place): place is Place & { readonly parent: Place } {
   return place.parent !== undefined && place.parent.pointer.length > 1;
 }
 
 /**
- * Replaces a place with its desired value. A field that is not desired is removed only if it is directly below a
- * top-level field such as `spec`.
+ * The patch operations that set the field at this position to its desired value. If the desired object lacks the field, it
+ * is removed only if it is directly below a top-level field such as `spec`.
  */
 function replacement({ live, desired, pointer }: Place): readonly JsonPatchOperation[] {
   const path = jsonPointer(pointer);
   if (pointer.length < 2 || live === undefined) return [];
   if (desired === undefined) return pointer.length === 2 ? [{ op: "remove", path }] : [];
   if (!isContainer(desired) || equalJson(live, desired)) return [];
-  // Emptying a map that we own yields null (422 "must be of type object"). Remove it, and the apply recreates it.
+  // If the desired value is empty, remove the field and let the next apply recreate it. Emptying a map that we own would
+  // turn it into null, which fails with 422 "must be of type object".
   if (isEmptyContainer(desired)) return [{ op: "remove", path }];
   return [{ op: "replace", path, value: desired }];
 }

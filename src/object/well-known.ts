@@ -1,7 +1,7 @@
 import { groupKindKey } from "./ref.ts";
 import type { GroupKind } from "./types.ts";
 
-/** Label that selects an object's mode (addon manager). */
+/** kube-addon-manager's label that selects an object's mode, such as `Reconcile` or `EnsureExists`. */
 export const MODE_LABEL = "addonmanager.kubernetes.io/mode";
 /** kube-addon-manager's older, deprecated label. Only the value `true` has an effect. */
 export const CLUSTER_SERVICE_LABEL = "kubernetes.io/cluster-service";
@@ -33,11 +33,11 @@ export const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
   "kube-node-lease",
   "default",
 ]);
-/** The add-ons that have to be in sync and ready before this object or package is installed or upgraded. */
+/** Annotation: the add-ons that have to be in sync and ready before this object or package is installed or upgraded. */
 export const AFTER_ANNOTATION = "keelson.dev/after";
-/** How long an upgrade of this add-on may stay unhealthy before it is rolled back. */
+/** Annotation: how long an upgrade of this add-on may stay unhealthy before it is rolled back. */
 export const ROLLBACK_AFTER_ANNOTATION = "keelson.dev/rollback-after";
-/** With the value `allowed`, an object that SOPS has encrypted is applied as it is, for a controller that decrypts it. */
+/** Annotation: `allowed` lets Keelson apply a SOPS-encrypted object unchanged, for another controller to decrypt. */
 export const CIPHERTEXT_ANNOTATION = "keelson.dev/ciphertext";
 
 const DATA_KINDS: ReadonlySet<string> = new Set([

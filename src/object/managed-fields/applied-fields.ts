@@ -15,7 +15,7 @@ const UNOWNED_METADATA: ReadonlySet<string> = new Set([
 
 const UNOWNED_ROOT: ReadonlySet<string> = new Set(["apiVersion", "kind"]);
 
-/** The position of a walk through an object. The root and `metadata` have fields that no manager can own. */
+/** Which part of an object is being visited. The root and `metadata` are special: they have fields that no manager can own. */
 export type Level = "root" | "metadata" | "content";
 
 /** The names of a node's fields, without those that no manager can own. */

@@ -8,10 +8,9 @@ export interface KeyedList {
 }
 
 /**
- * Matches each list item to an owned item, one to one. Items that specify all keys are matched first. An item that
- * leaves a key to its default is matched if exactly one remaining owned item fits; otherwise its result is undefined.
- * Without the one-to-one rule, the ports `53/UDP` and `53` would both match `53/UDP`, and a change to the other port
- * would go undetected.
+ * Matches each list item to an owned item, one to one. Items that set all key fields are matched first. An item that omits
+ * a key field is matched if exactly one remaining owned item fits; otherwise its result is undefined. Without the
+ * one-to-one rule, the ports `53/UDP` and `53` would both match `53/UDP`, and a change to `53/TCP` would go undetected.
  */
 export function alignItems(items: readonly unknown[], owned: KeyedList): readonly (KeyedItem | undefined)[] {
   const free = new Map(owned.items.map((item) => [item.text, item]));

@@ -17,7 +17,10 @@ const DEFAULTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ["expirationSeconds", 3600],
 ]);
 
-/** Defaults inside the atomic rules of webhooks, and the match criteria of admission policies and their bindings. */
+/**
+ * Defaults that the API server adds inside the atomic rules of webhooks, and inside the match criteria of admission
+ * policies and their bindings.
+ */
 const ADMISSION_DEFAULTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ["scope", "*"],
   ["matchPolicy", "Equivalent"],
@@ -36,7 +39,7 @@ export function atomicDefaultsOf(object: Pick<KubeObject, "apiVersion">): Readon
   return !group.includes(".") || group.endsWith(".k8s.io") ? DEFAULTS : NONE;
 }
 
-/** Whether two atomic values are equal, ignoring defaults in the live one. */
+/** Whether a live atomic value equals the desired value, ignoring defaults that the API server added. */
 export function equalsAtomic(live: unknown, desired: unknown, defaults: ReadonlyMap<string, unknown>): boolean {
   if (live === desired) return true;
   if (Array.isArray(desired)) {
@@ -47,7 +50,7 @@ export function equalsAtomic(live: unknown, desired: unknown, defaults: Readonly
     );
   }
   if (!isJsonObject(desired) || !isJsonObject(live)) return equalJson(live, desired);
-  // Hot path: all schemas of a CRD are one atomic value.
+  // Keep these loops cheap: all schemas of a CRD form one large atomic value.
   for (const name in desired) {
     const value = desired[name];
     if (value === undefined || value === live[name]) continue;

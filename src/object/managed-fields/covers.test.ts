@@ -12,7 +12,7 @@ const service = (ports: readonly unknown[]): KubeObject => ({
   spec: { ports },
 });
 
-/** Every step below the root of a set, as a path of raw steps. */
+/** The path of every node below the root of a field set, as raw `fieldsV1` keys. */
 function placesOf(set: FieldSet, path: readonly string[] = []): (readonly string[])[] {
   return Object.entries(set).flatMap(([step, child]) => {
     const below = [...path, step];

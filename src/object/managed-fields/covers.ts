@@ -6,9 +6,10 @@ import { assignItems } from "./assign-items.ts";
 import { type FieldSet, isLeaf, isMember, listFieldsOf, subtree } from "./fields.ts";
 
 /**
- * Whether our Apply entry's `fieldsV1` is exactly the field set that applying `desired` produces: every desired leaf,
- * with list items matched one to one, **and nothing else** (another apply with our manager name may have added fields
- * that our next apply would remove). False if ambiguous. For the live values, see {@link matchesDesired}.
+ * Whether our Apply entry's `fieldsV1` is exactly the field set that applying `desired` produces. It must contain every
+ * desired leaf, with list items matched one to one. It must contain nothing else: another client may have applied fields
+ * under our manager name, and our next apply would remove them. False if list items cannot be matched unambiguously. To
+ * compare the live values, use {@link matchesDesired}.
  */
 export function coversDesired(fieldsV1: FieldSet | undefined, desired: KubeObject): boolean {
   return fieldsV1 !== undefined && coversObject(fieldsV1, desired, "root");
@@ -23,13 +24,14 @@ function covers(fields: FieldSet | undefined, value: unknown, level: Level): boo
 
 function coversObject(fields: FieldSet, value: object, level: Level): boolean {
   const names = appliedNames(value, level);
-  // A leaf is either a whole atomic map or an empty map. The root and `metadata` are never leaves.
+  // A leaf in the field set covers a whole atomic map, and an empty map requires a leaf. The root and `metadata` are never
+  // leaves.
   if (level === "content" && (names.length === 0 || isLeaf(fields))) return isLeaf(fields);
   let covered = 0;
   for (const name of names) {
     const child = fieldOf(value, name);
     const below = levelBelow(level, name);
-    // A `metadata` that only identifies the object has no owned fields.
+    // Skip `metadata` if it only identifies the object, because managedFields then do not list it.
     if (below === "metadata" && isJsonObject(child) && appliedNames(child, below).length === 0) continue;
     if (!covers(subtree(fields, `f:${name}`), child, below)) return false;
     covered += 1;

@@ -5,13 +5,16 @@ import { appliedNames } from "./applied-fields.ts";
 import { type FieldSet, isLeaf, keyText, listFieldsOf, subtree } from "./fields.ts";
 
 /**
- * A sparse tree of the places where the desired object has `{}`, `[]` or null; undefined if there are none. We own only
- * the presence of such a value. Its content belongs to other managers.
+ * A sparse tree of the fields that the desired object sets to `{}`, `[]` or null; undefined if there are none. We own only
+ * the existence of these fields. Any content that is added to them belongs to other managers.
  */
 export type EmptyLeaves =
   | {
       readonly kind: "empty";
-      /** Whether the server stores the empty value. Built-in types drop most, and their absence is then not drift. */
+      /**
+       * Whether the API server stores the empty value. For built-in kinds it drops most empty values, and a dropped value
+       * is not drift.
+       */
       readonly isStored: boolean;
       /** Whether the value was still empty right after our apply. The server may have added schema defaults to it. */
       readonly wasEmpty: boolean;
@@ -26,8 +29,8 @@ interface EmptyLeavesOfItem {
 }
 
 /**
- * The empty leaves of `desired`, for {@link ownedRecord}. Pass the response of an apply as `baseline` if there is one,
- * so that values that the server dropped are not expected to be present.
+ * Finds the empty values in `desired`, for {@link ownedRecord}. If the response of an apply is available, pass it as
+ * `baseline`. Values that the API server dropped are then not expected in the live object.
  */
 export function emptyLeavesOf(
   desired: KubeObject,
@@ -72,7 +75,7 @@ function ofValue(desired: unknown, baseline: Baseline): EmptyLeaves | undefined 
       wasEmpty: baseline.isKnown && wasEmpty,
     };
   }
-  // An atomic value, such as the versions of a CRD, is hashed as a whole.
+  // Do not search inside an atomic value, such as the versions of a CRD, because it is hashed as a whole.
   if (baseline.fields !== undefined && isLeaf(baseline.fields)) return undefined;
   if (Array.isArray(desired)) return ofList(desired, baseline);
   return isJsonObject(desired) ? ofObject(desired, fieldNamesOf(desired), baseline) : undefined;
@@ -96,7 +99,7 @@ function ofObject(desired: object, names: readonly string[], baseline: Baseline)
 function ofList(desired: readonly unknown[], baseline: Baseline): EmptyLeaves | undefined {
   const items: EmptyLeavesOfItem[] = [];
   for (const item of desired) {
-    // Finding the live item is the expensive part, and few items need it.
+    // Skip items without an empty value, which are the majority, because finding the matching live item is expensive.
     if (!containsEmpty(item)) continue;
     const scalars = scalarsOf(item);
     const leaves = ofValue(item, baselineOfItem(baseline, scalars));
@@ -121,7 +124,10 @@ export function emptyLeavesBelow(leaves: EmptyLeaves | undefined, step: string |
   return leaves.kind === "list" ? leaves.items.find((item) => isItem(item.scalars, step))?.leaves : undefined;
 }
 
-/** Whether a desired item with these scalars can be the owned item with this key. Missing keys count as defaulted. */
+/**
+ * Whether a desired item with these scalar fields matches the key of an owned item. A key field that the item omits matches
+ * any value, because it may have a default.
+ */
 function isItem(scalars: JsonObject, key: JsonObject): boolean {
   return fieldNamesOf(key).every((name) => {
     const value = fieldOf(scalars, name);

@@ -7,8 +7,8 @@ import { ownershipOf } from "./fields.ts";
 export type ManagerOperation = "Apply" | "Update";
 
 /**
- * A manager's managedFields entry for the main resource, or undefined. Its writes through a subresource (`scale`,
- * `status`) have separate entries, which are never returned.
+ * A manager's managedFields entry for the main resource, or undefined. Never returns the separate entries for writes
+ * through a subresource (`scale`, `status`).
  */
 export function entryOf(
   object: KubeObject,
@@ -29,7 +29,8 @@ export function ownsField(entry: ManagedFieldsEntry | undefined, path: FieldPath
 }
 
 /**
- * Whether the entry owns the label `key`. For our Apply entry this proves ownership: a copied object has no such entry.
+ * Whether the entry owns the label `key`. If our Apply entry owns the label, the object is ours: a copy of the object has
+ * the label, but not the entry.
  */
 export function ownsLabel(entry: ManagedFieldsEntry | undefined, key: string): boolean {
   return ownsField(entry, ["metadata", "labels", key]);

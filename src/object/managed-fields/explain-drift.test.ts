@@ -7,7 +7,7 @@ import { appliedEntry, appliedSet, deployment, foreignEntry, liveOf, withoutFiel
 const podSpec = ["spec", "template", "spec"];
 const fieldsOfContainer = ["f:spec", "f:template", "f:spec", "f:containers", 'k:{"name":"dns"}'];
 
-/** The live object after another manager's write: our entry without `lost`, and theirs with `gained`. */
+/** The live object after another manager's write, which removed `lost` from our entry and added `gained` to its own entry. */
 function edited(
   change: readonly [readonly (string | number)[], unknown],
   { lost = [], gained = {} }: { lost?: readonly string[]; gained?: FieldSet } = {},

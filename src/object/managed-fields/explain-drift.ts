@@ -28,27 +28,30 @@ export type DriftKind = "changed" | "removed" | "reordered" | "unowned" | "added
 export interface FieldOwner {
   readonly manager: string;
   readonly operation: "Apply" | "Update";
-  /** "" for the object itself. */
+  /** The subresource that the manager wrote to; "" for the main resource. */
   readonly subresource: string;
-  /** When the entry last changed, as the server wrote it (RFC 3339). */
+  /** The time of the entry's last change, as recorded by the API server (RFC 3339). */
   readonly time?: string;
 }
 
 /** One drifted field. Values of a Secret are `***`. */
 export interface DriftedField {
-  /** As {@link formatPath} writes it. */
+  /** The field's path, formatted by {@link formatPath}. */
   readonly path: string;
   readonly kind: DriftKind;
   readonly desired: unknown;
   readonly live: unknown;
-  /** The most recent other owner, or our own entry if the write used our manager name. Absent if it has no owner. */
+  /**
+   * The other manager that owns the field and wrote most recently, or our own entry if the write used our manager name.
+   * Absent if the field has no owner.
+   */
   readonly owner?: FieldOwner;
 }
 
 /**
- * Lists the fields of `live` that drifted since the apply by `manager`, with their current owners. Fields that our
- * entry still owns but whose text differs are listed only if nothing else explains the drift, because usually the
- * server just normalised them. managedFields do not record who removed or reordered something.
+ * Lists the fields of `live` that drifted since the apply by `manager`, with their current owners. If a value differs but
+ * our entry still owns the field, the API server has usually just normalised it. Those fields are listed only if nothing
+ * else explains the drift. managedFields do not record who removed or reordered something.
  */
 export function explainDrift(live: KubeObject, desired: KubeObject, manager: string): readonly DriftedField[] {
   const entries = live.metadata.managedFields ?? [];
@@ -157,7 +160,7 @@ function visitKeyedList(
   compareOrder(search, path, { desired: kept, live: items.filter((item) => kept.includes(item)), name: labelOf });
 }
 
-/** The items of a keyed list, or the members of a set, in a field set, indexed by their text. */
+/** The list items or set members that a field set contains, indexed by their identifying `text`. */
 function itemsOf(fields: Place["ours"]): ReadonlyMap<string, FieldSet> {
   const owned = fields === undefined || fields === "all" ? NO_LIST : listFieldsOf(fields);
   if (owned.kind === "keyed") return new Map(owned.items.map((item) => [item.text, item.fields]));
@@ -221,8 +224,8 @@ function compare(search: Search, { desired, live, fields, ours, path }: Place): 
 }
 
 /**
- * Whether the API server itself causes the difference: it drops a null or an empty keyed list, and adds defaults to a null
- * or an empty map that we own.
+ * Whether the API server itself causes the difference. It drops null values and empty keyed lists. It also adds defaults to
+ * a null value or an empty map that we own.
  */
 function isServerForm(desired: unknown, live: unknown, isOurs: boolean): boolean {
   if (desired === null) return isOurs || live === undefined;
@@ -246,7 +249,10 @@ function push(found: DriftedField[], { path, kind, desired, live, owner }: Found
   found.push(owner === undefined ? drift : { ...drift, owner });
 }
 
-/** The most recent other owner of a field, or our own entry if there is none. */
+/**
+ * The other manager that owns a field and wrote most recently. Falls back to our own entry if no other manager owns the
+ * field.
+ */
 function findOwner({ owners: tree, manager }: Search, path: FieldPath): FieldOwner | undefined {
   const owners = tree.of(path);
   const others = owners.filter((entry) => !isEntryOf(entry, manager, "Apply"));
@@ -254,7 +260,7 @@ function findOwner({ owners: tree, manager }: Search, path: FieldPath): FieldOwn
   return latest === undefined ? undefined : ownerOf(latest);
 }
 
-/** An entry without its fields. */
+/** Converts a managedFields entry to a {@link FieldOwner}, which omits `fieldsV1`. */
 export function ownerOf({
   manager = "",
   operation = "Update",
@@ -264,7 +270,10 @@ export function ownerOf({
   return { manager, operation, subresource, ...(time === undefined ? {} : { time }) };
 }
 
-/** If our entry is missing, reports that once instead of for every field whose value is still correct. */
+/**
+ * Handles a missing Apply entry: replaces all `unowned` fields, whose values are still correct, with one finding that the
+ * entry was removed.
+ */
 function withoutEntry(found: readonly DriftedField[], manager: string): readonly DriftedField[] {
   const lost: DriftedField = {
     path: "metadata.managedFields",

@@ -10,7 +10,7 @@ import { OwnerTree } from "./owner-tree.ts";
 
 /** One leaf or atomic value of a live object. Values of a Secret are `***`. */
 export interface OwnedField {
-  /** As {@link formatPath} writes it. */
+  /** The field's path, formatted by {@link formatPath}. */
   readonly path: string;
   readonly value: unknown;
   /** In the order of managedFields. Empty for defaults and other fields that the API server sets. */
@@ -24,7 +24,7 @@ export interface OwnedFields {
   readonly more: number;
 }
 
-/** The object's identity, and managedFields itself. */
+/** Fields that are not listed: the object's identity, and managedFields itself. */
 const LEFT_OUT: ReadonlySet<string> = new Set([
   "apiVersion",
   "kind",
@@ -87,8 +87,8 @@ function visitItems(walk: Walk, place: Place<readonly unknown[]>): void {
 }
 
 /**
- * Returns a function that gives each list item its path step: as in managedFields, or else by its likely keys. Returns
- * undefined if the list is treated as one value.
+ * Returns a function that computes the path step of each list item. It uses the keys from managedFields if there are any,
+ * and otherwise guesses them. Returns undefined if the list is treated as one value.
  */
 function stepsInto(
   list: readonly unknown[],

@@ -2,8 +2,8 @@ import { type FieldPath, formatPath, type PathStep } from "../field-path.ts";
 import { type FieldSet, isLeaf, listFieldsOf, subtree } from "./fields.ts";
 
 /**
- * The formatted paths that a set owns, in its order: leaves, and list items without owned fields. They contain no
- * values, except the keys of list items and the members of sets.
+ * Lists the formatted paths in a field set, in the set's order: each leaf, and each list item with no owned fields inside
+ * it. The paths reveal no values, except the keys of list items and the members of sets.
  */
 export function fieldPathsOf(fields: FieldSet): readonly string[] {
   const paths: string[] = [];

@@ -29,15 +29,15 @@ export function subtree(fields: FieldSet | undefined, step: string): FieldSet | 
   return isJsonObject(child) ? child : undefined;
 }
 
-/** A list item that a field set names by its keys. */
+/** An item of a keyed list in a field set (a `k:` step). */
 export interface KeyedItem {
   readonly key: JsonObject;
-  /** The key's values in the order of the list's key names: equal text means the same item. */
+  /** The key values, serialised in the order of the list's key names. Two items are the same if this text is equal. */
   readonly text: string;
   readonly fields: FieldSet;
 }
 
-/** A member of a set that a field set names by its value. */
+/** A member of a set-type list in a field set (a `v:` step). */
 export interface SetItem {
   readonly value: unknown;
   /** Canonical text of the value. */
@@ -59,7 +59,7 @@ export const NO_LIST: ListFields = { kind: "none" };
  * practice).
  */
 export function listFieldsOf(fields: FieldSet): ListFields {
-  // Hot path: most nodes are not lists.
+  // Check only the first step's prefix before parsing any steps. This is a hot path, and most nodes are not lists.
   switch (sortOfSteps(fields)) {
     case "k":
       return keyedFields(fields, stepsOf(fields));
@@ -78,7 +78,7 @@ export function listFieldsOf(fields: FieldSet): ListFields {
   }
 }
 
-/** The prefix letter of a node's steps, which is the same for all of them. */
+/** The prefix letter (`f`, `k`, `v` or `i`) that all steps of a node share. */
 function sortOfSteps(fields: FieldSet): string | undefined {
   for (const step in fields) if (step !== ".") return step[0];
   return undefined;
@@ -108,12 +108,15 @@ function setItem(step: string): SetItem {
   return { value, text: canonicalJson(value) };
 }
 
-/** The text that identifies a list item; an absent key counts as null, as the API server writes it. */
+/**
+ * Serialises the key fields of a list item to a text that identifies the item. A missing key field becomes null, as in
+ * managedFields.
+ */
 export function keyText(names: readonly string[], item: unknown): string {
   let text = "";
   for (const name of names) {
     const value = fieldOf(item, name);
-    // Hot path: runs once per list item and event.
+    // Avoid the slower `canonicalJson` for strings and numbers: this runs for every list item on every watch event.
     if (typeof value === "string") text += JSON.stringify(value);
     else text += typeof value === "number" ? String(value) : canonicalJson(value);
     text += " ";
@@ -139,9 +142,9 @@ export function childFields(fields: FieldSet, step: PathStep): FieldSet | undefi
 export type Ownership = "none" | "below" | "owned";
 
 /**
- * Whether the set owns the field at `path`: `owned` if it names the field or an atomic parent, `below` if it only names
- * something inside the field. A leaf along the path counts as atomic unless `shape` (the fields of all managers) has
- * something below it, in which case the set only owns an empty map or list.
+ * Whether the field set owns the field at `path`. Returns `owned` if the set contains the field or an atomic parent of it,
+ * and `below` if the set only contains something inside the field. A leaf along the path counts as atomic, unless `shape`
+ * (the fields of all managers) has children at that position. In that case the leaf is only an empty map or list.
  */
 export function ownershipOf(fields: FieldSet | undefined, path: FieldPath, shape?: FieldSet): Ownership {
   // An empty set at the root owns nothing; anywhere else an empty node is a leaf.
@@ -179,12 +182,18 @@ export function unionOf(sets: readonly FieldSet[]): FieldSet {
   return Object.fromEntries([...children].map(([step, nodes]) => [step, unionOfNodes(nodes)]));
 }
 
-/** The union of all managers' fields. It distinguishes keyed lists, sets and atomic values better than one entry. */
+/**
+ * The union of all managers' field sets. It shows more reliably than a single entry whether a value is a keyed list, a set
+ * or atomic.
+ */
 export function shapeOf(object: KubeObject): FieldSet {
   return unionOf((object.metadata.managedFields ?? []).map(({ fieldsV1 = NOTHING }) => fieldsV1));
 }
 
-/** As {@link unionOf}, below the root, where an empty node stands for the node itself. */
+/**
+ * Like {@link unionOf}, but for nodes below the root. An empty node there means that the field itself is owned, which the
+ * union records as `.`.
+ */
 function unionOfNodes(nodes: readonly FieldSet[]): FieldSet {
   const union = unionOf(nodes);
   if (nodes.length < 2 || !nodes.some(isLeaf)) return union;

@@ -13,7 +13,7 @@ function deployment(spec: JsonObject, image?: string): KubeObject {
   };
 }
 
-/** The object as an apply of `applied` by us left it. */
+/** The live object after we have applied `applied`. */
 const liveOf = (applied: KubeObject): KubeObject => ({
   ...applied,
   metadata: { ...applied.metadata, resourceVersion: "7", managedFields: [appliedEntry(applied)] },

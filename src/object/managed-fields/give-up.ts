@@ -6,7 +6,7 @@ import { entryOf, isEntryOf } from "./entry.ts";
 import { childFields, type FieldSet } from "./fields.ts";
 import { type OwnedExtra, ownedBeyond } from "./owned-beyond.ts";
 
-/** The manifest as it is applied, and as it is used to create the object. */
+/** The two forms of a manifest: `desired` is applied, and `initial` is used to create the object. */
 export interface GivingUp {
   readonly desired: KubeObject;
   /** `desired` including its ignored fields; undefined if it has none. */
@@ -14,9 +14,9 @@ export interface GivingUp {
 }
 
 /**
- * Fields that we own and that must keep their live value although `desired` lacks them: ignored fields, and
- * `spec.replicas`, which users remove when an autoscaler takes over. An apply would otherwise drop them, and the
- * server's default would scale the workload to one replica.
+ * The fields whose ownership we must give up so that they keep their live value. We own them, but `desired` lacks them, so
+ * an apply would remove them. They are the ignored fields and `spec.replicas`. Users remove `spec.replicas` when an
+ * autoscaler takes over, and the API server's default would then scale the workload to one replica.
  */
 export function givenUpFields(
   live: KubeObject,
@@ -32,7 +32,7 @@ export function givenUpFields(
 
 const textOf = ({ path }: OwnedExtra): string => formatPath(path);
 
-/** A patch that removes these fields from our entry and keeps their values. Undefined if there are none. */
+/** A patch that removes {@link givenUpFields} from our Apply entry and keeps their values. Undefined if there are none. */
 export function giveUpPatch(live: KubeObject, manager: string, of: GivingUp): JsonPatch | undefined {
   const fields = givenUpFields(live, manager, of);
   if (fields.length === 0) return undefined;
@@ -45,8 +45,8 @@ export function giveUpPatch(live: KubeObject, manager: string, of: GivingUp): Js
 
 /** `desired` plus the live values of the given-up fields, so that a dry run shows what the real apply will change. */
 export function withGivenUp(live: KubeObject, manager: string, of: GivingUp): KubeObject {
-  // Skip fields inside lists, whose items would have to be matched again. Those fields show the unadjusted result of the
-  // dry run.
+  // Skip fields inside lists, because the list items would have to be matched again. For those fields, the dry run's result
+  // is shown uncorrected.
   const fields = givenUpFields(live, manager, of).filter(({ path }) => path.every((step) => typeof step === "string"));
   return fields.reduce<KubeObject>(
     (tree, { path, live: value }) => withValue(tree, path, value) as KubeObject,
@@ -60,7 +60,7 @@ function withValue(tree: unknown, [step, ...rest]: FieldPath, value: unknown): u
   return { ...object, [step]: withValue(object[step], rest, value) };
 }
 
-/** The set without a field, and without parents that would own nothing then. */
+/** Removes a field from the field set, along with any parents that become empty. */
 function withoutPath(fields: FieldSet, [step, ...rest]: FieldPath): FieldSet {
   const child = step === undefined ? undefined : childFields(fields, step);
   if (step === undefined || child === undefined) return fields;
@@ -72,7 +72,7 @@ function withoutPath(fields: FieldSet, [step, ...rest]: FieldPath): FieldSet {
   );
 }
 
-/** The step as the server spells it in this set. */
+/** The `fieldsV1` key for a path step, exactly as the API server wrote it in this field set. */
 function rawStep(fields: FieldSet, step: PathStep): string | undefined {
   if (typeof step === "string") return `f:${step}`;
   return Object.keys(fields).find((each) => childFields({ [each]: fields[each] }, step) !== undefined);

@@ -32,7 +32,10 @@ function ownsContent({ fieldsV1 }: ManagedFieldsEntry): boolean {
   return Object.entries(fieldsV1).some(([field, below]) => !NO_CONTENT.has(field) && ownsMoreThanCa(field, below));
 }
 
-/** A CA injector also has to apply the keys of the list items that it writes to, such as the name of each webhook. */
+/**
+ * Whether this part of a field set owns anything other than `caBundle`. The key fields of list items, such as a webhook's
+ * name, do not count, because a CA injector has to apply them too.
+ */
 function ownsMoreThanCa(field: string, below: unknown): boolean {
   if (field === "f:caBundle") return false;
   const key = field.startsWith("k:") ? parseJson(field.slice(2)) : undefined;

@@ -4,7 +4,10 @@ import { appliedEntry, appliedSet, deployment, foreignEntry, liveOf, withValue }
 
 const podSpec = ["spec", "template", "spec"];
 
-/** We used to own the whole sample. Now we own only `desired`, but the object still has all fields. */
+/**
+ * The patch operations for this scenario: we used to own the whole sample Deployment and now own only `desired`, but the
+ * live object still has all fields.
+ */
 function leaks(desired: ReturnType<typeof deployment>, others: Parameters<typeof liveOf>[1] = {}) {
   const live = liveOf(deployment(), { entry: appliedEntry(desired), ...others });
   return leakPatch(live, appliedSet(deployment()), desired)?.map(({ op, path }) => `${op} ${path}`);

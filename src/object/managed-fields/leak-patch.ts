@@ -34,7 +34,8 @@ export function withoutLeaks(live: KubeObject, ownedBefore: FieldSet, desired: K
 
 function leaks(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): readonly OwnedExtra[] {
   const entries = (live.metadata.managedFields ?? []).filter((entry) => entry.manager !== BEFORE_FIRST_APPLY);
-  // Include the old fields: a list that we now own empty is not atomic if we owned its items before.
+  // Add the previously owned fields to the shape. Otherwise a list whose items we used to own, and that we now apply empty,
+  // would look atomic.
   const shape = unionFields(shapeOf(live), ownedBefore);
   const isOwned = (path: FieldPath): boolean =>
     entries.some((entry) => ownershipOf(entry.fieldsV1, path, shape) !== "none");

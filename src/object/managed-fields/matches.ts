@@ -28,7 +28,7 @@ interface Place<Desired> {
   readonly shape: FieldSet | undefined;
   /** Defaults that the server may have added inside an atomic value. */
   readonly defaults: ReadonlyMap<string, unknown>;
-  /** The part of {@link omittedZerosOf} for this place. */
+  /** The subtree of the {@link omittedZerosOf} result at this position. */
   readonly zeros: unknown;
 }
 
@@ -37,7 +37,8 @@ function matches(place: Place<unknown>, level: Level): boolean {
   if (live === undefined && desired === zeros) return true;
   if (isEmptyContainer(desired)) return level !== "content" || matchesEmpty(place);
   const isAtomic = fields === undefined || isLeaf(fields);
-  // If other managers own something inside, we only own an empty container here, not the desired atomic value.
+  // Require that no manager owns a field inside this value. If one does, our leaf is only an empty map or list, not the
+  // desired atomic value.
   if (isAtomic && level === "content")
     return (shape === undefined || isLeaf(shape)) && equalsAtomic(live, desired, defaults);
   if (Array.isArray(desired)) return matchesList({ ...place, desired });
@@ -45,8 +46,8 @@ function matches(place: Place<unknown>, level: Level): boolean {
 }
 
 /**
- * Compares a map or list that we apply empty. It may contain fields that other managers own. Content without an owner is a
- * mismatch, because the value may be atomic.
+ * Whether the live value matches a map or list that we apply empty. The live value may contain fields that other managers
+ * own. Content without an owner is a mismatch, because the value may be atomic.
  */
 function matchesEmpty({ live, desired, shape }: Place<unknown>): boolean {
   if (equalJson(live, desired)) return true;
@@ -94,7 +95,8 @@ function matchesKeyedList(
   const assigned = assignItems(desired, owned);
   if (assigned === undefined) return false;
   const ours = new Set(assigned.map((item) => item.text));
-  // Our items in live order. A duplicate key makes this longer than the desired list; an apply would merge the two.
+  // Select the live items that we own, in live order. A duplicate key makes this list longer than the desired list. That
+  // counts as a mismatch, because an apply would merge the duplicates.
   const liveItems = live.filter((item) => ours.has(keyText(owned.names, item)));
   const shapeOfItem = itemShapes(shape);
   return (
@@ -117,7 +119,10 @@ function matchesKeyedList(
   );
 }
 
-/** Finds the shape of a list's items by key. The keys are parsed once: a container can have hundreds of variables. */
+/**
+ * Returns a function that looks up a list item's subtree of `shape` by key. The keys are parsed only once, because a
+ * container can have hundreds of environment variables.
+ */
 function itemShapes(shape: FieldSet | undefined): (key: JsonObject) => FieldSet | undefined {
   const list = listFieldsOf(shape ?? {});
   if (list.kind !== "keyed") return () => undefined;

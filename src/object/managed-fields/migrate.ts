@@ -5,9 +5,9 @@ import { LAST_APPLIED_ANNOTATION } from "../well-known.ts";
 import { entryOf, isEntryOf, ownsField } from "./entry.ts";
 import { type FieldSet, unionFields } from "./fields.ts";
 
-/** New managedFields, as data and as the request that writes them. */
+/** New managedFields for an object, and the patch that writes them. */
 export interface ManagersMigration {
-  /** A JSON patch guarded by resourceVersion. On 409 Conflict, read the object again and recompute it. */
+  /** A JSON patch guarded by resourceVersion. On 409 Conflict, read the object again and recompute the patch. */
   readonly patch: JsonPatch;
   readonly managedFields: readonly ManagedFieldsEntry[];
   /** The fields of entries that were dropped instead of merged. Pass them to {@link leakPatch} after the next apply. */
@@ -15,7 +15,8 @@ export interface ManagersMigration {
 }
 
 /**
- * The field managers of client-side tools. Matched exactly: `kubectl-edit` and `kubectl-rollout` are manual changes.
+ * The field managers of client-side tools. Names must match exactly, not by prefix, because `kubectl-edit` and
+ * `kubectl-rollout` indicate manual changes.
  */
 export const CLIENT_SIDE_MANAGERS: readonly string[] = [
   "kubectl-client-side-apply",
@@ -28,7 +29,7 @@ export const CLIENT_SIDE_MANAGERS: readonly string[] = [
 
 /** Options of {@link takeOver}. */
 export interface TakeOverOptions {
-  /** Our field manager. Its own Update entry, from our POST, is always taken over. */
+  /** Our field manager. The Update entry that our own create request left is always taken over. */
   readonly manager: string;
   /** Exact names of client-side managers. Default: {@link CLIENT_SIDE_MANAGERS}. */
   readonly clientSideManagers?: readonly string[];
@@ -38,10 +39,10 @@ export interface TakeOverOptions {
 
 /**
  * Transfers the fields of client-side tools to our Apply entry, so that the next apply removes fields that were removed
- * from the manifest (like client-go's csaupgrade). Client-side entries are the Update entries of the named managers and
- * of the owners of kubectl's last-applied annotation. If we have no Apply entry, the most recent one becomes ours.
- * Other entries are merged into it: fully if they have the same apiVersion, otherwise only their metadata fields.
- * Subresource entries stay. Undefined if there is nothing to do.
+ * from the manifest (like client-go's csaupgrade). It takes over the Update entries of the managers in `options`, and of
+ * any manager that owns kubectl's last-applied annotation. If we have no Apply entry, the most recent of those entries
+ * becomes our Apply entry. The others are merged into ours: fully if they have the same apiVersion, otherwise only their
+ * metadata fields. Subresource entries stay. Undefined if there is nothing to do.
  */
 export function takeOver(live: KubeObject, options: TakeOverOptions): ManagersMigration | undefined {
   const { manager, clientSideManagers = CLIENT_SIDE_MANAGERS, formerManager } = options;
@@ -52,8 +53,8 @@ export function takeOver(live: KubeObject, options: TakeOverOptions): ManagersMi
 }
 
 /**
- * Merges the Apply entry of another manager, which is handing the object over, into ours. The next apply then removes
- * fields that were removed from the manifest. Undefined if there is no such entry.
+ * Merges the Apply entry of the manager `from`, which is handing the object over, into our Apply entry. The next apply then
+ * removes fields that were removed from the manifest. Undefined if `from` has no Apply entry.
  */
 export function takeApplyEntry(
   live: KubeObject,
@@ -95,7 +96,7 @@ function absorb(
 export function dropUpdateEntry(live: KubeObject, manager: string): ManagersMigration | undefined {
   const entries = live.metadata.managedFields ?? [];
   const kept = entries.filter((entry) => !isEntryOf(entry, manager, "Update"));
-  // An empty list would reset managedFields, and lose our proof of ownership.
+  // Never write an empty list: that would reset managedFields, and we would lose our proof of ownership.
   return kept.length === entries.length || kept.length === 0 ? undefined : migration(live, kept, {});
 }
 
@@ -122,7 +123,7 @@ function mergeEntries(known: ManagedFieldsEntry | undefined, entry: ManagedField
   return { ...(later ?? entry), fieldsV1: unionFields(known.fieldsV1 ?? {}, entry.fieldsV1 ?? {}) };
 }
 
-/** The migration to these entries; undefined if `live` has them already. */
+/** Builds the patch that replaces the managedFields of `live` with these entries. Undefined if they are already equal. */
 export function migration(
   live: KubeObject,
   managedFields: readonly ManagedFieldsEntry[],
@@ -145,7 +146,7 @@ function metadataOf(entry: ManagedFieldsEntry): JsonObject {
   return metadata === undefined ? {} : { "f:metadata": metadata };
 }
 
-/** Times are RFC 3339 in UTC, written by the server: text order is time order. */
+/** Sorts the newest entry first. Comparing strings is enough, because the API server writes times as RFC 3339 in UTC. */
 function byTimeDescending(a: ManagedFieldsEntry, b: ManagedFieldsEntry): number {
   const [timeA, timeB] = [a.time ?? "", b.time ?? ""];
   return timeA < timeB ? 1 : timeA > timeB ? -1 : 0;

@@ -9,7 +9,7 @@ import { type FieldSet, isLeaf, keyText, listFieldsOf, type SetItem, subtree } f
 export interface OwnedExtra {
   readonly path: FieldPath;
   readonly live: unknown;
-  /** Its location in the live object, as names and list indices. */
+  /** The field's location in the live object, as names and list indices. */
   readonly pointer: readonly (string | number)[];
 }
 
@@ -48,7 +48,7 @@ function visitFields({ fields, desired, live, path, pointer }: Place, extras: Ow
     if (child === undefined || !step.startsWith("f:")) continue;
     const name = step.slice(2);
     const wanted = fieldOf(desired, name);
-    // Hot path: nearly all owned fields are desired.
+    // Fast path: skip a leaf that `desired` also has, which is true of nearly all owned fields.
     if (wanted !== undefined && isLeaf(child)) continue;
     const below = { path: [...path, name], pointer: [...pointer, name] };
     visit({ ...below, fields: child, desired: wanted, live: fieldOf(live, name) }, extras);

@@ -15,10 +15,11 @@ export interface OwnedRecord {
 }
 
 /**
- * Hashes the fields of `live` that our Apply entry owns. Each hash has 22 characters; both are "" if the entry is missing,
- * which never equals a baseline. If the result equals the record of our last apply's response, and {@link trackingReliable}
- * is true, an apply would change nothing. Both records must use the same `emptyLeaves` ({@link emptyLeavesOf}). Fuzzing on
- * a real API server showed that `setHash` alone misses reordered items and applies by others under our manager name.
+ * Hashes the fields of `live` that our Apply entry owns. Each hash has 22 characters. If the entry is missing, both hashes
+ * are "", which never matches the record of an apply. If the result equals the record of our last apply's response, and
+ * {@link trackingReliable} is true, an apply would change nothing. Both records must use the same `emptyLeaves` ({@link
+ * emptyLeavesOf}). `valueHash` is needed because `setHash` alone misses reordered items and applies by other clients under
+ * our manager name, as fuzzing on a real API server showed.
  */
 export function ownedRecord(
   live: KubeObject,
@@ -80,7 +81,10 @@ function projectList(fields: FieldSet, live: unknown, leaves: EmptyLeaves | unde
   }
 }
 
-/** Our items in live order. A duplicate key appears twice, because an apply would merge the two items. */
+/**
+ * Serialises the list items that we own, in live order. Items with a duplicate key are all included, so that the hash
+ * changes: an apply would merge them.
+ */
 function projectKeyed(
   live: readonly unknown[],
   owned: { readonly names: readonly string[]; readonly items: readonly KeyedItem[] },
@@ -97,7 +101,8 @@ function projectKeyed(
     const below = leaves === undefined ? undefined : emptyLeavesBelow(leaves, item.key);
     text += `${key}:${project(item.fields, value, below)}\n`;
   }
-  // The server fills in the keys of every stored item. If any are missing, hash the whole list.
+  // If an owned item was not found and a live item lacks a key field, hash the whole list. This is unusual, because the API
+  // server fills in the key fields of every stored item.
   return found.size === ours.size || live.every((item) => hasAll(item, owned.names)) ? `${text}]` : canonicalJson(live);
 }
 

@@ -10,8 +10,8 @@ export interface ReleaseOptions {
   /** The labels that select an object for pruning. They are removed regardless of their owner. */
   readonly classLabels: readonly string[];
   /**
-   * Set if another Keelson set also manages the object. The labels and annotations that it co-owns then stay. Default
-   * false.
+   * Set if another Keelson set also manages the object. Labels and annotations that the other set co-owns are then kept.
+   * Default false.
    */
   readonly isShared?: boolean;
   /** Keep the labels and annotations that the manifest declared, to hand the object over unchanged. Default false. */
@@ -39,7 +39,7 @@ export function releasePatch(
     ...removals(live, { map: "labels", owners, isMark: isOwnLabel, isShared, keepsDeclared }),
     ...removals(live, { map: "annotations", owners, isMark: isOwnAnnotation, isShared, keepsDeclared }),
   ];
-  // If we were the only manager, `[]` resets managedFields, as intended.
+  // Remove our entries. If we were the only manager, this writes `[]`, which resets managedFields as intended.
   if (owners.ours.length > 0) {
     operations.push({ op: "replace", path: "/metadata/managedFields", value: owners.others });
   }

@@ -1,7 +1,7 @@
 import type { JsonObject, KubeObject, ManagedFieldsEntry } from "../types.ts";
 import type { FieldSet } from "./fields.ts";
 
-/** The keys of the keyed lists in a Deployment and a Service, by field path. No keys means a set. */
+/** The key fields of the keyed lists in a Deployment and a Service, by field path. An empty array marks a set of scalars. */
 const KEYED: Readonly<Record<string, readonly string[]>> = {
   "metadata.finalizers": [],
   "spec.ports": ["port", "protocol"],
@@ -92,7 +92,7 @@ export function foreignEntry(manager: string, fieldsV1: FieldSet, more: ManagedF
   return { manager, operation: "Update", apiVersion: "apps/v1", time: "2026-02-02T00:00:00Z", fieldsV1, ...more };
 }
 
-/** A Deployment as an add-on's manifest has it. */
+/** A typical Deployment from an add-on's manifest. */
 export function deployment(): KubeObject {
   return {
     apiVersion: "apps/v1",
@@ -149,7 +149,7 @@ export function scalarPlaces(
   return entries.flatMap(([name, child]) => scalarPlaces(child, [...path, name]));
 }
 
-/** A copy with the value at a place replaced; `undefined` removes a field. */
+/** A copy of `object` with the value at `path` replaced. `undefined` removes the field. */
 export function withValue<T>(object: T, path: readonly (string | number)[], value: unknown): T {
   const copy: T = structuredClone(object);
   const parent: Record<string | number, unknown> = path

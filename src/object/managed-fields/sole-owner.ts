@@ -9,15 +9,15 @@ import { type ManagersMigration, migration } from "./migrate.ts";
 export interface SoleOwnerOptions extends KeeperOptions {
   readonly takesFrom: (manager: string) => boolean;
   /**
-   * Whether another manager that uses server-side apply may still be running. If so, it stays co-owner of `classLabels`,
-   * which blocks pruning of the object.
+   * Whether another manager that uses server-side apply may still be running. If so, that manager remains a co-owner of
+   * `classLabels`, which blocks pruning of the object.
    */
   readonly mayBeActive: (manager: string) => boolean;
 }
 
 /**
- * Removes the fields of our Apply entry from other managers' entries: a field with a second owner stays in the object when
- * the manifest drops it. No value changes. Undefined if no field is shared.
+ * Removes the fields of our Apply entry from other managers' entries. Otherwise a field with a second owner would stay in
+ * the object after it is removed from the manifest. Field values are not changed. Undefined if no field is shared.
  */
 export function becomeSoleOwner(live: KubeObject, options: SoleOwnerOptions): ManagersMigration | undefined {
   const { manager, classLabels, takesFrom, mayBeActive } = options;
@@ -37,9 +37,9 @@ export function becomeSoleOwner(live: KubeObject, options: SoleOwnerOptions): Ma
 }
 
 /**
- * Returns `theirs` without the fields in `ours`. An Update entry also owns the server's defaults in the list items that it
- * created (`created-item`), such as a probe's `timeoutSeconds`. Those are removed from the entry too, or they would remain
- * in the object after the manifest drops the probe.
+ * Returns `theirs` without the fields in `ours`. If an Update entry created a list item (`created-item`), the entry also
+ * owns the server's defaults in that item, such as a probe's `timeoutSeconds`. These defaults are removed from the entry
+ * too. Otherwise they would remain in the object after the probe is removed from the manifest.
  */
 function unshared(theirs: FieldSet, ours: FieldSet, within: "apply" | "update" | "created-item"): FieldSet {
   const rest: Record<string, FieldSet> = {};

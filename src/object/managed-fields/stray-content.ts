@@ -14,11 +14,12 @@ import {
 } from "./fields.ts";
 
 /**
- * Counts the values that were empty after our apply and now have content that no other manager owns. Another manager would
- * own whatever it added, so each of these values must be atomic, and must have been written under our manager name.
+ * Counts the maps and lists that were empty after our apply and now have content that no other manager owns. Another
+ * manager would own whatever it added. So each counted value must be atomic, and a client must have written it under our
+ * manager name.
  */
 export function countStrayContent(live: KubeObject, ours: ManagedFieldsEntry, leaves: EmptyLeaves): number {
-  // Usually they are all still empty, and the owners need not be computed.
+  // Fast path: usually all these values are still empty, so the other managers' fields need not be computed.
   if (count({ live, fields: ours.fieldsV1, shape: undefined }, leaves) === 0) return 0;
   const others = (live.metadata.managedFields ?? []).filter((entry) => entry !== ours);
   const shape = unionOf(others.map(({ fieldsV1 = {} }) => fieldsV1));
