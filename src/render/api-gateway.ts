@@ -19,14 +19,15 @@ interface ClusterView {
  * Gives Helm read-only access to the cluster through Keelson's own client, on loopback, while `work` runs. Helm then needs no
  * credentials, login plugin or proxy, cannot write, and every Secret that a chart looks up is known for masking.
  *
- * @param work gets the path of a kubeconfig
+ * @param work called with the path of a kubeconfig that points to the gateway
  */
 export async function withApiGateway<T>(
   view: ClusterView,
   workspace: Workspace,
   work: (kubeconfig: string) => Promise<T>,
 ): Promise<T> {
-  // client-go sends no token over plain HTTP, so a secret path prefix keeps other local processes out instead.
+  // Put a random secret prefix in the URL to keep other local processes out. A bearer token would not work, because
+  // client-go sends no token over plain HTTP.
   const prefix = `/${randomBytes(24).toString("hex")}`;
   workspace.secrets.addValues(prefix);
   const forward = async ({ method, url = "", headers }: IncomingMessage): Promise<RawResponse> => {

@@ -4,15 +4,15 @@ import type { ManifestObject } from "../manifest/index.ts";
 /** A JSON string that is a PEM certificate, in base64 or as text. */
 const CERTIFICATE = /"(?:LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0t|-----BEGIN CERTIFICATE-----)[\w+/=\\ -]*"(?<!\\")/g;
 
-/** When a rendered certificate expires. */
+/** The expiry time of a certificate in a rendered object. */
 export interface Expiry {
-  /** `Secret webhook-tls` */
+  /** The kind and name of the object that contains the certificate: `Secret webhook-tls`. */
   readonly object: string;
   /** Milliseconds since the epoch. */
   readonly at: number;
 }
 
-/** The certificate of a render that expires first. */
+/** The earliest expiry among the certificates in these objects. */
 export function firstExpiry(objects: readonly ManifestObject[]): Expiry | undefined {
   const all = objects.flatMap(({ kind, name, body }) =>
     [...body.matchAll(CERTIFICATE)].flatMap(([quoted]) => {
@@ -21,7 +21,7 @@ export function firstExpiry(objects: readonly ManifestObject[]): Expiry | undefi
         const { validTo } = new X509Certificate(text.startsWith("-") ? text : Buffer.from(text, "base64"));
         return [{ object: `${kind} ${name}`, at: Date.parse(validTo) }];
       } catch {
-        // A placeholder that only starts like a certificate.
+        // Ignore text that starts like a certificate but does not parse, such as a placeholder.
         return [];
       }
     }),

@@ -34,7 +34,7 @@ export class ChartOutput {
   readonly #options: { readonly descriptor: Descriptor; readonly interner: Interner };
   readonly #crds: ParsedCrds;
 
-  /** @param origin the path of the chart's folder in object origins */
+  /** @param origin the path of the chart's folder, as it appears in each object's `origin.file` */
   constructor(origin: string, { descriptor, previous }: OutputContext, { root, limits }: Workspace) {
     this.#crds = new ParsedCrds(previous);
     this.#folder = join(root, "output");
@@ -50,7 +50,7 @@ export class ChartOutput {
   async parseCrds(files: ReadonlyMap<string, Uint8Array>): Promise<readonly ManifestObject[]> {
     const objects = new Map<string, readonly ManifestObject[]>();
     for (const [path, content] of [...files].filter(([each]) => CRD_FILE.test(each))) {
-      // Helm copies the file to its output, and adds a line feed.
+      // Append a line feed, as Helm does when it copies the file to its output, so that both texts share a cache entry.
       const text = `${new TextDecoder().decode(content)}\n`;
       objects.set(text, await this.#parse(text, path).catch(() => []));
     }
@@ -77,7 +77,7 @@ export class ChartOutput {
         );
       const file = this.#origin + path.slice(path.indexOf("/"));
       objects.push(await this.#parse(readFileSync(join(this.#folder, path), "utf8"), file));
-      // Yield, so that drift can be reverted during a long parse.
+      // Yield to the event loop, so that drift can be reverted during a long parse.
       await setImmediate();
     }
     return objects.flat();

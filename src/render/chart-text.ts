@@ -11,13 +11,13 @@ const API_USE = /\bAPIVersions(\.Has\b(?:\s+"([^"]*)")?)?/g;
 const API_LOOKUP = /\{\{[^}]*\blookup\s+(?:"api(?:extensions|registration)\.|[$.(])/;
 
 /**
- * Searches a chart's text to find out whether it may read the cluster or the Helm release. If in doubt, it assumes so.
- * Values and other files are searched too, because `tpl` can execute them.
+ * Searches a chart's text to find out whether the chart may read the cluster or the Helm release. If the search is
+ * inconclusive, it assumes that the chart does. Values and other files are searched too, because `tpl` can execute them.
  */
 export class ChartText {
   readonly #texts: readonly Buffer[];
 
-  /** @param files with the subcharts unpacked */
+  /** @param files the chart's files, with its subchart archives unpacked */
   constructor(files: ReadonlyMap<string, Uint8Array>, values: JsonObject) {
     const templates = [...files].filter(([path]) => !NOT_TEMPLATES.test(path));
     this.#texts = [

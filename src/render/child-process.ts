@@ -46,7 +46,7 @@ export function runProgram(
   throwIfAborted(signal);
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd, env });
-    // Unlike "ignore", a closed pipe needs no /dev/null.
+    // Close the child's stdin. The stdio option "ignore" would have the same effect, but needs /dev/null.
     child.stdin.destroy();
     let [stdout, stderr] = ["", ""];
     let failure: Error | undefined;
@@ -101,8 +101,8 @@ export function runProgram(
 }
 
 /**
- * Extracts the error from stderr. Both programs print warnings before it. Helm's advice to use a flag is dropped,
- * because it does not apply here.
+ * Extracts the error from stderr, skipping the warnings that Helm and kustomize print first. Drops Helm's advice to use
+ * `--debug`, which does not apply to Keelson's users.
  */
 function errorIn(stderr: string): string {
   return stderr

@@ -23,7 +23,10 @@ export function differences(before: readonly ManifestObject[], after: readonly M
   );
 }
 
-/** The objects of a render, each with the fields in which a second render of the same input differs. */
+/**
+ * Sets `generated` on each object that differs in `second`, another render of the same input. The fields that differ are
+ * those that the chart generates.
+ */
 export function withGenerated(
   objects: readonly ManifestObject[],
   second: readonly ManifestObject[],
@@ -39,8 +42,8 @@ export function withGenerated(
 }
 
 /**
- * Takes from `rendered` only the changes that are safe for an automatic render because they replace no generated value: new
- * `apiVersion`s and new objects.
+ * Takes only two kinds of change from `rendered`: new objects, and new `apiVersion`s of existing objects. These are safe to
+ * apply after an automatic render, because they cannot replace a value that the chart generated.
  */
 export function withAdditions(
   objects: readonly ManifestObject[],
@@ -68,7 +71,7 @@ function common(value: unknown, other: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, common(part, fieldOf(other, key))]));
 }
 
-/** If a chart renders an object twice, Helm applies both, so the last one wins. */
+/** Keeps only the last of duplicate objects. If a chart renders an object twice, Helm applies both, so the last one wins. */
 export function lastOfEach(objects: readonly ManifestObject[]): readonly ManifestObject[] {
   return [...byIdentity(objects).values()];
 }
@@ -93,8 +96,8 @@ function changedFields(before: ManifestObject | undefined, after: ManifestObject
 }
 
 /**
- * Removes the mask annotation. It depends on Keelson's version and on the source of the values, so it is not a chart
- * change.
+ * Removes the `keelson.dev/masked` annotation before a comparison. The annotation depends on Keelson's version and on where
+ * the values come from, so a difference in it does not mean that the chart changed.
  */
 function withoutMasks(object: KubeObject): KubeObject {
   const { [MASKED_ANNOTATION]: masked, ...annotations } = object.metadata.annotations ?? {};

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { KeelsonError } from "../errors/index.ts";
 import type { RenderSettings } from "./workspace.ts";
 
-/** tmpfs and ramfs. */
+/** The `statfs` file system types of tmpfs and ramfs. */
 const IN_MEMORY: readonly number[] = [0x01021994, 0x858458f6];
 
 /**

@@ -26,7 +26,7 @@ export interface ChartContext {
   /** Without a client, `lookup` finds nothing and `.Capabilities` has Helm's defaults. */
   readonly client?: Pick<KubeClient, "raw"> | undefined;
   readonly isUpgrade?: boolean;
-  /** The objects of an earlier render of the package. They only save work: an unchanged CRD is not parsed again. */
+  /** The objects of an earlier render of the package. Used only as a cache, so that unchanged CRDs are not parsed again. */
   readonly previous?: readonly ManifestObject[] | undefined;
 }
 
@@ -40,10 +40,10 @@ interface ChartPackage {
 
 /** The result of rendering a chart with Helm. */
 export interface RenderedChart {
-  /** Hooks and the contents of `crds/` included. */
+  /** Includes hooks and the contents of `crds/`. */
   readonly objects: readonly ManifestObject[];
   readonly chart: ChartVersion;
-  /** The paths of the chart's empty files, in the form that object origins use. */
+  /** The paths of the chart's empty files, in the same form as an object's `origin.file`. */
   readonly blank: readonly string[];
   readonly traits: ChartTraits;
 }
@@ -55,7 +55,7 @@ export interface ChartTraits {
   /** This render has called `lookup`. */
   readonly looksUp: boolean;
   readonly usesRevision: boolean;
-  /** The APIs from the chart's `crds/` that Helm saw as served, although the cluster did not serve them yet. */
+  /** The APIs from the chart's `crds/` that were reported to Helm as served, although the cluster did not serve them yet. */
   readonly promised: readonly CustomApi[];
 }
 
@@ -63,16 +63,20 @@ export interface ChartTraits {
 export interface LoadedChart {
   readonly chart: ChartVersion;
   /**
-   * The chart folder's path in object origins. For an archive this is the chart's name, which upgrades do not change.
+   * The name of the chart's folder in each object's `origin.file`. For an archive this is the chart's name, which stays the
+   * same across upgrades.
    */
   readonly base: string;
   /** The chart's files, keyed by their path in the chart. */
   readonly files: ReadonlyMap<string, Uint8Array>;
-  /** Undefined for a folder. */
+  /** The chart's archive. Undefined if the chart is a folder. */
   readonly archive?: Uint8Array;
 }
 
-/** Helm 3 reports removed APIs as served, so charts would render objects that the cluster rejects. */
+/**
+ * Throws unless Helm is version 4 or later. Helm 3 reports removed APIs as served, so charts would render objects that the
+ * cluster rejects.
+ */
 export async function requireHelm4(workspace: Workspace): Promise<void> {
   const version = (await workspace.run("helm", ["version", "--short"])).trim();
   if (!(Number(/^v?(\d+)\./.exec(version)?.[1]) >= 4))
@@ -171,7 +175,7 @@ async function placeInput(
     ...["template", name, archive === undefined ? "./chart" : await workspace.write("chart.tgz", archive)],
     ...[`--namespace=${namespace}`, `--values=${await workspace.write("values.json", json)}`],
     ...(descriptor.spec.crds === "Skip" ? [] : ["--include-crds"]),
-    // Without an output folder, Helm fails for a kind that is not served yet.
+    // Write to an output folder. Without one, Helm fails on any kind that the cluster does not serve yet.
     "--output-dir=output",
   ];
 }

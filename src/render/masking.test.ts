@@ -28,7 +28,7 @@ const secret = fc.oneof(
   fc.string({ unit: character, minLength: 60, maxLength: 200 }),
   fc.integer({ min: 0 }),
 );
-/** Each step encodes a text without losing information. */
+/** Template functions that encode or transform a text. The test chains them at random. */
 const STEPS = [
   ...["b64enc", "b32enc", "quote", "squote", "toJson", "toYaml", "urlquery", "html", "js", "upper", "swapcase"],
   ...["sha256sum", "nindent 4", 'wrapWith 3 "\\n"', 'printf "%x"', 'printf "u:%s@h"', 'splitList "" | join "-"'],

@@ -18,15 +18,16 @@ export interface MaskingEvidence {
   /** The secret inputs. */
   readonly values: readonly string[];
   /**
-   * The objects of a second render with placeholders for the secret inputs. Empty if that render failed, and undefined
-   * if no program can have transformed the inputs.
+   * The objects of a second render, in which placeholders replace the secret inputs. Empty if that render failed. Undefined
+   * if no second render is needed, because no program can have transformed the inputs.
    */
   readonly twins: readonly ManifestObject[] | undefined;
 }
 
 /**
- * Annotates each object with its secret fields: those that contain a secret in a known encoding, and those that differ
- * in the placeholder render. Generated fields differ too. They are masked, because they may also contain secrets.
+ * Annotates each object with its secret fields. A field is secret if it contains a secret input in a known encoding, or if
+ * it differs in the second render, which uses placeholders for the secret inputs. Fields that the chart generates also
+ * differ, and are masked too, because they may contain secrets.
  */
 export function withMaskedFields(
   objects: readonly ManifestObject[],
@@ -34,7 +35,8 @@ export function withMaskedFields(
 ): readonly ManifestObject[] {
   const reveals = searchFor(values);
   const twinOf = pairsOf(objects, twins ?? []);
-  // A name with a hash suffix differs between the two renders. Names are never masked, so do not mask references to them.
+  // Map each object's name in the second render to its real name, since a hash suffix differs between the renders. Names
+  // are never masked, so references to a name must not be masked either.
   const renamed = new Map([...twinOf].map(([{ name }, twin]) => [twin.name, name]));
   return objects.map((manifest) => {
     const [object, twin] = [manifest, twinOf.get(manifest)].map((each) => each && parseJson(each.initial ?? each.body));
@@ -51,8 +53,8 @@ export function withMaskedFields(
 }
 
 /**
- * Masks the words of an error message that may encode a secret: those missing from the placeholder render's message,
- * except for ordinary words and file positions.
+ * Masks the words of an error message that may encode a secret. A word is masked if it is missing from `twin`, the error
+ * message of the render with placeholders. Ordinary words and file positions are never masked.
  */
 export function withoutDifferingWords(message: string, twin: string): string {
   const shared = new Set(twin.split(" "));
@@ -73,7 +75,10 @@ function searchFor(values: readonly string[]): (text: string) => boolean {
     whole.has(text) || contains(text) || (/^[\w+/=\n]+$/.test(text) && contains(`${Buffer.from(text, "base64")}`));
 }
 
-/** Pairs objects by name, and the remaining ones by file and order. A wrong pair only masks more fields. */
+/**
+ * Pairs each object with its counterpart in the second render: by name, or failing that, by file and order. A wrong pairing
+ * is safe, because it only masks more fields.
+ */
 function pairsOf(
   objects: readonly ManifestObject[],
   twins: readonly ManifestObject[],

@@ -11,7 +11,7 @@ const SLICE_MS = 10;
 /** How a program's output is read. */
 interface OutputOptions {
   readonly interner?: Interner;
-  /** Parse as Helm does: of duplicate keys the last wins, and `null` in a map of strings becomes "". */
+  /** Parse as Helm does: if a key is duplicated the last value wins, and `null` in a map of strings becomes "". */
   readonly isHelm?: boolean;
   /** Whether a document that is not a valid object is skipped instead of failing the render. */
   readonly isOptional?: (value: unknown) => boolean;
@@ -38,7 +38,7 @@ export async function parseOutput(
     } = loadDocument(document, file, interner);
     if (problem !== undefined && !(document.kind === "value" && isOptional?.(document.value)))
       throw new KeelsonError(problem.code, `the output of ${file} is invalid: ${problem.message}`);
-    // Users cannot act on remarks about the style of generated text.
+    // Drop the warnings: they concern the style of generated text, which users cannot fix.
     for (const object of objects) parsed.push({ ...object, origin: { file, line: 1 }, warnings: [] });
     if (performance.now() < sliceEnd) continue;
     await setImmediate();

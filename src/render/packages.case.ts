@@ -17,14 +17,14 @@ function program(name: string): string {
   }).stdout.trim();
 }
 
-/** The real programs. */
+/** The paths of the real Helm and kustomize binaries. */
 export const PROGRAMS: RenderSettings & { readonly helm: string; readonly kustomize: string } = {
   helm: program("helm"),
   kustomize: program("kustomize"),
   environment: {},
 };
 
-/** Tests that need the programs are skipped if they cannot be installed. */
+/** True if Helm or kustomize could not be installed. Tests that need them are then skipped. */
 export const LACKS_PROGRAMS: boolean = PROGRAMS.helm === "" || PROGRAMS.kustomize === "";
 
 /** Writes files below a folder. */
@@ -35,7 +35,7 @@ export function writeFiles(root: string, files: Files): void {
   }
 }
 
-/** Creates a folder with these files, which is removed when the test ends. */
+/** Creates a temporary folder with these files. The folder is removed when the test ends. */
 export function folderOf(files: Files = {}): string {
   const root = mkdtempSync(join(tmpdir(), "keelson-packages-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));

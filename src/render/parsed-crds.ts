@@ -1,7 +1,7 @@
 import { contentDigest, inPackage, type ManifestObject } from "../manifest/index.ts";
 import { parseObjectHead } from "../object/index.ts";
 
-/** A smaller text is parsed directly, without a cache lookup. */
+/** Text shorter than this is parsed directly, without a cache lookup. */
 const MIN_CHARACTERS = 4096;
 /** The header that Helm puts before each document. */
 const HEADER = /^---\n(?:# Source: .*\n)?/;
@@ -10,7 +10,7 @@ type Parse = (text: string) => Promise<readonly ManifestObject[]>;
 
 /** A cache of parsed CRDs. CRDs make up most of a large chart, and rarely change with its values. */
 export class ParsedCrds {
-  /** By the digest of their text. */
+  /** The cached CRDs, keyed by the digest of their text. */
   readonly #known: Map<string, ManifestObject> = new Map();
 
   /** @param previous the objects of an earlier render of the package */
@@ -21,7 +21,7 @@ export class ParsedCrds {
     }
   }
 
-  /** The same objects as `parse(text)`, which is called only for the documents that are not known. */
+  /** Returns the same objects as `parse(text)`, but calls `parse` only for documents that are not in the cache. */
   async read(text: string, file: string, parse: Parse): Promise<readonly ManifestObject[]> {
     if (text.length < MIN_CHARACTERS || !text.includes("CustomResourceDefinition")) return parse(text);
     const objects: ManifestObject[] = [];
@@ -41,7 +41,8 @@ export class ParsedCrds {
     if (known !== undefined) return [known];
     const objects = await parse(document);
     const [only] = objects;
-    // Cache only a text with a single document. Otherwise its validity could depend on the descriptor's `hooks` setting.
+    // Cache only a text that contains a single document. With several documents, the descriptor's `hooks` setting could
+    // decide whether the text is valid.
     const isSingle = objects.length === 1 && !document.includes("\n---");
     if (!isSingle || only?.kind !== "CustomResourceDefinition" || only.hooks !== undefined) return objects;
     const crd = { ...only, parsedFrom: { text, digest: only.digest } };

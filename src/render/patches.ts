@@ -6,10 +6,11 @@ import { contentOf, parseOutput } from "./output.ts";
 import type { Workspace } from "./workspace.ts";
 
 /**
- * A temporary top-level field that tracks each object through kustomize: its index, and the patches that selected it.
+ * A temporary top-level field that tracks each object through kustomize. It records the object's index and the patches that
+ * selected the object.
  */
 const TRACE = "keelsonTrace";
-/** A placeholder for `null`, which a strategic merge would remove from anywhere in its target. */
+/** Replaces `null` while kustomize runs, because a strategic merge removes every `null` from the object that it patches. */
 const NULL = "keelson.dev/null";
 
 /** One document of an entry of `spec.patches`. */
@@ -56,7 +57,8 @@ export async function applyPatches(
       patched.push(...(await parseOutput(stringifyJson(restored), origin.file)).map((each) => ({ ...each, origin })));
     }
   }
-  // A delete patch removes the trace field with its object, so assume that it matched if any object is gone.
+  // Assume that a delete patch matched if any object is gone. The trace field cannot show the match, because it is deleted
+  // along with the object.
   const mayHaveDeleted = ({ content }: TargetedPatch): boolean =>
     fieldOf(content, "$patch") === "delete" && patched.length < objects.length;
   const unused = patches.filter((patch, at) => !matched.has(`patch${at}`) && !mayHaveDeleted(patch));
@@ -85,7 +87,10 @@ function unusedImages(images: readonly JsonObject[], objects: readonly ManifestO
   );
 }
 
-/** Gives every patch a target: without one, kustomize fails if the patch matches nothing. */
+/**
+ * Splits an entry of `spec.patches` into its documents, and gives each document a target. Without a target, kustomize fails
+ * if the patch matches nothing.
+ */
 function targeted(
   { patch, path = "", target, options }: PackagePatch,
   entry: number,
@@ -133,7 +138,7 @@ function kustomizationOf(
 
 /**
  * Splits objects into batches without duplicates. kustomize rejects two objects with the same kind and name, but a hook may
- * share them with another hook or object.
+ * have the same kind and name as another hook or a regular object.
  */
 function batchesOf(objects: readonly ManifestObject[]): readonly (readonly ManifestObject[])[] {
   const counts = new Map<string, number>();
@@ -158,8 +163,8 @@ function withTrace({ initial, body }: ManifestObject, at: number, namespace: str
 }
 
 /**
- * Protects two things that kustomize changes even without a patch: `null` values, and port lists in which only some
- * entries have a protocol (it drops 53/UDP if 53/TCP omits the protocol).
+ * Protects two things that kustomize changes even without a patch: `null` values, and port lists in which only some entries
+ * have a protocol. For example, kustomize drops 53/UDP if the entry for 53/TCP omits the protocol.
  */
 function guarded(value: unknown, field?: string): unknown {
   if (isJsonObject(value))
@@ -185,7 +190,10 @@ function unguarded(value: unknown): unknown {
   );
 }
 
-/** Removes the defaulted namespace again, because only the cluster knows whether the kind is namespaced. */
+/**
+ * Removes the default namespace that was added before running kustomize, because only the cluster knows whether the kind is
+ * namespaced.
+ */
 function withoutNamespace(object: JsonObject, defaulted: string): JsonObject {
   if (!isJsonObject(object.metadata)) return object;
   const { namespace, ...metadata } = object.metadata;

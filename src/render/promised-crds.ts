@@ -32,9 +32,9 @@ export function customApisOf(objects: readonly ManifestObject[]): readonly Custo
 }
 
 /**
- * Shows Helm the cluster as it will be once the CRDs in a chart's `crds/` exist. `helm install` creates them before it
- * renders, so that `lookup` and `.Capabilities` see them. Keelson has to simulate that: it applies nothing before the
- * render is stored, and a plan writes nothing at all.
+ * Adds the CRDs in a chart's `crds/` to the API responses that Helm receives. `helm install` creates these CRDs before it
+ * renders, so that `lookup` and `.Capabilities` see them. Keelson has to simulate this, because it applies nothing until
+ * the render is stored, and a plan writes nothing at all.
  */
 export class PromisedCrds {
   /** The APIs that Helm was shown although the cluster lacks them. */
@@ -48,7 +48,7 @@ export class PromisedCrds {
   }
 
   /**
-   * The response to a GET with the CRDs added; undefined if they do not change it.
+   * Adds the chart's CRDs to the response of a GET request. Undefined if the response needs no change.
    *
    * @param body the API server's response; undefined for 404
    */
@@ -76,7 +76,10 @@ export class PromisedCrds {
     return { ...list, items: [...items, ...missing.map(treeOf)] };
   }
 
-  /** Aggregated discovery has the resources in this response; the older form has only the versions. */
+  /**
+   * Adds the CRDs' APIs to the response of `/apis`. Aggregated discovery lists their resources there; legacy discovery
+   * lists only their versions.
+   */
   #groups(document: JsonObject): JsonObject {
     const isAggregated = document.kind === "APIGroupDiscoveryList";
     for (const api of this.#apis) {

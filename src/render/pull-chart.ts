@@ -7,7 +7,7 @@ import { dockerConfigsFor, readChartArchive } from "../source/index.ts";
 import { runProgram } from "./child-process.ts";
 import { commandOf, type RenderSettings, type Workspace, withWorkspace } from "./workspace.ts";
 
-/** A chart as `helm pull` names it. */
+/** The arguments that identify a chart for `helm pull`. */
 export interface ChartReference {
   readonly chart: string;
   readonly version?: string | undefined;
@@ -17,7 +17,10 @@ export interface ChartReference {
 const REPOSITORIES = v.pipe(v.string(), v.parseJson(), v.array(v.object({ name: v.string(), url: v.string() })));
 const LOOPBACK_REGISTRY = /^oci:\/\/(?:localhost|127\.0\.0\.1|\[::1\])(?::\d+)?\//;
 
-/** Downloads a chart for a user at a terminal: Helm gets their whole environment, with its repositories and logins. */
+/**
+ * Downloads a chart for a CLI command. Helm runs with the user's whole environment, so it can use the user's repositories
+ * and registry logins.
+ */
 export function pullChart(
   reference: ChartReference,
   settings: RenderSettings,
@@ -31,7 +34,7 @@ export function pullChart(
 /** The user's chart repositories: their URLs by name. */
 export function helmRepositories(settings: RenderSettings, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
   return withWorkspace(settings, signal, async (workspace) => {
-    // Some versions of Helm fail if no repository is configured.
+    // Treat a Helm error as an empty list: some versions of Helm fail if no repository is configured.
     const text = await usersHelm(workspace)(["repo", "list", "--output=json"]).catch((error: unknown) => {
       if (isKeelsonError(error, "InvalidTemplate")) return "[]";
       throw error;
@@ -76,8 +79,8 @@ export async function ociArchive(chart: string, workspace: Workspace): Promise<U
 }
 
 /**
- * Helm runs with an empty home and does not support wildcard hosts, so Keelson finds the credentials and runs their
- * helper.
+ * Pulls an OCI chart with the configured registry credentials. Keelson looks up the credentials and runs any credential
+ * helper itself, because Helm runs with an empty home directory and does not support wildcard hosts.
  */
 async function pullWithLogins(chart: string, workspace: Workspace): Promise<Uint8Array> {
   const { settings, signal } = workspace;
@@ -129,7 +132,7 @@ async function pull(
     ([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]),
   );
   await helm(["pull", ...flags, "--", chart]).catch((error: unknown) => {
-    // As in container runtimes, only a registry on loopback may be used without TLS.
+    // Retry over plain HTTP only for a registry on loopback, as container runtimes do.
     if (!LOOPBACK_REGISTRY.test(chart)) throw error;
     return helm(["pull", ...flags, "--plain-http", "--", chart]);
   });

@@ -40,10 +40,11 @@ const ALL_MASKED =
 
 /** The output of rendering a package. */
 export interface Rendered extends Partial<RenderedChart> {
-  /** Empty only for a chart that has hooks. */
+  /** The objects other than hooks. May be empty only if the package is a chart that has hooks. */
   readonly objects: readonly ManifestObject[];
   /**
-   * A chart's install, upgrade and delete hooks. Kept even with `hooks: Skip`, which can change without a new render.
+   * A chart's install, upgrade and delete hooks. Kept even with `hooks: Skip`, because that setting can change without a
+   * new render.
    */
   readonly hooks: readonly ManifestObject[];
   /** The rollback hooks of a chart, which never run: `pre-rollback Job undo`. */
@@ -51,7 +52,7 @@ export interface Rendered extends Partial<RenderedChart> {
   readonly warnings: readonly string[];
 }
 
-/** For the second render, which finds the secret fields. */
+/** Options for the second render, which uses placeholders for the secret inputs to find the secret fields. */
 interface MaskingContext extends ChartContext {
   /** Skip the second render, and only search the objects for the secret values. */
   readonly isSearchOnly?: boolean;
@@ -95,7 +96,8 @@ export class Renderer {
   }
 
   /**
-   * Masks the fields of a render that depend on the package's secret inputs. Without such inputs, returns it unchanged.
+   * Masks the rendered fields that depend on the package's secret inputs. If the package has no secret inputs, returns
+   * `rendered` unchanged.
    */
   async masked<T extends Pick<Rendered, "objects" | "hooks"> & { readonly warnings?: readonly string[] | undefined }>(
     rendered: T,
@@ -143,8 +145,9 @@ export class Renderer {
   }
 
   /**
-   * Renders with placeholders for the secret inputs, and returns the result or its error message. Neither may be stored
-   * or shown. Returns undefined if no input is secret, or if there are only patches, which copy values verbatim.
+   * Renders with placeholders for the secret inputs, and returns the result or the error message. Never store or display
+   * the return value. Returns undefined if no input is secret, or if the package has only patches, which copy values
+   * verbatim.
    */
   async #twin(found: ValidPackage, context: ChartContext, signal: AbortSignal): Promise<Rendered | string | undefined> {
     const { chart, kustomize } = found.descriptor.spec;
@@ -242,7 +245,7 @@ function maskedError(error: unknown, { root, secrets }: Workspace, values: reado
     .mask(maskText(messageOf(error).replaceAll(`${root}/package/`, "").replaceAll(root, "."), values))
     .replace(/\.\/values\/\d+\//g, "")
     .replace(/\s+/g, " ");
-  // Cut the middle: a long message has the position at its start and the cause at its end.
+  // Shorten a long message in the middle, because the error's location is at the start and its cause is at the end.
   const message =
     text.length > MAX_MESSAGE ? `${text.slice(0, MAX_MESSAGE / 2)} ... ${text.slice(-MAX_MESSAGE / 2)}` : text;
   return new KeelsonError(isKeelsonError(error) ? error.code : "Unreadable", message);

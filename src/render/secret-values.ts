@@ -1,7 +1,10 @@
 import { fieldOf } from "../object/index.ts";
 
 const SENSITIVE_KEY = /pass|secret|token|key|credential|auth|cert/i;
-/** Masking shorter text would garble every message. */
+/**
+ * The minimum lengths of values to mask: for sensitive values, and for all others. Masking shorter text would garble every
+ * message.
+ */
 const MIN_SENSITIVE = 3;
 const MIN_OTHER = 6;
 
@@ -21,7 +24,7 @@ export class SecretValues {
     const text = String(value);
     const minimum = isSensitive ? MIN_SENSITIVE : MIN_OTHER;
     if (text.length < minimum) return;
-    // Go's YAML parser quotes the first seven characters of a long value.
+    // Mask the encoded forms too, and the first seven characters, which Go's YAML parser quotes from a long value.
     const forms = [Buffer.from(text).toString("base64"), JSON.stringify(text).slice(1, -1), `${text.slice(0, 7)}...`];
     for (const form of [...forms, ...text.split("\n").map((line) => line.trim())])
       if (form.length >= minimum) this.#texts.add(form);

@@ -19,7 +19,7 @@ export interface RenderSettings {
   /** CA certificates of OCI registries, in addition to the system's. */
   readonly registryCa?: string | undefined;
   /**
-   * OCI charts are cached in the first of these folders that is writable. If there is none, they are pulled for each
+   * OCI charts are cached in the first of these folders that is writable. If none is writable, charts are pulled for each
    * render.
    */
   readonly stateDirs?: readonly string[];
@@ -34,7 +34,7 @@ interface WorkspaceSettings extends RenderSettings {
 }
 
 const PREFIX = ".keelson-workspace-";
-/** A folder older than this belongs to a process that was killed, because no render takes that long. */
+/** A render folder older than this was left behind by a killed process, because no render takes that long. */
 const ABANDONED_MS = 10 * 60_000;
 const INHERITED = /^(?:PATH|SSL_CERT_(?:FILE|DIR)|(?:HTTPS?|NO)_PROXY)$/i;
 
@@ -54,7 +54,10 @@ export class Workspace {
     this.signal = signal;
   }
 
-  /** Writes a file and returns its path. The `./` prefix keeps Helm from reading it as a flag or as `REPOSITORY/CHART`. */
+  /**
+   * Writes a file and returns its relative path. The `./` prefix keeps Helm from treating the path as a flag or as
+   * `REPOSITORY/CHART`.
+   */
   async write(path: string, content: string | Uint8Array): Promise<string> {
     await mkdir(dirname(join(this.root, path)), { recursive: true });
     await writeFile(join(this.root, path), content, { mode: 0o600 });
