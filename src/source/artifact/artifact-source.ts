@@ -16,11 +16,14 @@ export interface ArtifactSourceOptions extends PullerOptions {
   readonly files: Omit<DirectorySourceOptions, "root">;
 }
 
-/** How long startup, a new leader or a prune waits for the registry. After that, the check continues in the background. */
+/**
+ * How long to wait for the registry at startup, after becoming leader, and before a prune. After this time, the check
+ * continues in the background.
+ */
 const PULL_WAIT_MS = 10_000;
 const MAX_RETRY_AFTER_MS = 15 * 60_000;
 
-/** An OCI artifact as the add-on directory. Every snapshot has the files of exactly one artifact. */
+/** A source that reads the add-on directory from an OCI artifact. Every snapshot has the files of exactly one artifact. */
 export class ArtifactSource implements Source {
   readonly #options: ArtifactSourceOptions;
   readonly #puller: Puller;
@@ -45,7 +48,10 @@ export class ArtifactSource implements Source {
     return this.#publish(signal);
   }
 
-  /** Checks the tag. If the registry is slow, the snapshot has the last good files and a failure. */
+  /**
+   * Checks the tag and returns a snapshot. If the registry does not respond in time, the snapshot has the last good files,
+   * and `failure` is set.
+   */
   async scanNow(signal: AbortSignal): Promise<ManifestSnapshot> {
     const checked = this.#check(signal);
     const { controller, unlink } = linkedController(signal);
@@ -91,7 +97,10 @@ export class ArtifactSource implements Source {
     if (this.#watch !== undefined) this.#wake.notify();
   }
 
-  /** A node that has no artifact yet retries sooner, because its network may still be starting. */
+  /**
+   * The delay before the next check of the tag. A node that has no artifact yet retries sooner, because its network may
+   * still be starting.
+   */
   #pauseMs(round: number): number {
     const { intervalMs, clock } = this.#options;
     const { current, failure } = this.#puller;

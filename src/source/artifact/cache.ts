@@ -28,7 +28,10 @@ export function saveCache(path: string, reference: string, { manifest, signature
   }
 }
 
-/** Undefined if the cache is missing, damaged, or was written for another reference. The caller closes the file. */
+/**
+ * Opens the cache. Returns undefined if it is missing, damaged, or was written for another artifact reference. The caller
+ * closes the file.
+ */
 export function openCache(path: string, reference: string): Downloaded | undefined {
   const schema = v.object({
     reference: v.literal(reference),

@@ -5,7 +5,10 @@ export type Challenge =
 
 const PART = /([^\s,="]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,]*)))?/g;
 
-/** Prefers Bearer to Basic, because Bearer also works without credentials. Undefined if the header offers neither. */
+/**
+ * Parses a `WWW-Authenticate` header. Prefers Bearer to Basic, because Bearer also works without credentials. Undefined if
+ * the header offers neither.
+ */
 export function parseChallenge(header = ""): Challenge | undefined {
   const schemes = new Map<string, Map<string, string>>();
   let parameters = new Map<string, string>();

@@ -6,13 +6,16 @@ export interface HelperCall {
   /** The value of `credsStore`, or of an entry of `credHelpers`. */
   readonly name: string;
   readonly server: string;
-  /** Passed to the helper in full, because cloud identities are configured through variables. */
+  /**
+   * The environment variables for the helper. They are not filtered, because cloud identities are configured through
+   * variables.
+   */
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Default: 30,000. */
   readonly timeoutMs?: number | undefined;
 }
 
-/** The helper's JSON, or why there is none. `failure` names the program. */
+/** The helper's JSON output, or a failure message that includes the helper's name. */
 export type HelperResult = { readonly output: string } | { readonly failure: string };
 
 const MAX_OUTPUT_BYTES = 1 << 20;
@@ -40,8 +43,8 @@ export function runCredentialHelper(
 }
 
 /**
- * A failed helper's error text. Helpers print errors to stdout, but stdout is omitted if it has JSON, which may contain the
- * secret.
+ * A failed helper's error text. Includes stdout, where helpers print their errors, unless stdout contains JSON, which may
+ * include the secret.
  */
 function explanation(stdout: string, stderr: string): string {
   const text = `${stdout.includes("{") ? "" : stdout} ${stderr}`.replace(/[\s\p{Cc}]+/gu, " ").trim();

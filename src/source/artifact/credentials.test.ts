@@ -5,7 +5,10 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { loadCredentials } from "./credentials.ts";
 import { parseReference } from "./reference.ts";
 
-/** The users that a config offers for a repository, in order. `helper` is the script of `docker-credential-test`. */
+/**
+ * The user names that a Docker config provides for a repository, in order. `helper` is the shell script to install as
+ * `docker-credential-test`.
+ */
 async function load(name: string, content: object, helper = "") {
   const folder = mkdtempSync(join(tmpdir(), "keelson-credentials-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -6,7 +6,7 @@ import { type HelperCall, runCredentialHelper } from "./credential-helper.ts";
 import { goStruct, parseGoJson } from "./go-json.ts";
 import type { ArtifactReference } from "./reference.ts";
 
-/** One login to a registry. Without any field it is anonymous. */
+/** One set of registry credentials. If no field is set, access is anonymous. */
 export interface Credentials {
   /** `USER:PASSWORD` in base64. */
   readonly basic?: string | undefined;
@@ -25,7 +25,7 @@ export interface CredentialSource extends Pick<HelperCall, "environment" | "time
 
 /** The credentials that a Docker config has for one repository. */
 export interface FoundCredentials {
-  /** In the order in which they are tried; never empty. */
+  /** The credentials to try, in order. Never empty. */
   readonly candidates: readonly Credentials[];
   /** Why the credential helper returned no credentials. */
   readonly helperFailure?: string | undefined;
@@ -39,12 +39,13 @@ interface DockerConfig {
   readonly credsstore: string;
 }
 
-/** The name under which `docker login` stores Docker Hub. */
+/** The key under which `docker login` stores the credentials for Docker Hub. */
 export const DOCKER_HUB = "https://index.docker.io/v1/";
 
 /**
- * Reads the credentials for a repository: those of a credential helper, then the matching entries of `auths`, the most
- * specific one first, as the kubelet tries them. As for crane, an entry for another path on the same host comes last.
+ * Reads the credentials for a repository, in the order in which to try them. A credential helper's result comes first.
+ * The matching entries of `auths` follow, most specific first, as in the kubelet. Entries for other paths on the same
+ * host come last; crane uses these too.
  *
  * @throws KeelsonError Unreadable; the message never quotes the file
  */
@@ -120,7 +121,10 @@ function readText(file: string): string {
   }
 }
 
-/** A host, which may have wildcards and a port, and a path that starts and ends with a slash. */
+/**
+ * The repositories that a key of a Docker config applies to. `host` may have wildcards and a port. `path` starts and ends
+ * with a slash.
+ */
 interface Scope {
   readonly host: string;
   readonly path: string;
@@ -136,7 +140,10 @@ function scopeOf(key: string): Scope {
   return { host, path: `/${path.join("/")}/`.replace(/\/+$/, "/") };
 }
 
-/** Hosts without wildcards first, then longer paths, then plain keys before URLs. */
+/**
+ * Sorts the entries of a Docker config, most specific first: hosts without wildcards, then longer paths, then plain keys
+ * before URLs.
+ */
 function bySpecificity<T>(entries: Readonly<Record<string, T>>): readonly { scope: Scope; value: T }[] {
   const wildcards = ({ host }: Scope): number => host.split("*").length;
   return Object.entries(entries)
@@ -149,7 +156,10 @@ function bySpecificity<T>(entries: Readonly<Record<string, T>>): readonly { scop
     );
 }
 
-/** As in the kubelet, `*` matches within one label of the host name, and never the port. */
+/**
+ * Whether `scope` applies to `target`. As in the kubelet, `*` matches within one label of the host name, and never matches
+ * the port.
+ */
 function covers(scope: Scope, target: Scope): boolean {
   const literal = (text: string): string => text.replace(/[^\w]/g, "\\$&");
   const [, name = "", port = ""] = /^(.*?)(:[^:\]]*)?$/s.exec(scope.host) ?? [];

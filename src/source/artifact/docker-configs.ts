@@ -1,6 +1,9 @@
 import type { CredentialSource } from "./credentials.ts";
 
-/** The logins for an `oci://` reference, each as a plain Docker config for another program, in the order to try them. */
+/**
+ * The credentials for an `oci://` reference, in the order in which to try them. Each is returned as the text of a separate
+ * Docker config, for use by another program such as Helm.
+ */
 export async function dockerConfigsFor(
   reference: string,
   source: Omit<CredentialSource, "reference">,

@@ -35,7 +35,7 @@ export class FileTree {
   readonly #links: Node[] = [];
   #entries = 0;
 
-  /** @throws KeelsonError InvalidArtifact if the path leaves the folder, or a limit is exceeded */
+  /** @throws KeelsonError InvalidArtifact if the path points outside the artifact, or a limit is exceeded */
   add(path: string, member: Member): void {
     const names = path.split("/").filter((name) => name !== "" && name !== ".");
     if (path.length > MAX_PATH || (member.kind === "link" && member.target.length > MAX_PATH))
@@ -57,7 +57,7 @@ export class FileTree {
     }
   }
 
-  /** @throws KeelsonError InvalidArtifact if a link leaves the folder. A broken link fails only that file. */
+  /** Throws `InvalidArtifact` if a symlink points outside the artifact. A dangling symlink only makes that file unreadable. */
   requireLinksInside(): void {
     for (const { path } of this.#links) {
       const name = path.slice(TREE_ROOT.length + 1);
@@ -94,7 +94,10 @@ export class FileTree {
   }
 }
 
-/** A file system that shows the current tree. A file's identity is its digest, so an unchanged file is not parsed again. */
+/**
+ * A `FileSystem` backed by the current tree. It reports a file's digest as the file's `identity`, so that an unchanged file
+ * is not parsed again.
+ */
 export function fileSystemOf(tree: () => FileTree | undefined): FileSystem {
   const nodeAt = (path: string, isFollowing = true): Node => {
     const node = tree()?.find(path, isFollowing);
@@ -128,7 +131,7 @@ function statOf(node: Node): FileStat {
   return { kind, inode: node.path, identity: digest, size, changedMs: 0, what: `a ${kind}` };
 }
 
-/** A path from an artifact, for a message. */
+/** Quotes a path from an artifact for use in a message, and truncates it if it is long. */
 export function quote(path: string): string {
   return JSON.stringify(path.length > 200 ? `${path.slice(0, 200)}...` : path);
 }

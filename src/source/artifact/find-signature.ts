@@ -7,10 +7,13 @@ import { judge, type Signature, signaturesInBundle, type Verdict } from "./signa
 
 const BUNDLE = "application/vnd.dev.sigstore.bundle";
 const SIGNATURE = "dev.cosignproject.cosign/signature";
-/** The artifact types that are likely to be signatures. An index may list a bundle as `empty`, the type of its config. */
+/**
+ * The artifact types that are likely to be signatures. Includes `empty`, because a referrers index may list a Sigstore
+ * bundle under the media type of its empty config.
+ */
 const LIKELY = /sigstore|cosign|empty|^$/;
 
-/** Most informative first. */
+/** The error message for each failed verdict, most informative first. */
 const REASONS: readonly (readonly [Verdict, string])[] = [
   ["attestation", "it has an attestation, but no signature by a key of --verify-key"],
   ["other artifact", "its signature was made for another artifact"],
@@ -28,7 +31,7 @@ export async function findSignature(
   signal: AbortSignal,
 ): Promise<Signature> {
   const failures: unknown[] = [];
-  // One entry that cannot be fetched must not hide a valid signature after it.
+  // If an entry cannot be fetched, record the error and continue, because a later entry may have a valid signature.
   const attempt = <T>(fetching: Promise<T>): Promise<T | undefined> =>
     fetching.catch((error: unknown) => {
       throwIfAborted(signal);
@@ -51,7 +54,7 @@ export async function findSignature(
     const isLikely = ({ artifactType = "" }: OciDescriptor): boolean => LIKELY.test(artifactType);
     yield* referrers.filter(isLikely).map((each) => each.digest);
     yield `${tag}.sig`;
-    // Try the remaining referrers too, as cosign does, whatever type the index lists for them.
+    // Finally, try the remaining referrers regardless of their artifact type, as cosign does.
     yield* referrers.filter((each) => !isLikely(each)).map((each) => each.digest);
   }
   const verdicts = new Set<Verdict>();

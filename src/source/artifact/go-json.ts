@@ -1,8 +1,8 @@
 import * as v from "valibot";
 
 /**
- * A schema that reads an object like Go reads a struct: field names match in any case, and null counts as absent. Write the
- * keys of `entries` in lower case.
+ * A schema that decodes an object as Go decodes a struct: field names are case-insensitive, and null counts as absent. The
+ * keys of `entries` must be in lower case.
  */
 export function goStruct<E extends v.ObjectEntries>(
   entries: E,

@@ -4,7 +4,7 @@ import type { Duplex } from "node:stream";
 import { waitFor } from "../../async/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 
-/** Opens a connection to the origin of a URL, with TLS and through a proxy if that applies. */
+/** Opens a connection to the origin of a URL, using TLS and a proxy as needed. */
 export type Dial = (origin: URL) => Promise<Socket>;
 
 export interface HttpRequest {
@@ -40,7 +40,8 @@ export class Connections {
     const sent = new Promise<IncomingMessage>((resolve, reject) => {
       let response: IncomingMessage | undefined;
       const outgoing = request(options, (incoming) => {
-        // The body's reader gets the error. Without this handler, an error on an unread body would end the process.
+        // Add an empty error handler, so that an error on an unread body does not crash the process. Code that reads the
+        // body still gets the error.
         response = incoming.on("error", () => {});
         resolve(incoming);
       });

@@ -13,7 +13,7 @@ export interface LoginOptions extends Omit<CredentialSource, "config"> {
   readonly clock: Clock;
 }
 
-/** The value of `Authorization`, if any, and until when (monotonic) it is valid. */
+/** An `Authorization` header value, if any, and its expiry time on the monotonic clock. */
 interface Grant {
   readonly header: string | undefined;
   readonly expiresAt: number;
@@ -33,7 +33,10 @@ export class Login {
   #found: FoundCredentials = NO_CREDENTIALS;
   /** The secrets sent in the last login attempt, to be removed from messages. */
   #secrets: readonly string[] = [];
-  /** Some registries respond with 404 to anonymous requests, so a 404 triggers one login attempt per check. */
+  /**
+   * Whether a 404 should trigger a login attempt, which happens once per check. Some registries respond to anonymous
+   * requests with 404 instead of 401.
+   */
   #mayBeHidden = true;
 
   constructor(options: LoginOptions, transport: Transport) {
@@ -53,7 +56,8 @@ export class Login {
     const mayBeHidden = this.#mayBeHidden;
     this.#mayBeHidden = false;
     if (this.#options.clock.monotonic() >= this.#grant.expiresAt) {
-      // If the token service fails, the next request gets a new challenge.
+      // Drop the expired token before logging in again. If the token service fails, the next request is then anonymous, and
+      // gets a new challenge.
       this.#grant = ANONYMOUS;
       return this.#logIn(request, undefined, signal);
     }
@@ -74,7 +78,7 @@ export class Login {
     return unavailable(`${server} ${what}`, retryAfterMs);
   }
 
-  /** The status and the reason of a response, without any credentials that it repeats. */
+  /** Formats a response's status and reason for a message, and masks any credentials that the server echoed. */
   describe({ status, body }: Pick<Reply, "status" | "body">): string {
     return describeResponse(status, body, this.#secrets);
   }
@@ -89,7 +93,8 @@ export class Login {
       if (!(outcome instanceof Error || isRefusal(outcome) || outcome === refusal)) return outcome;
       outcomes.push(outcome);
     }
-    // Prefer a registry response to a token error: the registry may reject only this request, such as a HEAD.
+    // All credentials failed. Return a registry response if there is one, instead of throwing the token service's error:
+    // the registry may reject only this type of request, such as a HEAD.
     const reply = outcomes.find((each): each is Reply => !(each instanceof Error));
     if (reply === undefined) throw outcomes[0];
     return reply;
@@ -107,39 +112,45 @@ export class Login {
       if (refusal && this.#challenge?.kind === "basic" && grant.header === this.#grant.header) return refusal;
       const reply = await this.#sendWith(grant, request, signal);
       if (!isRefusal(reply)) this.#grant = grant;
-      // The response that rejects a token may ask for another scope.
+      // Retry once if the token was rejected with a different challenge, which may ask for another scope.
       if (!isRefusal(reply) || isLast || !this.#learn(reply, grant)) return reply;
     }
   }
 
-  /** Records the challenge of a rejection. Returns true if it differs from the previous one. */
+  /**
+   * Records the `WWW-Authenticate` challenge of a rejected request. Returns true if the challenge or the scopes have
+   * changed.
+   */
   #learn({ headers }: Reply, refused: Grant): boolean {
     const challenge = parseChallenge(headers["www-authenticate"]);
     const state = (): string => JSON.stringify([{ ...this.#challenge, scope: "" }, this.#scopes]);
     const before = state();
     this.#challenge = challenge ?? this.#challenge;
-    // Like crane, first request only the repository's scope. Then put the challenge's scope first, because some
-    // services read only one.
+    // Add the challenge's scope only after a token was rejected. Like crane, the first token request has only the
+    // repository's scope. The new scope goes first, because some token services read only one scope.
     if (challenge?.kind === "bearer" && challenge.scope !== "" && refused.header !== undefined)
       this.#scopes = [...new Set([challenge.scope, ...this.#scopes])].slice(0, MAX_SCOPES);
     return state() !== before;
   }
 
   /**
-   * Requests `/v2/`, the only path for which some registries send a challenge. Like crane, falls back to Basic if there is
-   * none.
+   * Gets a challenge by requesting `/v2/`, the only path for which some registries send one. Like crane, falls back to
+   * Basic if the response has no challenge.
    */
   async #ping(signal: AbortSignal): Promise<Challenge | undefined> {
     const transport = this.#transport;
     const send = (url: URL): Promise<Reply> => transport.send({ method: "GET", url, headers: {} }, signal);
     const reply = await followRedirects(transport.urlOf("/v2/"), send);
     if (isTransient(reply)) return undefined;
-    // Another host must not choose where the credentials go.
+    // Ignore a challenge from another host after a redirect, because the challenge decides where the credentials are sent.
     const header = transport.isRegistry(reply.url) ? reply.headers["www-authenticate"] : undefined;
     return parseChallenge(header) ?? { kind: "basic" };
   }
 
-  /** Returns an error if the token service rejects these credentials, and throws one if the service fails. */
+  /**
+   * Gets an `Authorization` header for these credentials. Returns an error if the token service rejects them, and throws if
+   * the service fails.
+   */
   async #grantFor(credentials: Credentials, signal: AbortSignal): Promise<Grant | KeelsonError> {
     const [challenge, { basic, registryToken }] = [this.#challenge, credentials];
     if (registryToken !== undefined) return { ...ANONYMOUS, header: `Bearer ${registryToken}` };

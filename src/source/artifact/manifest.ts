@@ -27,7 +27,7 @@ export interface OciManifest {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
-/** A layer, and how it becomes files. */
+/** A layer of an artifact: either a single file or an archive to unpack. */
 export type Layer = Pick<OciDescriptor, "digest" | "size"> &
   (
     | { readonly kind: "file"; readonly path: string }
@@ -38,7 +38,7 @@ export type Layer = Pick<OciDescriptor, "digest" | "size"> &
 const IMAGE_CONFIGS = ["application/vnd.oci.image.config.v1+json", "application/vnd.docker.container.image.v1+json"];
 const HELM_CONFIG = "application/vnd.cncf.helm.config.v1+json";
 const PUSH = "push the add-on directory with flux push artifact or oras push";
-/** Annotations go into the status, which has a size limit. */
+/** Annotation values are truncated to this length, because they are copied into the status, which has a size limit. */
 const MAX_ANNOTATION = 256;
 
 /** Undefined if the content is not a manifest or an index. */
@@ -76,7 +76,7 @@ export function describeArtifact(
   if (manifests !== undefined || IMAGE_CONFIGS.includes(config?.mediaType ?? ""))
     throw invalid(`it is a container image, not an artifact: ${PUSH}`);
   if (config?.mediaType === HELM_CONFIG) throw invalid(`it is a Helm chart: put it in a package, and ${PUSH}`);
-  // oras adds this layer to an artifact without files.
+  // Skip the empty layer that oras adds to an artifact without files.
   const layers = manifest.layers.filter(({ mediaType }) => mediaType !== "application/vnd.oci.empty.v1+json");
   if (layers.reduce((sum, { size }) => sum + size, 0) > LIMITS.downloadMiB << 20)
     throw invalid(`it is larger than ${LIMITS.downloadMiB} MiB: remove unused files, or split it into sets`);
@@ -93,7 +93,8 @@ export function describeArtifact(
 
 function layerOf({ digest, size, mediaType, annotations }: OciDescriptor, isOnly: boolean): Layer {
   const title = annotations["org.opencontainers.image.title"];
-  // `oras push REF addons` pushes the directory itself; `oras push REF dns web` pushes two of its folders.
+  // Strip the folder name from the paths only if this is the only layer. `oras push REF addons` pushes the add-on directory
+  // itself, while `oras push REF dns web` pushes two of its folders.
   if (annotations["io.deis.oras.content.unpack"] === "true")
     return { kind: "archive", digest, size, folder: isOnly ? (title ?? "") : "" };
   if (mediaType.endsWith("tar+gzip")) return { kind: "archive", digest, size, folder: "" };
@@ -101,7 +102,7 @@ function layerOf({ digest, size, mediaType, annotations }: OciDescriptor, isOnly
   throw invalid(`it has a layer of the unknown type ${JSON.stringify(mediaType.slice(0, 100))}: ${PUSH}`);
 }
 
-/** An error in an artifact's content, which only another artifact can fix. */
+/** An error in an artifact's content. Retrying does not help: a corrected artifact must be pushed. */
 export function invalid(message: string): KeelsonError {
   return new KeelsonError("InvalidArtifact", message);
 }

@@ -1,7 +1,10 @@
 import type { Source } from "../source.ts";
 import type { ArtifactSourceOptions } from "./artifact-source.ts";
 
-/** An artifact as a source. The code for registries, signatures and archives is loaded on first use. */
+/**
+ * Creates a source for an OCI artifact. Imports the code for registries, signatures and archives dynamically, so that it is
+ * loaded only if needed.
+ */
 export function openArtifact(options: ArtifactSourceOptions): Source {
   const opened = import("./artifact-source.ts").then(({ ArtifactSource }) => new ArtifactSource(options));
   return {

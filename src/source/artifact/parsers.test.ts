@@ -16,7 +16,7 @@ const fixture = useSourceFixture();
 const entriesOf = (tar: Buffer) => [...tarEntries((at, length) => tar.subarray(at, at + length), tar.length)];
 const hasGnuTar = String(spawnSync("tar", ["--version"]).stdout).includes("GNU");
 
-/** The result, or undefined for the one error that input may cause. */
+/** The result of `parse`, or undefined if it throws `InvalidArtifact`, the only error that bad input may cause. */
 function orRejected<T>(parse: () => T): T | undefined {
   try {
     return parse();

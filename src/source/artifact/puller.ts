@@ -14,11 +14,11 @@ import { judge, loadKeys, type Signature } from "./signature.ts";
 import { type Downloaded, type Unpacked, unpack } from "./unpack.ts";
 
 export interface PullerOptions extends RegistryOptions {
-  /** Files with public keys. Without any, signatures are not checked. */
+  /** The paths of public key files. If the list is empty, signatures are not checked. */
   readonly keys: readonly string[];
-  /** Files in which the artifact may be kept between runs; the first writable one is used. */
+  /** Candidate paths for the cache file, which keeps the artifact across restarts. The first writable path is used. */
   readonly caches: readonly string[];
-  /** Where the artifact is unpacked if no cache's folder is writable. */
+  /** The folder in which the artifact is unpacked if none of the cache folders is writable. */
   readonly temporaryFolder: string;
 }
 
@@ -29,10 +29,13 @@ export interface PullFailure {
   readonly rejected?: string | undefined;
 }
 
-/** How long one check may take, with its download. */
+/** The time limit for one check, including the download. */
 export const CHECK_WITHIN_MS: number = 5 * 60_000;
 
-/** Keeps the last good artifact of a reference: check the tag, verify the signature, download, unpack. */
+/**
+ * Pulls an artifact, and keeps the last good version. Each check resolves the tag, verifies the signature, then downloads
+ * and unpacks the artifact.
+ */
 export class Puller {
   /** The last good artifact. */
   current: Unpacked | undefined;
@@ -40,7 +43,7 @@ export class Puller {
   readonly #options: PullerOptions;
   readonly #registry: Registry;
   readonly #warn: (message: string) => void;
-  /** Artifacts that a snapshot may still read. */
+  /** Replaced artifacts. They stay open until {@link closeReplaced}, because a snapshot may still read their files. */
   readonly #replaced: Unpacked[] = [];
   /** An artifact with invalid content, which is not downloaded again. */
   #invalid: { readonly digest: string; readonly error: KeelsonError } | undefined;
@@ -118,7 +121,7 @@ export class Puller {
         const isWanted = !isArtifactDigest(reference.version) || reference.version === digest;
         if (isWanted && isTrusted(cached.signature, digest, keys)) return await unpack(cached, this.#folders, signal);
       } catch {
-        // A damaged cache only costs a download.
+        // Ignore a damaged cache. The artifact is downloaded again.
         throwIfAborted(signal);
       } finally {
         cached.file.close();

@@ -2,13 +2,13 @@ import * as v from "valibot";
 import { goStruct, parseGoJson } from "./go-json.ts";
 
 const MAX_REASON = 300;
-/** Removing a shorter text would garble the message. */
+/** The minimum length of a secret to mask. Masking shorter text would garble the message. */
 const MIN_SECRET = 4;
 
 /**
  * Summarises an error response as `HTTP 403: "…"`.
  *
- * @param secrets are removed, because a server may echo the request
+ * @param secrets values to mask in the summary, because a server may echo the request
  */
 export function describeResponse(status: number, body: Buffer | undefined, secrets: readonly string[]): string {
   const redacted = secrets
@@ -21,8 +21,8 @@ export function describeResponse(status: number, body: Buffer | undefined, secre
 }
 
 /**
- * Extracts the reason. Registries use the distribution specification's errors, token services OAuth 2 errors, storage
- * services XML, and proxies HTML.
+ * Extracts the reason from an error response's body. Registries use the error format of the distribution specification,
+ * token services use OAuth 2 errors, storage services use XML, and proxies use HTML.
  */
 function reasonIn(body: string): string {
   if (/^\s*</.test(body)) return /<(?:Message|title)>([^<]*)</i.exec(body)?.[1] ?? "";

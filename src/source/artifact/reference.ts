@@ -2,9 +2,9 @@ import { KeelsonError } from "../../errors/index.ts";
 
 /** A parsed `oci://` reference. */
 export interface ArtifactReference {
-  /** As the user wrote it. */
+  /** The reference as the user wrote it. */
   readonly text: string;
-  /** With its port, if it has one. */
+  /** The registry's host name, including the port if the reference has one. */
   readonly host: string;
   readonly repository: string;
   /** A tag, or a digest. */
@@ -20,7 +20,7 @@ export function isArtifactPath(path: string): boolean {
   return /^oci:\//i.test(path);
 }
 
-/** For commands that work on the files of a directory. @throws KeelsonError InvalidFlag for an artifact */
+/** Throws `InvalidFlag` if the path is an `oci://` reference. Called by commands that need a local directory. */
 export function requireLocalPath(path: string): void {
   if (!isArtifactPath(path)) return;
   const message = "this command needs a local directory: download the artifact with flux pull artifact or oras pull";

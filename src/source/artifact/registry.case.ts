@@ -21,7 +21,7 @@ export interface Packed {
   readonly target?: string;
 }
 
-/** A ustar file. Any path and type can be written. */
+/** Builds a ustar archive. Does not validate paths or entry types, so that tests can write invalid ones. */
 export function tarOf(entries: readonly Packed[]): Buffer {
   const blocks = entries.flatMap(({ path, content = "", type = "0", target = "" }) => {
     const [header, bytes] = [Buffer.alloc(512), Buffer.from(content)];
@@ -72,7 +72,7 @@ export class TestRegistry {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** Pushes files as flux does, and moves the tag. Returns the digest. */
+  /** Pushes files as `flux push artifact` does, and points the tag to the new artifact. Returns its digest. */
   push(
     files: Readonly<Record<string, string | Buffer>> | readonly Packed[],
     key?: KeyObject,

@@ -23,7 +23,7 @@ export interface RegistryOptions extends LoginOptions, TransportOptions {
 /** The manifest that a tag or digest resolves to. */
 export interface Resolved {
   readonly digest: string;
-  /** Absent if the caller knows the digest. */
+  /** The manifest's content. Absent if the caller already knows the digest, and so does not need the manifest. */
   readonly manifest?: Buffer;
 }
 
@@ -53,7 +53,7 @@ export class Registry {
   readonly #repository: string;
   readonly #transport: Transport;
   readonly #login: Login;
-  /** For the targets of redirects, by origin. They have no credentials. */
+  /** Logins without credentials for the hosts that the registry redirects to, keyed by origin. */
   readonly #anonymousLogins: Map<string, Login> = new Map();
   #headFrom = Number.NEGATIVE_INFINITY;
 
@@ -80,15 +80,16 @@ export class Registry {
     const byDigest = isNamed && isTag ? await this.manifest(named, signal) : undefined;
     if (byDigest !== undefined) return { digest: named, manifest: byDigest };
 
-    // Like crane, fall back to a GET after any HEAD failure. Its body also has the reason for an error.
+    // Like crane, fall back to a GET after any HEAD failure. Unlike a HEAD response, a GET response has a body that
+    // explains an error.
     const reply = await this.#get("manifests", version, signal);
     const manifest = this.#documentIn(reply, version);
     if (manifest === undefined) {
       const what = `${isTag ? "tag " : ""}${version} (${this.#login.describe(reply)})`;
       throw unavailable(`the registry has no ${what}: push it, or correct the reference`);
     }
-    // Stop using HEAD for a while, except after a transient error, 401 or 403. The last two may only mean that the
-    // credentials were renewed between the HEAD and the GET.
+    // The GET succeeded where the HEAD did not, so stop using HEAD for a while. Make an exception for a transient error,
+    // 401 or 403. A 401 or 403 may only mean that the credentials were renewed between the two requests.
     if (head !== undefined && !isTransient(head) && head.status !== 401 && head.status !== 403)
       this.#headFrom = clock.monotonic() + WITHOUT_HEAD_MS;
     const digest = digestOfContent(manifest);
@@ -152,7 +153,10 @@ export class Registry {
     this.#anonymousLogins.clear();
   }
 
-  /** Undefined if the connection broke. @throws KeelsonError if the registry asks the client to slow down */
+  /**
+   * Sends a HEAD request for a tag. Returns undefined if the connection broke. Throws if the registry asks the client to
+   * retry later.
+   */
   async #head(tag: string, signal: AbortSignal): Promise<Reply | undefined> {
     const reply = await this.#send({ ...this.#requestFor("manifests", tag), method: "HEAD" }, signal).catch(
       (error: unknown) => {
@@ -197,7 +201,7 @@ export class Registry {
     return reply.body;
   }
 
-  /** @throws KeelsonError for any status but 200 and 404 */
+  /** True for status 200 and false for 404. Throws a KeelsonError for any other status. */
   #isFound(reply: Reply): boolean {
     if (reply.status === 200 || reply.status === 404) return reply.status === 200;
     const server = this.#transport.isRegistry(reply.url) ? "the registry" : `the registry's storage ${reply.url.host}`;

@@ -17,7 +17,10 @@ export class ScratchFile {
     this.#descriptor = this.#attempt(() => openSync(path, flags, 0o600));
   }
 
-  /** Creates a file without a name in the first writable folder. The system frees it when it is closed, also after SIGKILL. */
+  /**
+   * Creates a file in the first writable folder, and unlinks it immediately. The kernel frees its space when the file is
+   * closed, even after SIGKILL.
+   */
   static anonymous(folders: readonly string[]): ScratchFile {
     let failure: unknown;
     for (const folder of folders) {
@@ -44,7 +47,7 @@ export class ScratchFile {
     this.#length += bytes.length;
   }
 
-  /** The result is shorter if the file ends first. */
+  /** Reads `length` bytes at `offset`. Returns fewer bytes if the file ends first. */
   read(offset: number, length: number): Buffer {
     const buffer = Buffer.allocUnsafe(length);
     const count = this.#attempt(() => readSync(this.#open, buffer, 0, length, offset));
@@ -55,7 +58,7 @@ export class ScratchFile {
     for (let at = 0; at < length; at += CHUNK) yield this.read(offset + at, Math.min(CHUNK, length - at));
   }
 
-  /** `sha256:HEX` of a part. */
+  /** The digest of a byte range, as `sha256:HEX`. */
   digest(offset: number, length: number): string {
     const hash = createHash("sha256");
     for (const chunk of this.chunks(offset, length)) hash.update(chunk);
@@ -67,7 +70,10 @@ export class ScratchFile {
     this.#descriptor = undefined;
   }
 
-  /** Throws after close, because the file descriptor's number may have been reused for another file. */
+  /**
+   * The file descriptor. Throws if the file has been closed, because the descriptor's number may have been reused for
+   * another file.
+   */
   get #open(): number {
     if (this.#descriptor === undefined) throw new FileError("ESTALE", "another artifact has replaced it");
     return this.#descriptor;

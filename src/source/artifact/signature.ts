@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
 import { textOf } from "../text-of.ts";
 
-/** One signature of cosign, with all that is needed to verify it again without the registry. */
+/** One cosign signature, with all the data needed to verify it again without the registry. */
 export interface Signature {
   /** `simple`: cosign 2's simple signing. `bundle`: the DSSE envelope in cosign 3's Sigstore bundle. */
   readonly format: "simple" | "bundle";
@@ -25,7 +25,10 @@ const PUBLIC_KEY = /-----BEGIN (?:RSA )?PUBLIC KEY-----[^-]*-----END (?:RSA )?PU
  * version.
  */
 const HASHES = ["sha256", "sha384", "sha512"];
-/** Some key services return an ECDSA signature as two plain numbers, which cosign accepts too. */
+/**
+ * The ECDSA signature encodings to try. Some key management services return two raw numbers (IEEE P1363) instead of DER,
+ * and cosign accepts both.
+ */
 const ENCODINGS = ["der", "ieee-p1363"] as const;
 
 /**
@@ -79,7 +82,7 @@ function isSignedBy(key: KeyObject, signed: Buffer, signature: Buffer): boolean 
     try {
       return verify(hash, signed, { key, dsaEncoding }, signature);
     } catch {
-      // A kind of key that cannot sign, or a signature of the wrong length.
+      // Verification throws for a key type that cannot sign, or a signature of the wrong length. Treat both as a mismatch.
       return false;
     }
   };

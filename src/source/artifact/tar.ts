@@ -3,11 +3,11 @@ import { invalid } from "./manifest.ts";
 /** A file, folder or link of a tar file. */
 export interface TarEntry {
   readonly kind: "file" | "directory" | "link" | "hard link" | "other";
-  /** As written. */
+  /** The path as stored in the archive, not normalised. */
   readonly path: string;
   /** The link's target. */
   readonly target: string;
-  /** Where its content is in the tar file. */
+  /** The offset of the entry's content in the tar file. */
   readonly offset: number;
   readonly size: number;
 }
@@ -50,7 +50,7 @@ export function* tarEntries(read: ReadAt, length: number): Generator<TarEntry, v
   }
 }
 
-/** Undefined for the block of zeros that ends the file. */
+/** Parses the header block at offset `at`. Returns undefined for the block of zeros that ends the file. */
 function headerAt(
   read: ReadAt,
   at: number,
@@ -95,7 +95,7 @@ function numberIn(header: Buffer, from: number, length: number): number {
   return Number.parseInt(digits || "0", 8);
 }
 
-/** The checksum's own field counts as spaces. */
+/** Computes a header's checksum. The bytes of the checksum field itself count as spaces. */
 function checksumOf(header: Buffer): number {
   return header.reduce((sum, byte, at) => sum + (at >= 148 && at < 156 ? 32 : byte), 0);
 }

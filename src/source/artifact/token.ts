@@ -19,7 +19,7 @@ export interface TokenReply {
   readonly seconds: number;
 }
 
-/** The token specification's default, and its minimum. */
+/** The default and minimum token lifetime, according to the registry token specification. */
 const LIFETIME_SECONDS = 60;
 
 /** Requests a bearer token. Credentials are sent only to the realm's origin, never to another origin after a redirect. */
@@ -43,7 +43,7 @@ export async function requestToken(
         ? transport.send({ method: "POST", url, headers, body }, signal)
         : get(url),
     );
-    // Not every token service implements OAuth 2.
+    // After a 404 or 405, fall back to a GET below, because not every token service implements OAuth 2.
     if (reply.status !== 404 && reply.status !== 405) return tokenIn(reply);
   }
   const query = new URL(first);

@@ -9,7 +9,7 @@ export interface TransportOptions {
   readonly clock: Clock;
   /** Use HTTP without TLS. A registry on loopback may use plain HTTP even without this option. */
   readonly isPlainHttp?: boolean | undefined;
-  /** How long the registry may send nothing; default 15,000. */
+  /** The idle timeout: how long to wait while the registry sends no data. Default: 15,000. */
   readonly idleMs?: number | undefined;
   /** The pause before the first retry; default 250. */
   readonly retryMs?: number | undefined;
@@ -30,7 +30,7 @@ export interface Reply {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly url: URL;
-  /** Undefined if it is too large, or was streamed. */
+  /** Undefined if the body was too large, or was passed to `stream`. */
   readonly body: Buffer | undefined;
   readonly retryAfterMs: number | undefined;
 }
@@ -40,9 +40,12 @@ export interface Reply {
  */
 export const MAX_DOCUMENT_BYTES: number = 4 << 20;
 const MAX_REDIRECTS = 10;
-/** One more attempt than go-containerregistry makes. HEAD needs fewer, because a failed HEAD falls back to GET. */
+/**
+ * The maximum attempts per request. GET and POST get one more than in go-containerregistry. HEAD needs fewer, because a
+ * failed HEAD falls back to GET.
+ */
 const ATTEMPTS = { GET: 4, POST: 4, HEAD: 2 } as const;
-/** The same as in go-containerregistry: 499 is from nginx, and 522 from Cloudflare. */
+/** The status codes to retry, as in go-containerregistry. 499 comes from nginx, and 522 from Cloudflare. */
 const TRANSIENT_STATUS = [408, 429, 499, 500, 502, 503, 504, 522];
 const TRANSIENT_CODES = ["ECONNRESET", "ECONNABORTED", "EPIPE", "ETIMEDOUT", "EAI_AGAIN"];
 
@@ -110,8 +113,9 @@ export class Transport {
   }
 
   /**
-   * Rejects a URL without TLS, unless plain HTTP is allowed. A URL of the registry itself first gets the registry's scheme,
-   * because a registry behind a TLS-terminating load balancer refers to itself with `http:`.
+   * Rejects a URL without TLS, unless plain HTTP is allowed. If the URL points to the registry itself, its scheme is first
+   * replaced by the registry's scheme, because a registry behind a TLS-terminating load balancer refers to itself with
+   * `http:`.
    */
   #checked(asked: URL): URL {
     const url = this.isRegistry(asked) ? new URL(this.#registry.origin + asked.pathname + asked.search) : asked;
@@ -138,7 +142,7 @@ export function isTransient({ status }: Reply): boolean {
   return TRANSIENT_STATUS.includes(status);
 }
 
-/** Whether a connection broke, or could not be opened for the moment. */
+/** Whether the error is a broken connection, or a temporary failure to connect. */
 export function isBroken(error: unknown): boolean {
   return [error, fieldOf(error, "cause")].some((each) => TRANSIENT_CODES.includes(String(fieldOf(each, "code"))));
 }

@@ -104,7 +104,7 @@ class Unpacker {
     const linked = target.startsWith("/") ? undefined : this.tree.find(`${TREE_ROOT}/${below(folder, target)}`);
     if (linked?.kind !== "file")
       throw invalid(`the link ${quote(path)} leaves the folder: replace it by a copy of its target`);
-    // Each hard link is read and parsed like a copy.
+    // Count the target's size again towards the size limit, because each hard link is read and parsed like a copy.
     this.#count(linked.content.size);
     return { kind: "file", content: linked.content };
   }
@@ -120,7 +120,7 @@ function contentIn(file: ScratchFile, offset: number, size: number): Content {
   return { size, digest: file.digest(offset, size), read: (limit) => file.read(offset, Math.min(size, limit)) };
 }
 
-/** A path relative to the folder that was pushed. */
+/** Converts a path in the archive to a path relative to `folder`, the folder that was pushed. */
 function below(folder: string, path: string): string {
   const prefix = posix.join(folder || ".", "/");
   if (prefix === "./") return path;
