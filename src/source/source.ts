@@ -25,8 +25,8 @@ export interface Source {
    * and resolves. Only one watch may run at a time.
    */
   watch(listener: SourceListener, signal: AbortSignal): Promise<void>;
-  /** Schedules a full scan without waiting for a file notification (SIGHUP). */
+  /** Schedules a full scan without waiting for a file notification. Used for SIGHUP. */
   rescan(): void;
-  /** Later snapshots have the files of these environments, and of no others. At first none is selected. */
+  /** Selects the environments whose files later snapshots include. Initially, none is selected. */
   select?(environments: readonly string[]): void;
 }

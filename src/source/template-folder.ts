@@ -10,7 +10,8 @@ import { compareBytes } from "./directory/build-snapshot.ts";
 /** Template options. The defaults match those of operators that render their manifests from templates. */
 export interface RenderOptions {
   /**
-   * `builtin` has only Go's functions. `sprig`, the default, adds sprig's and `getOr`, `isSet`, `toYaml` and `include`.
+   * The available template functions. `builtin` has only Go's functions. `sprig`, the default, adds the Sprig library and
+   * `getOr`, `isSet`, `toYaml` and `include`.
    */
   readonly functions?: "builtin" | "sprig";
   /** How a missing variable is handled; default `error`. */
@@ -52,7 +53,7 @@ export class TemplateFolder {
     this.#options = options;
   }
 
-  /** Renders every template of `folder`, relative to the root, or the one file that it names. */
+  /** Renders every template in `folder`, which is relative to the root. If `folder` is a file, renders only that file. */
   render(data: TemplateData, folder = ""): RenderedFolder {
     const found = filesOf(this.root, folder);
     if ("code" in found) return { objects: [], problems: [found] };
@@ -167,7 +168,7 @@ function unreadable(file: string, error: unknown): Problem {
   return buildProblem({ code: "Unreadable", message, file, holds: true, digest: "unreadable" });
 }
 
-/** The message has Go's error text, and the line refers to the template. */
+/** Converts a template error to a problem. The message has Go's error text, and the line refers to the template. */
 function templateProblem(file: string, error: unknown): Problem {
   if (!isKeelsonError(error)) throw error;
   const line = Number(/:(\d+)$/.exec(error.object ?? "")?.[1]);

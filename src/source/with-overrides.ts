@@ -6,7 +6,7 @@ import { DirectorySource, type DirectorySourceOptions } from "./directory/direct
 import { nodeFileSystem } from "./directory/file-system.ts";
 import type { Source, SourceListener } from "./source.ts";
 
-/** The add-on directory as a source whose snapshots also have the files of overrides directories. */
+/** Opens the add-on directory as a source. Its snapshots also include the files of the overrides directories. */
 export function withOverrides(
   addons: DirectorySourceOptions,
   overrides: DirectorySourceOptions | readonly DirectorySourceOptions[],
@@ -85,7 +85,7 @@ class PairedSource implements Source {
       ...addons,
       overrides,
       sequence: addons.sequence + overrides.sequence,
-      // A prune waits until both directories have settled.
+      // Report the later change of the two directories, so that a prune waits until both have settled.
       lastChange: isLater ? { ...change, file: resolve(overrides.root, change.file) } : addons.lastChange,
       oldestChange: (addons === last?.addons ? overrides : addons).oldestChange,
       ignored: [

@@ -3,9 +3,9 @@ import { deflateRawSync, inflateRawSync } from "node:zlib";
 import * as v from "valibot";
 import { FileError } from "../directory/file-system.ts";
 
-// A bundle is a directory in a form that ConfigMaps can carry. Its payload is the length of the index (4 bytes), the index
-// (deflated JSON) and each file, deflated. The payload is split into parts. Each part starts with a line that has the
-// format's version, the payload's SHA-256 and the number of parts that the payload fills.
+// A bundle packs a directory into files that fit in ConfigMaps. Its payload consists of the length of the index (4 bytes),
+// the index (deflated JSON) and each file, deflated. The payload is split into parts. Each part starts with a header line
+// that has the format's version, the payload's SHA-256 and the number of parts that contain payload.
 
 /** A file to bundle. */
 export interface DirectoryFile {
@@ -28,7 +28,7 @@ export const MAX_BUNDLED_BYTES: number = 50 * 1024 * 1024;
 const HEADER = /^keelson-bundle 1 [0-9a-f]{64} ([1-9]\d?)\n/;
 const REMEDY = "apply the whole output of keelson configmaps again";
 
-/** The file name of a part. `index` starts at 0, and the number in the name at 1. */
+/** The file name of a part. `index` is 0-based, but the number in the file name is 1-based. */
 export function partName(index: number): string {
   return `keelson-bundle.${index + 1}`;
 }
@@ -39,8 +39,8 @@ export function isPartName(name: string): boolean {
 }
 
 /**
- * Packs files into at least `count` parts of about `partBytes`. Unused parts still have the header, so a reader that finds
- * only an unused part can detect that the others are missing.
+ * Packs files into at least `count` parts of about `partBytes` each. If the payload needs fewer parts, the rest contain
+ * only the header. A reader that finds only a header-only part can then detect that the other parts are missing.
  */
 export function packBundle(files: readonly DirectoryFile[], count: number, partBytes: number): readonly Buffer[] {
   const packed = files.map(({ bytes }) => deflateRawSync(bytes));

@@ -7,9 +7,12 @@ import { type DirectoryFile, MAX_BUNDLED_BYTES } from "./bundle.ts";
 
 /** The files of an add-on directory, sorted by path. */
 export interface DirectoryContent {
-  /** Its manifests, and every file of its packages. */
+  /** The directory's manifests, and every file of its packages. */
   readonly files: readonly DirectoryFile[];
-  /** Whether a folder is a package, or has a chart and may be a package that lost its descriptor. */
+  /**
+   * Whether any folder is a package. A folder with a chart counts too, because it may be a package whose descriptor is
+   * missing.
+   */
   readonly hasPackages: boolean;
   readonly hasEnvironments: boolean;
 }
@@ -19,7 +22,8 @@ const CHART = /\/(?:Chart\.yaml|[^/]+\.tgz)$/;
 /**
  * Reads an add-on directory completely.
  *
- * @throws FileError if any file cannot be read, or if there is no manifest: the result replaces what the cluster has
+ * @throws FileError if any file cannot be read, or if there is no manifest. A partial result is not returned, because it
+ *   would replace the complete content in the cluster.
  */
 export function readDirectory(root: string): DirectoryContent {
   requireLocalPath(root);
@@ -52,7 +56,10 @@ export function readDirectory(root: string): DirectoryContent {
   };
 }
 
-/** A bundle has no links, so the rule that links stay inside their package is checked here. */
+/**
+ * Lists a package's files, and rejects symlinks that point outside the package. The check must happen here, because a
+ * bundle contains no symlinks.
+ */
 function packageFiles(root: string, folder: string): readonly string[] {
   const inside = `${nodeFileSystem.realPath(`${root}/${folder}`)}/`;
   const walk = (path: string, parents: readonly string[]): readonly string[] => {

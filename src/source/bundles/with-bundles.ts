@@ -11,11 +11,11 @@ interface Member {
 
 /** The bundle of one directory. */
 interface Unpacked {
-  /** Changes whenever a part does. */
+  /** A value that changes whenever any part of the bundle changes. */
   readonly identity: string;
-  /** The top level. */
+  /** The bundle's top-level files and folders. */
   readonly entries: readonly DirectoryEntry[];
-  /** By absolute path. */
+  /** All files and folders of the bundle, keyed by absolute path. */
   readonly members: ReadonlyMap<string, Member>;
 }
 
@@ -82,7 +82,7 @@ function unpack(
     const changedMs = Math.max(...stats.map((stat) => stat?.changedMs ?? 0));
     return { identity, ...treeOf(directory, unpackBundle(parts), changedMs) };
   } catch (error) {
-    // Do not report ENOENT: the scan would take it to mean that the directory itself was removed.
+    // Convert ENOENT to EAGAIN. The scan would interpret ENOENT as the removal of the directory itself.
     if (error instanceof FileError && error.errno === "ENOENT") throw new FileError("EAGAIN", error.message, error);
     throw error;
   }

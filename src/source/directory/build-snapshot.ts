@@ -15,7 +15,8 @@ export interface SnapshotParts {
 }
 
 /**
- * Builds a snapshot from the ledger's published files. A missing root has no files, even if the ledger remembers some.
+ * Builds a snapshot from the settled content of the files in the {@link FileLedger}. If the root is missing, the snapshot
+ * has no files, even if the ledger still tracks some.
  */
 export function buildSnapshot({
   root,
@@ -70,14 +71,15 @@ function kustomizationsOf(files: readonly TrackedFile[]): readonly IgnoredFile[]
   return files.filter(({ shown }) => shown?.isKustomization === true).map(({ path }) => ({ file: path, reason }));
 }
 
-/** A file that has been changing since startup could contain any object. */
+/** The problem for a file that has been changing since startup. Its content is unknown, so it could declare any object. */
 function beingWritten(file: string): Problem {
   const message = "it keeps changing: its objects are not known";
   return buildProblem({ code: "Unreadable", message, file, holds: true, digest: "unsettled" });
 }
 
 function sortByPath(files: TrackedFile[]): readonly TrackedFile[] {
-  // A plain comparison is correct for paths without surrogates, and much faster.
+  // Use plain string comparison unless a path has surrogates. It gives the same order as comparing bytes, and is much
+  // faster.
   const isPlain = !files.some(({ path }) => SURROGATE.test(path));
   return files.sort(isPlain ? (a, b) => (a.path < b.path ? -1 : 1) : (a, b) => compareBytes(a.path, b.path));
 }

@@ -1,10 +1,12 @@
-// A digest that identifies a directory's files, wherever they are stored. `keelson wait` compares it with the daemon's.
+// A digest that identifies a directory's files, wherever they are stored. `keelson wait` compares a directory's digest with
+// the digest that the daemon reports.
 import { contentDigest } from "../../manifest/index.ts";
 import type { LoadedFile } from "./load-file.ts";
 import { isTree } from "./package-tree.ts";
 
 /**
- * The digest does not depend on the `DirectoryRole`, or on whether its encrypted files can be decrypted.
+ * The digest of a directory's files. It does not depend on the `DirectoryRole`, or on whether encrypted files can be
+ * decrypted.
  *
  * @param files in any order
  */

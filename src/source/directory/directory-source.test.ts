@@ -88,7 +88,8 @@ describe("DirectorySource.watch", () => {
     await test.scanNow();
     const wroteAt = test.clock.monotonic();
 
-    // The second write resets the time, so a prune that waits for two seconds without changes does not delete b yet.
+    // The second write resets the file's time in `reduced`. A prune waits two seconds after that time, so it does not
+    // delete b yet.
     expect(test.last?.reduced.get("bundle.yaml")).toBeGreaterThan(wroteAt - 25);
     fixture.put("bundle.yaml", whole);
     await test.scanNow();

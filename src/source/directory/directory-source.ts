@@ -25,17 +25,17 @@ export interface DirectorySourceOptions {
   /** How long a file must stay unchanged before its new content takes effect; default 250. */
   readonly settleMs?: number;
   /**
-   * The settle time for a file that shrank or disappeared, since its writer may only have paused. At least `settleMs`
-   * applies.
+   * The settle time for a file that shrank or disappeared. It can be longer than `settleMs`, because the writer may only
+   * have paused, but never shorter.
    */
   readonly shrinkSettleMs?: number;
   /** Like `shrinkSettleMs`, for the files of an environment. */
   readonly environmentShrinkMs?: number;
   /** Default: `addons`. */
   readonly role?: DirectoryRole;
-  /** Interval between full scans without a notification; default 30,000. */
+  /** The interval between full scans while no file notification arrives; default 30,000. */
   readonly pollMs?: number;
-  /** The interval if file notifications are unavailable or the root is missing; default 1,000. */
+  /** Replaces `pollMs` if file notifications are unavailable or the root is missing; default 1,000. */
   readonly fastPollMs?: number;
   /** How long {@link DirectorySource.load} waits for files that are being written; default 10,000. */
   readonly loadPatienceMs?: number;
@@ -45,13 +45,15 @@ export interface DirectorySourceOptions {
   readonly heartbeat?: Heartbeat | undefined;
   /** @deprecated Use {@link heartbeat}. */
   readonly heart?: Heartbeat | undefined;
-  /** Without it, an encrypted file is unreadable. */
+  /** Settings for decrypting SOPS files. If absent, encrypted files are reported as unreadable. */
   readonly sops?: SopsOptions | undefined;
   /** Default: the real file system. */
   readonly fileSystem?: FileSystem;
 }
 
-/** The minimum and maximum wait for the rest of a burst of notifications. */
+/**
+ * The minimum and maximum delay between a file notification and the scan, so that a burst of notifications causes one scan.
+ */
 const COALESCE_MS = 10;
 const MAX_COALESCE_MS = 60;
 /**
@@ -60,7 +62,7 @@ const MAX_COALESCE_MS = 60;
  */
 const AFTER_REDUCTION_MS = 5_000;
 const AFTER_REDUCTION_POLL_MS = 200;
-/** Far longer than any directory takes to be read. */
+/** The heartbeat deadline for reading the directory. Far longer than any real directory needs. */
 const READ_WITHIN_MS = 2 * 60_000;
 /** Yields to the event loop after this many bytes of manifests. */
 const YIELD_BYTES = 256 * 1024;
@@ -75,7 +77,10 @@ export class DirectorySource implements Source {
   readonly #sops: SopsOptions | undefined;
   readonly #newLedger: () => FileLedger;
   #ledger: FileLedger;
-  /** The environments whose files are in the ledger (`#selected`), that the next pass reads (`#wanted`), and that exist. */
+  /**
+   * Environment names. `#selected` are those whose files are in the ledger, `#wanted` are those that the next scan will
+   * read, and `#available` are those that exist in the directory.
+   */
   #selected: readonly string[] = [];
   #wanted: readonly string[] = [];
   #available: readonly string[] | undefined;
@@ -91,11 +96,11 @@ export class DirectorySource implements Source {
   #mustReread = false;
   /** Counts the events that require a new scan. */
   #news = 0;
-  /** When (monotonic) the last notification arrived that no scan has covered yet. */
+  /** The monotonic time of the latest file notification. Undefined if there has been none since the last scan. */
   #notifiedAt: number | undefined;
   /** The last scan, and the value of `#news` at that time. */
   #scanned: { readonly scan: ScanResult; readonly news: number } | undefined;
-  /** The running pass, so that passes of `load` and `watch` never overlap. */
+  /** The scan in progress. The next scan waits for it, so that scans from `load` and `watch` never overlap. */
   #pass: Promise<unknown> = Promise.resolve();
 
   constructor(options: DirectorySourceOptions) {
@@ -113,8 +118,8 @@ export class DirectorySource implements Source {
   }
 
   /**
-   * Reads all files now. Files older than the settle time are used immediately. It waits a limited time for newer ones
-   * to settle, and reports those that are still being written as problems.
+   * Reads all files now. Files older than the settle time are used immediately. Waits up to `loadPatienceMs` for newer
+   * files to settle, and reports files that are still being written as problems.
    */
   async load(signal: AbortSignal): Promise<ManifestSnapshot> {
     const deadline = this.#clock.monotonic() + this.#options.loadPatienceMs;
@@ -212,9 +217,9 @@ export class DirectorySource implements Source {
     } finally {
       cancel();
     }
-    // A timer expired, so there is no burst of notifications to wait for.
+    // If the timer ended the wait, scan immediately: there is no burst of notifications to wait for.
     if (isTime) return;
-    // Avoids back-to-back scans of a large directory that is being filled.
+    // Wait briefly for more notifications, to avoid back-to-back scans while a large directory is being written.
     await this.#clock.sleep(Math.min(Math.max(COALESCE_MS, 2 * this.#scanMs), MAX_COALESCE_MS), signal);
   }
 
@@ -237,7 +242,7 @@ export class DirectorySource implements Source {
     throwIfAborted(signal);
     const { scan, now } = this.#stillScanned() ?? this.#scan();
     let bytes = 0;
-    // One interner per pass, or every string that was ever in a file would stay in memory.
+    // Use a new interner for each pass. A long-lived interner would keep every string that was ever in a file in memory.
     const interner = new Interner();
     for (const { path, seen, shown } of this.#ledger.due(now)) {
       if (seen === undefined) continue;
@@ -245,7 +250,7 @@ export class DirectorySource implements Source {
       const options = { fileSystem: this.#fileSystem, interner, limit: this.#limit, previous: shown, isRaw };
       const loaded = await loadDecrypted(seen, { ...options, sops: this.#sops }, signal);
       this.#ledger.settle(path, loaded, this.#clock.monotonic());
-      // The file changed after the scan.
+      // Force a new scan if the file changed between the last scan and this read.
       if (loaded === undefined) this.#news += 1;
       bytes += loaded?.size ?? 0;
       if (bytes < YIELD_BYTES) continue;
@@ -258,8 +263,8 @@ export class DirectorySource implements Source {
   }
 
   /**
-   * Reuses the last scan if there has been no event since, and only written files are waiting to settle. Each file is
-   * checked against the scan when it is read.
+   * Returns the last scan if it can be reused: there has been no event since, and all unsettled changes are writes, not
+   * removals. Reuse is safe because each file is checked against the scan when it is read.
    */
   #stillScanned(): { readonly scan: ScanResult; readonly now: number } | undefined {
     if (this.#scanned?.news !== this.#news || !this.#ledger.isMerelyWritten) return undefined;
@@ -278,7 +283,7 @@ export class DirectorySource implements Source {
     const scan = scanDirectory(this.#fileSystem, this.root, { role, environments: this.#selected });
     const now = this.#clock.monotonic();
     this.#scanMs = now - before;
-    // A later change would have caused another notification, so `notifiedAt` is the time of the last change.
+    // Use `notifiedAt` as the time of the last change, because any later change would have caused another notification.
     this.#ledger.observe(scan, { now, changedAt: notifiedAt ?? now, wall: this.#clock.now() });
     if (this.#mustReread) this.#ledger.distrust(now);
     this.#mustReread = false;
@@ -286,7 +291,7 @@ export class DirectorySource implements Source {
     return { scan, now };
   }
 
-  /** A file whose timestamps changed but whose content did not needs no settle time. */
+  /** Immediately settles the files whose timestamps changed but whose content is the same. */
   #settleTouched(now: number): void {
     for (const { path, seen, shown } of this.#ledger.touched) {
       if (seen === undefined || shown === undefined) continue;
@@ -297,7 +302,8 @@ export class DirectorySource implements Source {
 
   /** Records the parts of a snapshot that the ledger does not track. */
   #noteSurroundings({ ignored, mounts: found, environments, configMaps }: ScanResult): void {
-    // Keep a removed mount as long as its files, which stay in snapshots until their removal has settled.
+    // While any file is unsettled, keep listing mounts that have disappeared. Their files stay in snapshots until the
+    // removal has settled.
     const mounts = this.#ledger.unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
     const isSame = isSameList(
       [ignored, [...mounts], environments, configMaps],
@@ -310,7 +316,7 @@ export class DirectorySource implements Source {
     if (!isSame) this.#shownRevision = -1;
   }
 
-  /** The snapshot of the ledger's current state; the previous object if nothing changed. */
+  /** Returns a snapshot of the ledger's current state. If nothing changed, returns the previous snapshot object. */
   #publish(): ManifestSnapshot {
     const { revision } = this.#ledger;
     if (this.#snapshot !== undefined && revision === this.#shownRevision) return this.#snapshot;

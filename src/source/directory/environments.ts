@@ -1,7 +1,10 @@
 import type { ManifestSnapshot } from "../../manifest/index.ts";
 import { ENVIRONMENTS_FOLDER, isEnvironmentPath } from "./file-rules.ts";
 
-/** Moves the files of the selected environments out of a snapshot's add-ons, into its `environments`. Pure. */
+/**
+ * Returns a snapshot in which the files of the selected environments are listed under `environments` instead of among the
+ * add-ons. Pure.
+ */
 export function withEnvironments(
   whole: ManifestSnapshot,
   available: readonly string[] | undefined,
@@ -11,7 +14,8 @@ export function withEnvironments(
   return {
     ...whole,
     ...filesOf(whole, (path) => (isEnvironmentPath(path) ? undefined : path)),
-    // These still concern the whole source: lint lists every ignored file, and a prune waits for every unsettled one.
+    // Keep the environments' files in these two fields: lint lists every ignored file, and a prune waits for every
+    // unsettled file.
     ignored: whole.ignored,
     unsettled: whole.unsettled,
     environments: { available, selected: selected.map((name) => ({ name, directory: folderOf(whole, name) })) },

@@ -5,14 +5,20 @@ import type { ScannedFile, ScanResult } from "./scan.ts";
 
 /** How long a file that shrank, disappeared or lost an object stays in `reduced`, in milliseconds. */
 const REMEMBER_REDUCED_MS = 600_000;
-/** How long a removed file keeps its objects while another file is being written, in milliseconds. */
+/**
+ * The maximum time, in milliseconds, for which a removed file's objects stay in snapshots while another file is being
+ * written.
+ */
 const VANISH_PATIENCE_MS = 10_000;
 
-/** The time of a scan, on both clocks. */
+/** The time of a scan, on the monotonic clock and the wall clock. */
 export interface ScanTime {
   /** Monotonic milliseconds. */
   readonly now: number;
-  /** When (monotonic) the observed changes happened, according to notifications; `now` if there was none. */
+  /**
+   * The monotonic time of the observed changes, according to file notifications. Equal to `now` if there was no
+   * notification.
+   */
   readonly changedAt: number;
   /** Milliseconds since the epoch; only compared with file times, and only at the first scan. */
   readonly wall: number;
@@ -30,9 +36,9 @@ export interface TrackedFile {
 interface Entry extends TrackedFile {
   seen: ScannedFile | undefined;
   shown: LoadedFile | undefined;
-  /** When `seen` last changed. */
+  /** The time at which `seen` last changed. */
   since: number;
-  /** When the oldest unpublished change happened. */
+  /** The time of the oldest change that is not published yet. */
   changedAt: number;
   /** `seen` differs from `shown`. */
   isUnsettled: boolean;
@@ -49,19 +55,22 @@ interface Entry extends TrackedFile {
  * valid. So partial content is never published within the settle time. A file published with less content than before
  * is listed in {@link reduced}, with a time that every further write resets. A removed file keeps its objects while
  * other files are being written, because the objects may be moving there.
- * While a file of an environment changes, all changes are published together: an add-on must not be applied without
- * the override that came with it.
+ * While a file of an environment changes, all changes are published together: an add-on change must not be applied
+ * without the override that was written along with it.
  */
 export class FileLedger {
   readonly #settleMs: number;
-  /** The settle time for a file that shrank or disappeared, and for the root, which may still be empty when it reappears. */
+  /**
+   * The settle time for a file that shrank or disappeared. Also used for the root directory, which may still be empty when
+   * it reappears.
+   */
   readonly #shrinkSettleMs: number;
   /** The settle time for a file of an environment that shrank or disappeared. */
   readonly #environmentShrinkMs: number;
   readonly #entries: Map<string, Entry> = new Map();
   readonly #reduced: Map<string, number> = new Map();
   #state: SnapshotState | undefined;
-  /** The root's new state, until it has lasted for the settle time. */
+  /** A new state of the root that is waiting for the settle time to pass. */
   #nextState: { readonly state: SnapshotState; readonly since: number } | undefined;
   #revision = 0;
   /** The last published change of content. */
@@ -128,7 +137,7 @@ export class FileLedger {
     return new Map(this.#reduced);
   }
 
-  /** When the latest reduction happened; undefined if there is none. */
+  /** The latest time at which a file shrank, disappeared or lost an object. Undefined if {@link reduced} is empty. */
   get latestReduction(): number | undefined {
     let latest: number | undefined;
     for (const at of this.#reduced.values()) latest = Math.max(at, latest ?? at);
@@ -142,17 +151,19 @@ export class FileLedger {
     return oldest;
   }
 
-  /** Records a scan. A missing root does not mean that its files were removed. */
+  /** Records a scan. If the root is missing, the tracked files are kept, not treated as removed. */
   observe(scan: ScanResult, time: ScanTime): void {
     this.#forgetReduced(time.now);
     const isFirst = this.#state === undefined;
     this.#observeState(scan.state, time.now);
     if (scan.state.kind === "missing") return;
-    // Only a directory's timestamp shows that a file was removed just before the first scan.
+    // At the first scan, count the newest directory timestamp as a content change. It is the only evidence that a file was
+    // removed just before startup.
     if (isFirst) this.#noteContent("", time.now - Math.max(0, time.wall - newestDirectory(scan)));
     for (const file of scan.files.values()) this.#observeFile(file, time, isFirst);
     for (const entry of this.#entries.values()) {
-      // Use the same time as for the writes, so that an object moves between files within one snapshot.
+      // Record removals with the same time as writes, so that an object that moves between files does so within one
+      // snapshot.
       if (!scan.files.has(entry.path)) this.#update(entry, undefined, time.changedAt);
     }
   }
@@ -178,7 +189,7 @@ export class FileLedger {
     return due.filter(({ seen }) => seen !== undefined);
   }
 
-  /** When the next file is due; undefined if everything is published. */
+  /** The time at which the next file is due to be loaded. Undefined if everything is published. */
   nextDueAt(now: number): number | undefined {
     let next = this.#nextState === undefined ? undefined : this.#nextState.since + this.#shrinkSettleMs;
     const together = this.#togetherAt();
@@ -212,7 +223,10 @@ export class FileLedger {
     entry.retryAt = loaded.retryMs === undefined ? undefined : now + loaded.retryMs;
   }
 
-  /** The first state is accepted immediately. Later ones must settle, because a symlink may be swapped in two steps. */
+  /**
+   * Records whether the root is readable. The first state takes effect immediately. A later change must last for the settle
+   * time, because a symlink may be swapped in two steps.
+   */
   #observeState(state: SnapshotState, now: number): void {
     if (this.#state === undefined) this.#show(state);
     else if (isSameState(this.#state, state)) this.#nextState = undefined;
@@ -234,7 +248,7 @@ export class FileLedger {
       this.#update(known, file, time.changedAt);
       return;
     }
-    // A file that is already old at the first scan has settled.
+    // At the first scan, count the file's age towards the settle time, so that old files are loaded immediately.
     const age = file.kind === "file" ? Math.max(0, time.wall - file.changedMs) : this.#settleMs;
     const since = isFirst ? time.now - age : time.changedAt;
     this.#entries.set(file.path, {
@@ -252,7 +266,8 @@ export class FileLedger {
 
   #update(entry: Entry, seen: ScannedFile | undefined, now: number): void {
     const isSame = entry.seen?.identity === seen?.identity && entry.seen?.kind === seen?.kind;
-    // The read path can change while the file does not, if a symlink now points to its new location.
+    // Update `seen` even if the file is unchanged. Its `readPath` changes if the file was moved and a symlink now points to
+    // the new location.
     entry.seen = seen;
     if (isSame) return;
     entry.since = now;
@@ -263,8 +278,9 @@ export class FileLedger {
   }
 
   /**
-   * If a file of an environment is changing: the time at which all files will have settled. A file that keeps changing
-   * delays the others only for a limited time.
+   * While an environment's file is changing, all changes are published together. Returns the time at which all files will
+   * have settled, or -Infinity if no environment file is changing. A file that keeps changing delays the others only for a
+   * limited time.
    */
   #togetherAt(): number {
     const moving = [...this.#entries.values()].filter(({ isUnsettled }) => isUnsettled);
@@ -322,7 +338,7 @@ export class FileLedger {
   }
 }
 
-/** When any directory last gained or lost an entry, in milliseconds since the epoch. */
+/** The latest time at which any directory gained or lost an entry, in milliseconds since the epoch. */
 function newestDirectory({ watchTargets }: ScanResult): number {
   let newest = 0;
   for (const { changedMs } of watchTargets.values()) newest = Math.max(newest, changedMs);

@@ -15,8 +15,8 @@ const EDITOR_FILES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * A volume does not show which ConfigMaps it was built from, so each ConfigMap has an empty marker key
- * `NAMESPACE.NAME.keelson-configmaps`.
+ * Matches the empty marker key `NAMESPACE.NAME.keelson-configmaps`. Each ConfigMap has this key, because a volume does not
+ * otherwise show which ConfigMaps it was built from.
  */
 const ORIGIN_KEY = /^([^.]+)\.(.+)\.keelson-configmaps$/;
 
@@ -60,7 +60,7 @@ export function isDescriptorPath(path: string): boolean {
   return path.endsWith(`/${DESCRIPTOR_FILE}`);
 }
 
-/** Whether a file at this path is the binary `._NAME` that macOS puts beside a file in archives and on foreign file systems. */
+/** Whether the path is a binary `._NAME` metadata file, which macOS creates in archives and on non-Apple file systems. */
 export function isMacMetadata(path: string): boolean {
   return /(?:^|\/)\._[^/]*$/.test(path);
 }
@@ -71,7 +71,7 @@ export function isLeftByEditor(name: string): boolean {
 }
 
 /**
- * What a directory is read for.
+ * The purpose of a directory, which decides what a scan reads.
  *
  * - `addons`: its manifests and packages.
  * - `overridden`: like `addons`, but all package files are tracked for kustomize, because an override may add patches.

@@ -20,7 +20,10 @@ export interface FileStat {
   readonly kind: "file" | "directory" | "other";
   /** Device and inode, which identify a directory under any of its paths. */
   readonly inode: string;
-  /** Changes whenever the content may have: device, inode, size, mtime and ctime (to a quarter of a microsecond). */
+  /**
+   * A value that changes whenever the content may have changed. It combines device, inode, size, mtime and ctime, with
+   * times accurate to a quarter of a microsecond.
+   */
   readonly identity: string;
   readonly size: number;
   /** The later of mtime and ctime, in milliseconds since the epoch. */
@@ -52,8 +55,8 @@ export interface WatchCallbacks {
 }
 
 /**
- * The file operations of the directory source. Synchronous on purpose: a scan consists of stats, which take 4 µs this
- * way and three times as long through the thread pool. Every method throws {@link FileError}.
+ * The file operations of the directory source. They are synchronous on purpose: a scan consists of `stat` calls, which take
+ * 4 µs when synchronous and three times as long through the thread pool. Every method throws {@link FileError}.
  */
 export interface FileSystem {
   list(directory: string): readonly DirectoryEntry[];
@@ -62,7 +65,7 @@ export interface FileSystem {
   /** A symlink's unresolved target. */
   readLink(path: string): string;
   realPath(path: string): string;
-  /** Reads at most `limit` + 1 bytes of a regular file. Does not block if a FIFO has replaced it. */
+  /** Reads at most `limit` + 1 bytes of a regular file. Does not block if the file has been replaced by a FIFO. */
   read(path: string, limit: number): ReadFile;
   watch(directory: string, callbacks: WatchCallbacks): DirectoryWatch;
   /** The real paths of all mount points; empty if the system does not report them. Never throws. */
@@ -99,7 +102,7 @@ export const nodeFileSystem: FileSystem = {
   read: (path, limit) => attempt(() => readRegularFile(path, limit)),
   watch: (directory, { onEvent, onError }) =>
     attempt(() => {
-      // One watcher per directory: Node 20 emulates `recursive` on Linux, and loses track of renamed directories.
+      // Do not use the `recursive` option: Node 20 emulates it on Linux, and loses track of renamed directories.
       const watcher = watch(directory, { persistent: false }, (_, name) => onEvent(name ?? undefined));
       watcher.on("error", (error) => onError(fileError(error)));
       return watcher;
@@ -107,7 +110,10 @@ export const nodeFileSystem: FileSystem = {
   mountPoints: readMountPoints,
 };
 
-/** The fifth field of each line of Linux's mountinfo, in which blanks and backslashes are octal escapes. */
+/**
+ * Reads the mount points from the fifth field of each line of Linux's mountinfo, which writes blanks and backslashes as
+ * octal escapes.
+ */
 function readMountPoints(): ReadonlySet<string> {
   try {
     const lines = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
@@ -134,14 +140,15 @@ function fileError(error: unknown): FileError {
 }
 
 function readRegularFile(path: string, limit: number): ReadFile {
-  // A regular file ignores O_NONBLOCK; opening a FIFO without it would wait for a writer.
+  // Open with O_NONBLOCK, because opening a FIFO would otherwise wait for a writer. The flag has no effect on a regular
+  // file.
   const descriptor = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     const before = describeOpen(descriptor);
     if (before.kind !== "file") throw new FileError("EINVAL", `it is ${before.what}`);
     const bytes = readUpTo(descriptor, Math.min(before.size, limit) + 1);
     const after = describeOpen(descriptor);
-    // If the file changed during the read, the bytes match neither identity.
+    // Return an empty identity if the file changed during the read, because the bytes may then mix old and new content.
     return { bytes, identity: before.identity === after.identity ? after.identity : "" };
   } finally {
     closeSync(descriptor);
@@ -172,7 +179,8 @@ function kindOf(entry: FileTypes): DirectoryEntry["kind"] {
 }
 
 /**
- * Whether device and inode fit in a number. They do on most file systems, and a bigint stat costs five times as much.
+ * Whether the device and inode numbers are exact as JavaScript numbers, as they are on most file systems. If not, a bigint
+ * `stat` is needed, which costs five times as much.
  */
 function isExact({ dev, ino }: Stats): boolean {
   return Number.isSafeInteger(dev) && Number.isSafeInteger(ino);

@@ -8,7 +8,7 @@ import { configMap, names, useSourceFixture, type WatchedSource, watched } from 
 
 const fixture = useSourceFixture();
 
-/** Milliseconds since the last change of content that the newest snapshot knows. */
+/** Milliseconds since the last content change, according to the newest snapshot. */
 const quietFor = ({ clock, last }: WatchedSource): number => clock.monotonic() - (last?.lastChange?.at ?? Number.NaN);
 
 describe("the last change of a directory", () => {

@@ -7,7 +7,7 @@ import { loadTree } from "./package-tree.ts";
 import type { ScannedFile } from "./scan.ts";
 import type { TimeLimit } from "./time-limit.ts";
 
-/** Retry delays for a file that could not be read, and for one that took too long to parse. */
+/** The retry delay for a file that could not be read, and the longer delay for a file that took too long to parse. */
 const RETRY_MS = 5_000;
 const RETRY_SLOW_MS = 10 * 60_000;
 
@@ -31,7 +31,7 @@ export interface LoadedFile extends SourceFile {
 export interface LoadOptions {
   readonly fileSystem: FileSystem;
   readonly interner: Interner;
-  /** The bytes are kept, and not parsed. */
+  /** If true, the file's bytes are kept instead of parsed. */
   readonly isRaw?: boolean;
   /** The CPU time limit for parsing one file. */
   readonly limit: TimeLimit;
@@ -72,7 +72,10 @@ export function loadFile(file: ScannedFile, options: LoadOptions): LoadedFile | 
   }
 }
 
-/** The published content, if the file was rewritten with the same bytes; otherwise undefined. */
+/**
+ * Reads a file whose timestamps changed. If its bytes are the same, returns `shown` with the new identity; otherwise
+ * undefined.
+ */
 export function reloadTouched(file: ScannedFile, shown: LoadedFile, fileSystem: FileSystem): LoadedFile | undefined {
   if (file.kind === "unreadable") return undefined;
   try {

@@ -3,15 +3,21 @@ import { buildProblem, contentDigest } from "../../manifest/index.ts";
 import { isLeftByEditor } from "./file-rules.ts";
 import { FileError, type FileStat, type FileSystem } from "./file-system.ts";
 
-/** How large the files of one package may be together, in bytes. */
+/** The maximum total size of one package's files, in bytes. */
 export const MAX_PACKAGE_BYTES: number = 50 * 1024 * 1024;
-/** Symlinks to folders can multiply a small package's entries without limit. */
+/**
+ * The maximum number of entries in one package. Needed because symlinks to folders can multiply a small package's entries
+ * without limit.
+ */
 const MAX_ENTRIES = 20_000;
 
-/** All files of a package that Helm or kustomize renders. They are tracked as one, so that they settle together. */
+/**
+ * All files of a package that Helm or kustomize renders. They are tracked as a single entry, so that their changes take
+ * effect together.
+ */
 export interface ScannedTree {
   readonly files: readonly { readonly path: string; readonly readPath: string; readonly stat: FileStat }[];
-  /** By real path. */
+  /** The package's directories, keyed by real path. */
   readonly directories: ReadonlyMap<string, FileStat>;
   readonly errors: readonly { readonly path: string; readonly message: string }[];
 }
@@ -32,7 +38,10 @@ export type PackageFiles = ReadonlyMap<string, PackageFile>;
 /** A package's files as one snapshot entry. Its key is the folder's path with a trailing slash. */
 interface LoadedTree extends SourceFile {
   readonly members: PackageFiles;
-  /** Whether the package is rendered. If not, its manifests are also listed as separate entries. */
+  /**
+   * Whether Helm or kustomize renders the package. If false, the package's manifests are also listed as separate snapshot
+   * entries.
+   */
   readonly isRendered: boolean;
   readonly identity: string;
   readonly size: number;
@@ -91,7 +100,10 @@ function isInput(name: string): boolean {
   return !name.startsWith("..") && name !== ".git" && !isLeftByEditor(name);
 }
 
-/** The values that the ledger compares between two scans of a tree. */
+/**
+ * A combined identity, size and change time for all files of a package. `FileLedger` compares them between scans to detect
+ * changes.
+ */
 export function statOfTree({
   files,
   directories,
@@ -108,7 +120,7 @@ export function statOfTree({
 }
 
 /**
- * Computes the digests of a tree's files. Returns undefined if one has changed since the scan.
+ * Computes the digests of a tree's files. Returns undefined if any file has changed since the scan.
  *
  * @throws FileError
  */

@@ -10,7 +10,7 @@ import { type ScanScope, scanDirectory } from "./scan.ts";
 import { TimeLimit } from "./time-limit.ts";
 
 /**
- * The `contentDigest` that a daemon's snapshot of this directory has. Nothing is parsed or decrypted.
+ * Computes the `contentDigest` that the daemon would report for this directory. Nothing is parsed or decrypted.
  *
  * @throws FileError if a file cannot be read, or if there is no manifest
  */

@@ -50,9 +50,9 @@ export interface ScanResult {
   readonly state: SnapshotState;
   readonly files: ReadonlyMap<string, ScannedFile>;
   readonly ignored: readonly IgnoredFile[];
-  /** By absolute real path. */
+  /** The directories to watch, keyed by absolute real path. */
   readonly watchTargets: ReadonlyMap<string, WatchTarget>;
-  /** Folders that are mount points, relative to the root, which is "". */
+  /** The folders that are mount points, as paths relative to the root. The root itself is "". */
   readonly mounts: ReadonlySet<string>;
   /** The folders in `_environments`, sorted; undefined if there is no such folder. */
   readonly environments?: readonly string[] | undefined;
@@ -63,9 +63,10 @@ export interface ScanResult {
 }
 
 /**
- * Lists and stats everything under `root`. The only files that it reads are package descriptors. Follows symlinks. Each
- * real path is listed once: under its own name if it is inside the root, otherwise under the first symlink by name. The
- * `..data` of a ConfigMap or Secret volume is resolved once, so that all files come from the same version.
+ * Lists and stats everything under `root`, following symlinks. Reads no file content except package descriptors. A file
+ * that is reachable by several paths is listed once: under its real name if it is inside the root, otherwise under the
+ * alphabetically first symlink. The `..data` symlink of a ConfigMap or Secret volume is resolved once, so that all files
+ * come from the same version.
  */
 export function scanDirectory(fileSystem: FileSystem, root: string, scope: ScanScope = {}): ScanResult {
   return new Scan(fileSystem, root, scope).run();
@@ -152,7 +153,7 @@ class Scan {
       const names = new Set([...(known?.names ?? []), basename(path)]);
       this.#targets.set(directory, { inode: stat.inode, changedMs: 0, names });
     } catch (error) {
-      // There is no parent to watch. Polling finds the root when it appears.
+      // Ignore the error: the parent directory cannot be watched, and polling finds the root when it appears.
       if (!(error instanceof FileError)) throw error;
     }
   }
@@ -173,11 +174,12 @@ class Scan {
     if (this.#seenDirectories.has(seenAs)) return;
     this.#seenDirectories.add(seenAs);
     const listsEnvironments = path === ENVIRONMENTS_FOLDER && this.#role !== "overrides";
-    // Adding or removing an environment that is not selected does not change the source.
+    // Ignore the timestamp of `_environments` itself. Adding or removing an environment that is not selected must not count
+    // as a change.
     this.#targets.set(real, { inode: stat.inode, changedMs: listsEnvironments ? 0 : stat.changedMs, names: undefined });
     if (this.#mountPoints.has(real)) this.#mounts.add(path);
-    // A container runtime creates a directory for a bind mount of a missing file. That must not count as a removed
-    // file.
+    // Report an empty directory with a manifest's name as unreadable, so that it does not count as a removed file.
+    // Container runtimes create such a directory when they bind-mount a missing file.
     if (entries.length === 0 && path !== "" && ruleFor(basename(path)).kind === "manifest") {
       this.#unreadable(path, "EISDIR", "it is an empty directory, not a file");
     }
@@ -186,7 +188,7 @@ class Scan {
       : undefined;
     const visited = listsEnvironments ? this.#selectedAmong(real, entries) : this.#outsideTree(directory, entries);
     for (const entry of visited) {
-      // Avoids `join`, whose normalisation is too slow to run for every entry every few seconds.
+      // Concatenate paths instead of calling `join`, which is too slow to run for every entry every few seconds.
       const place = { real: `${real}/${entry.name}`, path: path === "" ? entry.name : `${path}/${entry.name}` };
       if (entry.kind === "directory") this.#visitDirectory(entry.name, place);
       else if (entry.kind === "link") this.#visitLink(entry.name, place, dataDirectory);
@@ -194,12 +196,15 @@ class Scan {
     }
   }
 
-  /** Environments may share files through links, so each has its own set of visited real paths. */
+  /**
+   * The key prefix for tracking visited real paths. Each environment has its own prefix, because environments may share
+   * files through symlinks.
+   */
   #scopeOf(path: string): string {
     return isEnvironmentPath(path) ? `${path.split("/", 2)[1]}/` : "";
   }
 
-  /** Notes which environments there are. Only the selected ones are entered. */
+  /** Records which environments exist, and returns only the selected ones for scanning. */
   #selectedAmong(real: string, entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
     const folders = entries.filter(
       ({ name, kind }) =>
@@ -239,11 +244,11 @@ class Scan {
     return isRendered ? [descriptor] : entries;
   }
 
-  /** Undefined if the file is not a valid descriptor. */
+  /** Whether the descriptor's package needs Helm or kustomize. Undefined if the file is not a valid descriptor. */
   #needsPrograms(descriptor: string): boolean | undefined {
     try {
       const { bytes } = this.#fileSystem.read(descriptor, MAX_FILE_BYTES);
-      // Encryption leaves the names of fields readable.
+      // For an encrypted descriptor, decide by the field names, which SOPS leaves readable.
       const fields = encryptedSpec(bytes);
       if (fields !== undefined) return ["chart", "kustomize", "patches", "images"].some((name) => name in fields);
       const parsed = parseDescriptor(bytes);
@@ -264,7 +269,7 @@ class Scan {
   #visitLink(name: string, { real, path }: Place, dataDirectory: string | undefined): void {
     const rule = ruleFor(name);
     if (rule.kind === "volume-layout") return;
-    // Emacs lock files are dangling symlinks by design.
+    // Skip Emacs lock files without following them, because they are dangling symlinks by design.
     if (rule.kind === "ignored" && name.startsWith(".#")) {
       this.#ignored.push({ file: path, reason: rule.reason });
       return;
@@ -272,7 +277,10 @@ class Scan {
     this.#links.push({ path, target: dataDirectory === undefined ? real : this.#inVolume(real, dataDirectory) });
   }
 
-  /** Redirects a volume's symlink to `..data/NAME` into the version that this scan has resolved. */
+  /**
+   * If a symlink points to `..data/NAME`, returns the path of NAME in `dataDirectory`, the volume version that this scan
+   * uses.
+   */
   #inVolume(link: string, dataDirectory: string): string {
     try {
       const target = this.#fileSystem.readLink(link);
@@ -317,7 +325,7 @@ class Scan {
   }
 
   #followLinks(): void {
-    // A linked directory may hold further links.
+    // Repeat until no symlinks are left, because a linked directory may contain further symlinks.
     while (this.#links.length > 0) {
       const links = this.#links.sort((a, b) => (a.path < b.path ? -1 : 1));
       this.#links = [];

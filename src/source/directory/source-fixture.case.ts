@@ -13,7 +13,7 @@ export interface SourceFixture {
   readonly abort: () => void;
   /** Writes a file and returns its path. */
   readonly put: (path: string, text: string | Uint8Array) => string;
-  /** As if the file had been there for an hour. */
+  /** Writes a file whose timestamps are an hour old. */
   readonly putOld: (path: string, text: string | Uint8Array) => void;
 }
 

@@ -23,8 +23,8 @@ function isTimeout(error: unknown): boolean {
 export type Limited<T> = { readonly kind: "done"; readonly value: T } | { readonly kind: "ended" };
 
 /**
- * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. On an idle machine, no second attempt is
- * needed.
+ * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. The margin means that one attempt is enough
+ * on an idle machine.
  */
 const FIRST_ATTEMPT = 1.25;
 /** The maximum factor by which the timeout grows between attempts. It bounds the CPU time if the machine becomes idle. */
@@ -37,7 +37,7 @@ const MAX_GROWTH = 4;
  */
 export class TimeLimit {
   readonly #ms: number;
-  /** Created lazily, because that takes a millisecond. */
+  /** Created on first use, because creating a VM context takes a millisecond. */
   #runner: Runner | undefined;
 
   constructor(ms: number) {

@@ -5,7 +5,7 @@ import type { WatchTarget } from "./scan.ts";
 export interface WatcherCallbacks {
   /** A watched entry has changed. */
   onChange(): void;
-  /** Called once if the system has run out of file notifications. */
+  /** Called once if the system runs out of resources for file watches. */
   onExhausted(errno: string): void;
 }
 
@@ -15,12 +15,12 @@ interface Watcher {
   names: ReadonlySet<string> | undefined;
 }
 
-/** Error codes that mean that no more file notifications are available. */
+/** The error codes that mean that the system cannot create more file watches. */
 const EXHAUSTED = new Set(["ENOSPC", "EMFILE", "ENFILE", "ENOMEM", "ENOSYS"]);
 
 /**
- * One watcher for each directory of a scan. A directory that was replaced gets a new watcher. If the system runs out of
- * notifications, all watchers are closed permanently and {@link isWatching} becomes false.
+ * One watcher for each directory of a scan. A directory that was replaced gets a new watcher. If the system cannot create
+ * more watches, all watchers are closed permanently and {@link isWatching} becomes false.
  */
 export class WatcherSet {
   readonly #fileSystem: FileSystem;
@@ -86,7 +86,7 @@ export class WatcherSet {
   #onError(directory: string, error: FileError): void {
     this.#drop(directory);
     if (!EXHAUSTED.has(error.errno)) {
-      // The directory was removed or cannot be watched. The next scan finds out which.
+      // The directory was removed or cannot be watched. Trigger a scan to find out which.
       this.#callbacks.onChange();
     } else if (!this.#isExhausted) {
       this.#isExhausted = true;

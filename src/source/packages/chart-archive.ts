@@ -53,7 +53,7 @@ function untilNul(bytes: Buffer): string {
   return bytes.toString().split("\0", 1)[0] ?? "";
 }
 
-/** A chart's files with each packed subchart as a folder: `charts/db.tgz/values.yaml`. */
+/** A chart's files, with each subchart archive expanded into a folder of the same name: `charts/db.tgz/values.yaml`. */
 export function withSubcharts(files: ReadonlyMap<string, Uint8Array>): ReadonlyMap<string, Uint8Array> {
   const pending = [...files];
   const all = new Map<string, Uint8Array>();

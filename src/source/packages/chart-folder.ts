@@ -7,7 +7,7 @@ type Rule = (path: string, isFolder: boolean) => boolean;
 /** The file with a chart's ignore rules. */
 export const HELMIGNORE = ".helmignore";
 
-/** The files that Helm loads from a chart's folder, by their path in the chart, and its `.helmignore`. */
+/** The files that Helm loads from a chart's folder, plus the `.helmignore` file, keyed by their path in the chart. */
 export function chartFolder(tree: PackageFiles, folder: string): PackageFiles {
   const prefix = folder === "." ? "" : `${folder}/`;
   const rules = [...(tree.get(prefix + HELMIGNORE)?.derive(linesOf) ?? []), "templates/.?*"].map(ruleOf);
@@ -26,7 +26,7 @@ function linesOf(bytes: Uint8Array): readonly string[] {
   return lines.map((line) => line.trim()).filter((line) => line !== "" && !line.startsWith("#"));
 }
 
-/** Unlike in Git, `!PATTERN` leaves out everything that does not match. */
+/** Compiles one `.helmignore` line. Unlike in `.gitignore`, `!PATTERN` excludes everything that does not match. */
 function ruleOf(line: string): Rule {
   const [isNegated, needsFolder] = [line.startsWith("!"), line.endsWith("/")];
   const pattern = line.replace(/^!/, "").replace(/\/$/, "");
@@ -35,7 +35,10 @@ function ruleOf(line: string): Rule {
     isNegated !== ((isFolder || !needsFolder) && glob.test(pattern.includes("/") ? path : posix.basename(path)));
 }
 
-/** Go's `filepath.Match`. An invalid pattern matches nothing here, and Helm reports it. */
+/**
+ * Converts a pattern for Go's `filepath.Match` to a regular expression. An invalid pattern matches nothing here; Helm
+ * reports it as an error.
+ */
 function globOf(pattern: string): RegExp {
   const literal = (text: string): string => `\\u{${[...text].at(-1)?.codePointAt(0)?.toString(16)}}`;
   const source = pattern.replace(/\[(\^?)((?:\\.|[^\]\\])+)\]|\*+|\\?./gu, (part, not?: string, members?: string) => {

@@ -8,7 +8,7 @@ import type { Descriptor } from "./descriptor.ts";
 
 /** One of the sets of values that are merged for a chart. */
 export interface ValuesLayer {
-  /** A file, or `ConfigMap NAME`. */
+  /** Where the values come from: a file path, or `ConfigMap NAME`. */
   readonly source: string;
   readonly values: unknown;
   readonly lineOf?: (keys: readonly string[]) => number;
@@ -18,11 +18,12 @@ export interface ValuesLayer {
   readonly isLast?: boolean;
 }
 
-/** A values file, or its first error. */
+/** The parsed content of a values file, or its first error. */
 type ParsedValues = { readonly values: JsonObject } | { readonly line: number; readonly message: string };
 
 /**
- * The values that Helm gets, and that the input digest covers: `valuesFiles`, `valuesFrom`, `values`, then each `targetPath`.
+ * The values that are passed to Helm and covered by the input digest. They are merged in this order: `valuesFiles`,
+ * `valuesFrom`, `values`, then each `targetPath`.
  *
  * @throws KeelsonError with the file and line of a values file that does not parse
  */
@@ -52,7 +53,10 @@ export function withUnsetValues(descriptor: Descriptor, nulls: readonly { readon
   return unset.length === 0 ? descriptor : { ...descriptor, unsetValues: unset.reduce(mergeValues) };
 }
 
-/** Merges as Helm merges values files: mappings by key, and a `null` stays, to remove the chart's default. */
+/**
+ * Merges values as Helm merges values files. Mappings are merged by key. A `null` is kept, because it tells Helm to remove
+ * the chart's default.
+ */
 export function mergeValues(base: JsonObject, next: JsonObject): JsonObject {
   const merged = Object.entries(next).map(([key, value]) => {
     const before = fieldOf(base, key);

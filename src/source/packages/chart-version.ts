@@ -42,7 +42,10 @@ export function chartOfPackage(found: FoundPackage): ChartVersion | undefined {
   }
 }
 
-/** Returns undefined instead of throwing, so that the result is cached and a damaged archive is read only once. */
+/**
+ * The name and version of the chart in an archive. For a damaged archive, returns undefined instead of throwing, so that
+ * `derive` caches the result and reads the archive only once.
+ */
 function ofArchive(bytes: Uint8Array): ChartVersion | undefined {
   try {
     return chartVersionOf(readChartArchive(bytes, "the chart").get("Chart.yaml"));

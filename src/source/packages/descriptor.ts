@@ -26,7 +26,7 @@ export interface Descriptor {
     readonly annotations?: Readonly<Record<string, string>> | undefined;
   };
   readonly spec: {
-    /** Exactly one of these three is present. Paths are relative to the package's folder. */
+    /** Exactly one of `manifests`, `chart` and `kustomize` is set. Paths are relative to the package's folder. */
     readonly manifests?: readonly string[];
     readonly chart?: string;
     readonly kustomize?: string;
@@ -39,9 +39,12 @@ export interface Descriptor {
     readonly crds?: "Apply" | "Skip";
     readonly mode: "Reconcile" | "EnsureExists" | "Unmanaged";
   };
-  /** The `null`s in the values of overrides. A merge patch drops them from `spec.values`, but Helm needs them. */
+  /**
+   * The chart values that overrides set to `null`. Kept separately because a merge patch removes them from `spec.values`,
+   * but Helm needs them to remove the chart's defaults.
+   */
   readonly unsetValues?: JsonObject;
-  /** The values files of `spec.valuesFrom`, once they are read. */
+  /** The merged values files of `spec.valuesFrom`. Set after they have been read from the cluster. */
   readonly clusterValues?: JsonObject;
   /** The values of the `spec.valuesFrom` entries that have a `targetPath`. */
   readonly clusterTargets?: readonly Target[];
@@ -79,7 +82,7 @@ export interface DescriptorError {
 }
 
 const DNS_LABEL = /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?$/;
-/** Recognises a descriptor that does not parse. */
+/** Matches a `keelson.dev` apiVersion in raw text, to recognise a descriptor that has a syntax error. */
 const GROUP_IN_TEXT = /apiVersion["']?\s*:\s*["']?keelson\.dev\b/i;
 
 function label(maxLength: number): v.GenericSchema<string> {
@@ -87,7 +90,7 @@ function label(maxLength: number): v.GenericSchema<string> {
   return v.pipe(v.string("must be text"), v.regex(DNS_LABEL, message), v.maxLength(maxLength, message));
 }
 
-/** A mapping that rejects unknown fields, and suggests the right one. */
+/** A schema for a mapping that rejects unknown fields, and suggests the closest known field. */
 function mapping<E extends v.ObjectEntries>(entries: E): v.StrictObjectSchema<E, v.ErrorMessage<v.StrictObjectIssue>> {
   const known = Object.keys(entries);
   return v.strictObject(entries, ({ expected, input }: v.StrictObjectIssue) => {
@@ -98,12 +101,15 @@ function mapping<E extends v.ObjectEntries>(entries: E): v.StrictObjectSchema<E,
   });
 }
 
-/** Helm's limit for release names. */
+/** A package name has at most 53 characters, which is Helm's limit for release names. */
 const NAME = label(53);
 /** The annotations of Keelson that apply to a whole package. */
 export const DESCRIPTOR_ANNOTATIONS: readonly string[] = [AFTER_ANNOTATION, ROLLBACK_AFTER_ANNOTATION];
 
-/** Validates labels or annotations. A mistyped dependency or prune protection must be an error, not silently ignored. */
+/**
+ * A schema for a descriptor's labels or annotations. It rejects `keelson.dev/` keys that are not in `allowed`, so that a
+ * mistyped dependency or prune protection is not silently ignored.
+ */
 function texts(allowed: readonly string[]): v.OptionalSchema<v.GenericSchema<Record<string, string>>, undefined> {
   const message = `has no effect on a descriptor, which takes the annotations ${DESCRIPTOR_ANNOTATIONS.join(" and ")}: remove it, or add it to objects with spec.patches`;
   const key = v.pipe(
@@ -206,7 +212,10 @@ const SCHEMA = mapping({
   spec: SPEC,
 });
 
-/** Parsed descriptors are cached, because every scan and every snapshot reads all of them. */
+/**
+ * The size limit for the caches of parsed descriptors. Caching is needed because every scan and every snapshot reads all
+ * descriptors.
+ */
 const MAX_CACHED_CHARACTERS = 128 * 1024;
 const parseText = memoizeByText(parse, MAX_CACHED_CHARACTERS);
 const parseLatin1 = memoizeByText((text) => parse(Buffer.from(text, "latin1")), MAX_CACHED_CHARACTERS);
@@ -239,8 +248,8 @@ function parse(source: string | Uint8Array): ParsedDescriptor {
 }
 
 /**
- * Whether a document is meant as a descriptor. No API server serves the group keelson.dev, so any kind or version in it
- * counts.
+ * Whether a document is intended as a descriptor. True for any kind or version in the group keelson.dev, because no API
+ * server serves that group.
  */
 function isMeant(document: Document): boolean {
   if (document.kind === "fault") return GROUP_IN_TEXT.test(document.text);

@@ -23,13 +23,13 @@ export interface ValidPackage extends InputDigests {
   readonly folder: string;
   readonly descriptor: Descriptor;
   readonly annotations?: DescriptorAnnotations;
-  /** The files that the descriptor names, in its order. */
+  /** The manifest files that the descriptor lists, in the listed order. */
   readonly files: readonly SourceFile[];
-  /** All of its files, if Helm or kustomize renders it. {@link files} is empty then. */
+  /** All files of the package. Set only if Helm or kustomize renders the package; {@link files} is then empty. */
   readonly tree?: PackageFiles;
   /**
-   * The parts of its chart's values that come from `valuesFrom` and from overrides. Only used to show each value's
-   * source.
+   * The chart values that come from `valuesFrom` (`clusterLayers`) and from overrides (`overrideLayers`). Only used to show
+   * each value's source.
    */
   readonly clusterLayers?: readonly ValuesLayer[];
   readonly overrideLayers?: readonly ValuesLayer[];
@@ -57,8 +57,8 @@ export type DescriptorEditor = (
 /**
  * Finds the packages of a snapshot, by folder. The files that a render needs are read once, for the input digest.
  *
- * @param known names of the packages that have a stored render, by folder: such a folder remains a package for as long as it
- *   has files, whatever happens to its descriptor
+ * @param known names of the packages that have a stored render, keyed by folder. Each of these folders remains a package
+ *   as long as it has files, even if its descriptor is missing or invalid.
  */
 export function findPackages(
   snapshot: ManifestSnapshot,
@@ -76,8 +76,8 @@ export function findPackages(
 }
 
 /**
- * Every edit of an invalid package counts as a change, even if its errors stay the same, because an object may have
- * moved into it.
+ * Adds the digests of an invalid package's files to its input digest. Every edit then counts as a change, even if the
+ * errors stay the same. This matters because an edit may have moved an object into the package.
  */
 function withFilesAsInput(found: FoundPackage, { nested }: ManifestSnapshot): FoundPackage {
   if (found.kind !== "invalid") return found;
@@ -116,8 +116,8 @@ function packageIn(
   if ("problems" in descriptor) return invalid(folder, parsed.descriptor.metadata.name, descriptor.problems);
   // Check the unedited descriptor too: if it needs Helm or kustomize, the scan has not parsed the package's manifests.
   const isTreeNeeded = [parsed.descriptor, descriptor].some(needsPrograms) && descriptor.spec.mode !== "Unmanaged";
-  // If only an override makes the package need kustomize, its files may be missing: the scan collects them only if there is
-  // an overrides directory.
+  // Fail if only an override makes the package need kustomize, and the scan has not collected the package's files. The scan
+  // collects them only if there is an overrides directory.
   if (
     isTreeNeeded &&
     !needsPrograms(parsed.descriptor) &&
@@ -239,8 +239,8 @@ function namedFile(
 }
 
 /**
- * Removes a ConfigMap volume's `..TIMESTAMP` folder from a path, because two files may have been read from different
- * versions.
+ * Removes a ConfigMap volume's `..TIMESTAMP` folder from a path, so that paths can be compared even if the files were read
+ * from different versions of the volume.
  */
 function unversioned(realPath: string): string {
   return realPath.replaceAll(/\/\.\.[^/]+(?=\/)/g, "");
@@ -257,7 +257,7 @@ function invalid(folder: string, name: string | undefined, problems: readonly Pr
   return { kind: "invalid", name, folder, input: digestOf(problems.map(({ key }) => key)), problems };
 }
 
-/** An error of a package, reported at its descriptor. */
+/** Builds a problem for a package. Its location is the package's descriptor file. */
 export function packageProblem(
   folder: string,
   { line, message }: { readonly line?: number; readonly message: string },

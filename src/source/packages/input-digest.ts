@@ -1,5 +1,5 @@
-// The input digest covers exactly the data that a render reads. It is stored in clusters, so changing its format would
-// render every package again.
+// The input digest covers exactly the data that a render reads. The digest is stored in clusters, so changing its format
+// would cause every package to be rendered again.
 
 import { posix } from "node:path";
 import { isKeelsonError } from "../../errors/index.ts";
@@ -21,7 +21,10 @@ export interface InputDigests {
    * `hooks`.
    */
   readonly input: Digest;
-  /** Covers the descriptor and all bytes. Earlier releases store and compare only this digest. */
+  /**
+   * Covers the descriptor and every byte of the package's files. Earlier Keelson releases store and compare only this
+   * digest.
+   */
   readonly legacyInput: Digest;
 }
 
@@ -37,7 +40,7 @@ export function digestsOfManifests(descriptor: Descriptor, files: readonly Sourc
 }
 
 /**
- * For a package that Helm or kustomize renders.
+ * The digests of a package that Helm or kustomize renders.
  *
  * @throws FileError if a file has changed since the scan
  */
@@ -48,7 +51,7 @@ export function digestsOfTree(descriptor: Descriptor, tree: PackageFiles): Input
     return { legacyInput, input: digestOf(inputsOf(descriptor, tree)) };
   } catch (error) {
     if (error instanceof FileError || !isKeelsonError(error)) throw error;
-    // Ignore the error here. The render hits the same one, and reports it.
+    // Fall back to the legacy digest. The render fails with the same error, and reports it.
     return { legacyInput, input: legacyInput };
   }
 }
@@ -58,7 +61,7 @@ export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Diges
   try {
     return digestOf(inputsOf(descriptor, tree));
   } catch (error) {
-    // Ignore the error here. The render hits the same one, and reports it.
+    // Ignore the error here. The render fails with the same error, and reports it.
     if (!(error instanceof FileError || isKeelsonError(error))) throw error;
     return undefined;
   }
@@ -107,7 +110,10 @@ function chartOf({ chart = "", valuesFiles = [] }: Descriptor["spec"], tree: Pac
     .map(([file, { derive }]) => [file, derive(readerOf(file))]);
 }
 
-/** Digests the files in a chart archive instead of its bytes, because repackaging the same chart changes the timestamps. */
+/**
+ * Computes a chart archive's digest from the files in it, not from the archive's bytes, because repackaging the same chart
+ * changes the timestamps.
+ */
 function digestOfArchive(bytes: Uint8Array): Digest {
   const files = withSubcharts(readChartArchive(bytes, "the chart"));
   return digestOf(Object.fromEntries([...files].map(([path, content]) => [path, digestOfText(content)])));
@@ -118,10 +124,10 @@ function digestOfYaml(source: Uint8Array | string): Digest {
   return digestOf(documents.map((document) => (document.kind === "value" ? document.value : document.text)));
 }
 
-/** Ignores a byte order mark and carriage returns, unless the content is binary. */
+/** The digest of a file's content. Ignores a byte order mark and the CR of CRLF line ends, unless the content is binary. */
 function digestOfText({ buffer, byteOffset, length }: Uint8Array): string {
   const bytes = Buffer.from(buffer, byteOffset, length);
-  // Search for a single byte first, which is many times faster.
+  // Search for CR first, because a single-byte search is many times faster than a search for CRLF.
   const hasCrlf = bytes.includes(0x0d) && bytes.includes("\r\n");
   if ((bytes[0] !== 0xef && !hasCrlf) || bytes.includes(0)) return contentDigest(bytes);
   return contentDigest(Buffer.from(bytes.toString("latin1").replace(/^\xef\xbb\xbf|\r(?=\n)/g, ""), "latin1"));

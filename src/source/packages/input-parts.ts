@@ -8,7 +8,7 @@ import type { ValidPackage } from "./find-packages.ts";
 import { mergedInputOf } from "./input-digest.ts";
 import { valueLeaves } from "./value-sources.ts";
 
-/** Digests of a chart's input. They are stored in a Secret, with its render. */
+/** Digests of a chart's input. They are stored in the same Secret as the chart's render. */
 export interface InputParts {
   /** The digest of everything except the values. */
   readonly rest: string;
@@ -22,10 +22,13 @@ export interface ValueChange {
   readonly change: "added" | "changed" | "removed";
 }
 
-/** The record of a package has to fit into one Secret. */
+/** The size limit for the value digests, because a package's stored record has to fit into one Secret. */
 const MAX_BYTES = 150_000;
 
-/** Undefined if the package has no chart or too many values, or if its files have changed meanwhile. */
+/**
+ * Computes the digests of a chart's input. Undefined if the package has no chart or too many values, or if its files have
+ * changed since the scan.
+ */
 export function inputPartsOf({ descriptor: { metadata, spec, ...added }, tree }: ValidPackage): InputParts | undefined {
   if (spec.chart === undefined || tree === undefined) return undefined;
   try {

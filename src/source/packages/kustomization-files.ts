@@ -17,7 +17,7 @@ const PATH_FIELDS = [
 /** The fields of a built-in plugin's configuration that name files. */
 const PLUGIN_PATH_FIELDS = ["path", "paths", "files", "envs", "env", "targetFilePath", "replacements.path"];
 
-/** How kustomize reads a file. A generator takes its files as they are. */
+/** How kustomize reads a file: parsed as YAML, or as raw text, which is how generators read their files. */
 export type Reading = "yaml" | "text";
 
 /**
@@ -53,7 +53,8 @@ export function kustomizationFiles(tree: PackageFiles, root: string): ReadonlyMa
   };
   const read = ({ file, field, written }: Reference, path: string | undefined, isPlugin: boolean): void => {
     if (path !== undefined) add(path, field.includes("Generator") ? "text" : "yaml");
-    // A plugin's paths are relative to whichever kustomization uses it, so treat every file of the package as an input.
+    // If a plugin's configuration refers to files, treat every file of the package as an input. Those paths cannot be
+    // resolved here, because they are relative to whichever kustomization uses the plugin.
     if (isPlugin && namesFiles(file, path === undefined ? written : (tree.get(path)?.derive(copyOf) ?? "")))
       for (const each of tree.keys()) add(each, "text");
   };
@@ -100,7 +101,10 @@ function rejected(file: string, why: string): KeelsonError {
   return new KeelsonError("InvalidManifest", `${file}: ${why}`);
 }
 
-/** The paths in a dotted field of a kustomization. A generator's `files` may be written as `KEY=PATH`. */
+/**
+ * The file paths in a kustomization field such as `secretGenerator.files`. For a generator's `KEY=PATH` entry, returns only
+ * the path.
+ */
 export function pathsAt(value: unknown, field: string): readonly string[] {
   const texts = valuesAt(value, field)
     .filter((each) => typeof each === "string" && each !== "")
@@ -112,7 +116,9 @@ function afterKey(text: string): string {
   return text.slice(text.indexOf("=") + 1);
 }
 
-/** The values at a dotted path, through lists. Go's decoder ignores the case of field names. */
+/**
+ * The values at a dotted field path, descending into every list item. Field names are case-insensitive, as in Go's decoder.
+ */
 function valuesAt(value: unknown, field: string): readonly unknown[] {
   return field
     .toLowerCase()

@@ -4,7 +4,10 @@ import type { Descriptor } from "./descriptor.ts";
 
 const KUSTOMIZATIONS = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
-/** A path as a key of {@link PackageFiles}; undefined if it leaves the package. The package's own folder is ".". */
+/**
+ * Normalises a path to a key of {@link PackageFiles}. Undefined if the path points outside the package. The package's own
+ * folder is ".".
+ */
 export function pathInPackage(written: string, from = "."): string | undefined {
   const path = posix.join(from, written, ".");
   return posix.isAbsolute(written) || `${path}/`.startsWith("../") ? undefined : path;
@@ -15,7 +18,7 @@ export function kustomizationIn(files: PackageFiles, folder: string): string | u
   return KUSTOMIZATIONS.map((name) => posix.join(folder, name)).find((path) => files.has(path));
 }
 
-/** The values files and chart archives of a chart's package that its descriptor does not name. */
+/** The values files and chart archives that are in a chart package's folder, but that the descriptor does not refer to. */
 export function unreadFiles({ spec }: Descriptor, files: PackageFiles): readonly string[] {
   if (spec.chart === undefined) return [];
   const written = [spec.chart, ...(spec.valuesFiles ?? []), ...(spec.patches ?? []).flatMap(({ path }) => path ?? [])];

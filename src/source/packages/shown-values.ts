@@ -8,10 +8,10 @@ import { sourcedValues } from "./value-sources.ts";
 
 /** One value of a chart, masked. */
 export interface ShownValue {
-  /** `image.tag` */
+  /** The value's path, such as `image.tag`. */
   readonly path: string;
   readonly value: unknown;
-  /** `dns/values.yaml:3`, or `ConfigMap NAME`. */
+  /** Where the value is set: `dns/values.yaml:3`, or `ConfigMap NAME`. */
   readonly source: string;
 }
 
@@ -23,7 +23,8 @@ const SENSITIVE_TEXT = /:\/\/[^/\s]*:[^/\s]*@|PRIVATE KEY-----/;
 const MIN_PART = 4;
 
 /**
- * Masks every value that was encrypted or came from a Secret, that a Secret of the render contains, or that looks like a credential.
+ * A chart's values for display. A value is masked if it was encrypted, came from a Secret, appears in a rendered Secret,
+ * or looks like a credential.
  *
  * @param rendered the package's objects and hooks; if undefined, all strings and numbers are masked, because any of them may
  *   end up in a Secret

@@ -11,7 +11,7 @@ import type { ValidPackage } from "./find-packages.ts";
 export interface SourcedValue {
   readonly keys: readonly string[];
   readonly value: unknown;
-  /** `dns/values.yaml:3` */
+  /** Where the value is set, such as `dns/values.yaml:3`. */
   readonly source: string;
   readonly isConfidential: boolean;
 }
@@ -55,7 +55,7 @@ function fileLayers({ folder, descriptor, tree }: ValidPackage): readonly Values
     return [...readDocuments(file.read(), { lastKeyWins: true })].flatMap((document): ValuesLayer[] => {
       if (document.kind === "fault") return [];
       const [source, lines] = [posix.join(folder, written), new DocumentLines(document)];
-      // Line numbers in the decrypted text do not match the encrypted file.
+      // Omit line numbers for a decrypted file, because they would not match the encrypted file.
       if ("decrypted" in file) return [{ source, values: document.value, isConfidential: true }];
       return [{ source, values: document.value, lineOf: (keys) => lines.ofPath(keys) }];
     });
@@ -80,7 +80,8 @@ export function describeValueSources(found: ValidPackage, message: string): stri
     return extra === undefined ? [keys] : extra.split(", ").map((key) => [...keys, key.slice(1, -1)]);
   });
   if (!named.some(({ length }) => length > 0)) return "";
-  // A subchart's error names its values without the subchart's key.
+  // Match each path from the error against the values. If nothing matches, try again without each value's first key,
+  // because a subchart's error omits the subchart's key.
   const overlaps = (keys: readonly string[], path: readonly string[]): boolean =>
     keys.length > 0 && path.length > 0 && path.every((key, at) => (keys[at] ?? key) === key);
   const values = sourcedValues(found);

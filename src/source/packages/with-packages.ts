@@ -12,7 +12,7 @@ export interface PackageContent {
   readonly problems: readonly Problem[];
   readonly warnings?: readonly string[] | undefined;
   readonly annotations?: DescriptorAnnotations | undefined;
-  /** The package's empty template files. Pruning of the objects that they used to render is held. */
+  /** The package's empty template files. If such a file used to render objects, their pruning is held. */
   readonly blank?: readonly string[] | undefined;
 }
 
@@ -23,7 +23,7 @@ export function renderManifests({ descriptor: { metadata, spec }, files }: Valid
   return files.flatMap(({ objects }) => objects.map((manifest) => inPackage(manifest, ref)));
 }
 
-/** A snapshot in which no file of a package counts as a plain manifest. Pure. */
+/** Returns a snapshot in which each package's content replaces the plain manifests in the package's folder. Pure. */
 export function withPackages(snapshot: ManifestSnapshot, packages: readonly PackageContent[]): ManifestSnapshot {
   if (packages.length === 0) return snapshot;
   const isPlain = (file: string): boolean => !packages.some(({ folder }) => isInFolder(file, folder));

@@ -6,9 +6,9 @@ import { allowsCiphertext, mayHaveEncodedCiphertext } from "./hidden-ciphertext.
 /** The formats of sops. */
 export type Format = "yaml" | "json" | "dotenv" | "ini" | "binary";
 
-/** A run of documents that were encrypted together, or a single unencrypted document. */
+/** Consecutive documents that were encrypted together, or a single unencrypted document. */
 export interface Part {
-  /** Undefined if it is not encrypted. */
+  /** Undefined if this part is not encrypted. */
   readonly format: Format | undefined;
   readonly text: string;
   readonly documents: readonly Document[];
@@ -21,7 +21,7 @@ export function isCiphertext(value: unknown): boolean {
   return typeof value === "string" && value.startsWith(MARK);
 }
 
-/** Rules out nearly every file without parsing it. */
+/** Whether a file may contain SOPS ciphertext. A quick check that rules out nearly every file without parsing it. */
 export function mayBeEncrypted(bytes: Uint8Array): boolean {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const text = buffer[0] !== undefined && buffer[0] >= 0xfe ? textOf(bytes) : buffer;
@@ -52,7 +52,7 @@ export function splitCiphertext(bytes: Uint8Array, path: string): readonly Part[
   return parts.some(({ format }) => format !== undefined) ? parts : "plain";
 }
 
-/** The `spec` of an encrypted document, with its values as they are stored. */
+/** The `spec` of an encrypted document, with its values still encrypted. Undefined if the document is not encrypted. */
 export function encryptedSpec(bytes: Uint8Array): JsonObject | undefined {
   const [document] = mayBeEncrypted(bytes) ? readDocuments(bytes) : [];
   const spec = macOf(document) === undefined ? undefined : fieldOf(contentOf(document), "spec");

@@ -3,8 +3,8 @@ import { CIPHERTEXT_ANNOTATION, fieldOf, leavesOf } from "../../object/index.ts"
 /** Matches a whole encrypted value, but not a policy or manual that only mentions the prefix. */
 const VALUE = /ENC\[AES256_GCM,data:[^,\s]*,iv:[^,\s]+,tag:/;
 /**
- * Two pieces of the SOPS marker in base64, each at all three alignments. If a line break splits one piece, the other still
- * matches.
+ * Search strings for the SOPS marker in base64. The marker is split into two pieces, so that one still matches if a line
+ * break falls inside the other. Each piece is encoded at all three base64 alignments.
  */
 const ENCODED = ["ENC[AES256", "GCM,data:"].flatMap((text) =>
   [0, 1, 2].map((offset) => btoa("   ".slice(0, offset) + text).slice([0, 2, 3][offset], -4)),

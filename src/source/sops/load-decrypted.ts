@@ -64,8 +64,8 @@ function outcomesOf(file: (LoadedFile & { readonly outcomes?: Outcomes }) | unde
 }
 
 /**
- * A file system that returns plain text for decrypted files. Ciphertext that is not decrypted yet is added to
- * `unknown`, and reads as a comment with its digest.
+ * Wraps a file system so that encrypted files are read as plain text. A file that has not been decrypted yet is added to
+ * `unknown`, and its content is replaced by a comment that contains its digest.
  */
 function plainView(inner: FileSystem, outcomes: Outcomes, unknown: Map<string, Uint8Array>): FileSystem {
   const read: FileSystem["read"] = (path, limit) => {
@@ -136,7 +136,10 @@ function withOutcomes(loaded: LoadedFile, path: string, byPath: ReadonlyMap<stri
   return { ...loaded, objects, problems: loaded.problems.map(masked) };
 }
 
-/** A file that cannot be decrypted fails only the render that reads it: it may be the values file of another cluster. */
+/**
+ * Applies a decryption outcome to a package's file. If decryption failed, the error is thrown only when a render reads the
+ * file, because it may be an unused values file for another cluster.
+ */
 function memberOf(file: PackageFile, name: string, outcome: Outcome = "plain"): PackageFile | DecryptedFile {
   if (outcome === "plain") return file;
   if (!isKeelsonError(outcome)) return { ...file, decrypted: outcome.values, format: outcome.format };

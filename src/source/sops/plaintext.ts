@@ -21,8 +21,8 @@ export interface Plaintext {
 }
 
 /**
- * The purpose of a file. An `input` goes to Helm or kustomize as sops prints it. In a `manifest` or `override`, each
- * object gets an annotation that lists its decrypted fields.
+ * How a decrypted file is used. An `input` is passed to Helm or kustomize exactly as sops prints it. In a `manifest` or
+ * `override`, each object gets an annotation that lists its decrypted fields.
  */
 export type Use = "input" | "manifest" | "override";
 
@@ -65,7 +65,7 @@ function confidentialIn({ plain, stored }: Decrypted): readonly unknown[] {
     .map(({ value }) => value);
 }
 
-/** sops encrypts these fields by default too, but they are not secret: other objects refer to them. */
+/** Fields that are not treated as secret, because other objects refer to them, although sops encrypts them by default. */
 const NOT_CONFIDENTIAL = /^(?:apiVersion|kind|metadata\.(?:name|namespace|labels\..*))$/;
 
 async function outputOf(
@@ -92,7 +92,7 @@ function standInFor(document: Document): unknown {
     if (isJsonObject(value)) return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, visit(part)]));
     if (!isCiphertext(value)) return value;
     const type = /type:(\w+)\]$/.exec(String(value))?.[1];
-    // Valid both as base64 and as a name.
+    // The placeholder for a string must be valid both as base64 and as an object name.
     return type === "bool"
       ? false
       : type === "int" || type === "float"
@@ -115,8 +115,8 @@ function decryptedLeaves(plain: unknown, stored: unknown, keys: readonly string[
 }
 
 /**
- * Writes each document as JSON on its starting line in the encrypted file, so that line numbers match the file users
- * open.
+ * Annotates each object with its decrypted fields, and serialises the documents as JSON. Each document is written on the
+ * line on which it starts in the encrypted file, so that reported line numbers match that file.
  */
 function marked(documents: readonly Decrypted[], use: Use): Uint8Array {
   if (documents.some(({ plain }) => plain.kind === "fault"))

@@ -8,7 +8,7 @@ import type { Format } from "./ciphertext.ts";
 export interface SopsOptions {
   /** A path, or a name to look up in PATH. Default: `sops`. */
   readonly program?: string | undefined;
-  /** The environment from which sops gets its key variables. */
+  /** The environment. sops receives only the variables that it needs to find its keys. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   /**
    * If set, a file whose decryption key is missing is read with placeholders for its encrypted values, and is passed to
@@ -26,7 +26,7 @@ const NO_KEY = 128;
 const TAMPERED: readonly unknown[] = [24, 25, 51, 52];
 
 /**
- * Decrypts a text with the real program, from stdin to stdout.
+ * Decrypts a text by running `sops`, passing the data through stdin and stdout.
  *
  * @throws KeelsonError NoDecryptionKey if a key or the program is missing, Unreadable if the text is damaged
  */

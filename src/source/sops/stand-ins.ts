@@ -1,6 +1,6 @@
-// Replaces a package's secret values with placeholders (stand-ins). Any field that is equal in the placeholder render
-// and the real render does not depend on a secret, however a template encodes it. Stand-ins are derived from the
-// secrets, so they are confidential too.
+// Replaces a package's secret values with placeholders (stand-ins) for a second render. If a field is equal in that render
+// and the real render, it does not depend on a secret, no matter how a template encodes values. Stand-ins are derived from
+// the secrets, so they are confidential too.
 
 import { contentDigest, readDocuments } from "../../manifest/index.ts";
 import { isJsonObject, type JsonObject, stringifyJson } from "../../object/index.ts";

@@ -1,6 +1,9 @@
 import { fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";
 
-/** An index has at most four digits, so a path cannot create a huge list. */
+/**
+ * Matches one key of a path, with its list indexes. An index has at most four digits, so that a path cannot create a huge
+ * list.
+ */
 const STEP = /^((?:\\.|[^\\.[\]=,])+)((?:\[\d{1,4}\])*)(?:\.(?!$)|$)/;
 
 /** The keys and indexes of a path in the syntax of `helm --set`, such as `a.b\.c[0].d`; undefined if it is malformed. */
@@ -34,7 +37,10 @@ export function withTarget(values: JsonObject, { path, value }: Target): JsonObj
   return isJsonObject(result) ? result : values;
 }
 
-/** As in Flux: quotes make a string, and otherwise the types are those of `helm --set`. A comma needs no escape. */
+/**
+ * Parses the value for a `targetPath`, as Flux does. Quoted text is a string. Otherwise the type is inferred as in `helm
+ * --set`. Commas need not be escaped.
+ */
 export function valueIn(text: string): unknown {
   const unescaped = (part: string): string => part.replaceAll("\\,", ",");
   const [, , quoted] = /^(["'])(.*)\1$/s.exec(text) ?? [];

@@ -12,7 +12,7 @@ export type ValuesObject =
   | { readonly kind: "missing" }
   | { readonly kind: "unreadable"; readonly message: string };
 
-/** The texts of optional references, by `KIND/NAME/KEY`. They are stored with a render. */
+/** The content of each optional `valuesFrom` reference, keyed by `KIND/NAME/KEY`. Stored with a render. */
 export type OptionalValues = Readonly<Record<string, string>>;
 
 /** A package with the values of its `valuesFrom`. */
@@ -20,11 +20,11 @@ export interface PackageWithValues extends ValidPackage {
   readonly optionalValues?: OptionalValues;
   /** The values that came from Secrets. */
   readonly confidential?: readonly string[];
-  /** The optional references whose objects no longer exist, and whose last values are used. */
+  /** The optional references whose objects were deleted. Their last stored values are used instead. */
   readonly kept?: readonly string[];
   /**
-   * The input digest as earlier releases computed it. Set only if they passed different values to Helm: they applied each
-   * `targetPath` in list order instead of last.
+   * The input digest as earlier Keelson releases computed it. Those releases applied each `targetPath` in list order
+   * instead of last. Set only if that order gives Helm different values.
    */
   readonly formerInput?: Digest;
 }
@@ -32,12 +32,12 @@ export interface PackageWithValues extends ValidPackage {
 /** The values that one reference adds. */
 type Addition = { readonly values: JsonObject } | Target;
 
-/** The references of a package that is rendered. */
+/** A package's `valuesFrom` references. Empty unless the package is valid, and is rendered by Helm or kustomize. */
 export function referencesOf(found: FoundPackage): readonly ValuesReference[] {
   return found.kind === "valid" && found.tree !== undefined ? (found.descriptor.spec.valuesFrom ?? []) : [];
 }
 
-/** The optional objects that are gone, and whose last values a package still has. */
+/** The optional ConfigMaps and Secrets that were deleted, and whose last values the package still uses. */
 export function keptValuesOf(found: FoundPackage | PackageWithValues | undefined): readonly string[] {
   return found !== undefined && "kept" in found ? (found.kept ?? []) : [];
 }
@@ -82,7 +82,8 @@ export function withClusterValues(
   }
   return {
     ...found,
-    // The digest also covers which optional references exist, so that their texts get stored in the record.
+    // Include the keys of the existing optional references in the digest. A new reference then changes the digest, so that
+    // its content gets stored with the render.
     ...withAdditions(found, additions, Object.keys(optionalValues)),
     clusterLayers,
     optionalValues,
@@ -91,7 +92,10 @@ export function withClusterValues(
   };
 }
 
-/** The digest is stored, so it keeps the format of earlier releases: all additions in order, as one values file. */
+/**
+ * Adds the cluster values to the descriptor and the input digest. The digest is stored in clusters, so it keeps the format
+ * of earlier Keelson releases: all additions are merged in list order, as one values file.
+ */
 function withAdditions(
   { input: files, descriptor: written, tree = new Map() }: ValidPackage,
   additions: readonly Addition[],
@@ -115,7 +119,8 @@ function withAdditions(
 }
 
 /**
- * The text of a reference, or an error message. Undefined if an optional reference has neither a current nor a stored text.
+ * Reads the content of a reference, or returns an error message. Undefined if the reference is optional and has neither
+ * current nor stored content.
  */
 function readReference(
   { kind, name, valuesKey = "values.yaml", optional }: ValuesReference,
