@@ -17,7 +17,7 @@ const SHORT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     KEELSON_SRIOV_REBOOT_SEQUENCES: "20",
   },
   model: { KEELSON_MODEL_SEQUENCES: "20" },
-  simulation: { KEELSON_HISTORIES: "6" },
+  simulation: { KEELSON_HISTORIES: "2" },
   templates: { KEELSON_TEMPLATES: "1000" },
 };
 

@@ -32,7 +32,12 @@ const PAGES = [
 ];
 
 /** The slowest pages, which run only in the nightly tests. Integration tests also cover their commands. */
-const NIGHTLY_PAGES = ["docs/comparison.md", "docs/guides/delivery.md", "docs/guides/environments.md"];
+const NIGHTLY_PAGES = [
+  "docs/comparison.md",
+  "docs/guides/delivery.md",
+  "docs/guides/environments.md",
+  "docs/guides/many-clusters.md",
+];
 const RUN_PAGES = PAGES.filter((name) => IS_NIGHTLY || !NIGHTLY_PAGES.includes(name));
 
 interface Block {

@@ -2,6 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import { folderOf, writeFiles } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
+import { itNightly } from "../it-nightly.ts";
 import type { Daemon } from "./addon-fixture/daemon.ts";
 import { configMap, crd, file, HandElector, namespace, pathOf, startDaemon } from "./addon-fixture/index.ts";
 import { workloadOf } from "./addon-fixture/scripted-pods.ts";
@@ -162,7 +163,7 @@ describeWithControlPlane("automatic rollback", (plane) => {
     expect((await cluster.keelson("db", "status", "db.yaml")).out).toContain("Pod default/db-0: ImagePullBackOff");
   });
 
-  it("leaves a slow rollout alone, and an add-on that was never healthy", async () => {
+  itNightly("leaves a slow rollout alone, and an add-on that was never healthy", async () => {
     const files = {
       "a.yaml": plain(workload("slow", "1", 14), configMap("slow-old")),
       "b.yaml": plain(workload("never", "bad")),
@@ -221,7 +222,7 @@ describeWithControlPlane("automatic rollback", (plane) => {
     expect(statusOf(daemon)?.revision).toBe(2);
   });
 
-  it("does not count the time without a ready node or without the API server", async () => {
+  itNightly("does not count the time without a ready node or without the API server", async () => {
     const proxy = await plane().startFaultProxy();
     const kubeconfig = plane().kubeconfigThrough(proxy, "keelson");
     const daemon = await startDaemon(plane(), {

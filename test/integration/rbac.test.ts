@@ -8,6 +8,7 @@ import { createLogger } from "../../src/log/index.ts";
 import type { RbacReport } from "../../src/operations/index.ts";
 import type { OperationIo } from "../../src/setup/index.ts";
 import { type ControlPlane, describeWithControlPlane, eventually } from "../control-plane/index.ts";
+import { itNightly } from "../it-nightly.ts";
 import {
   Admin,
   clusterObject,
@@ -279,34 +280,38 @@ describeWithControlPlane(
       expect(clusterWide).toBe(!hasNamespaces);
     });
 
-    it("names each missing permission, when they are removed one at a time", { timeout: 240_000 }, async () => {
-      const example = await worldIn("rbac-all");
-      example.write(filesOf("rbac-all"));
-      const { rights } = await example.rights();
-      const skipped = rights.filter((permission) => reasonToSkip(permission) !== undefined);
-      const tried = rights.filter((permission) => reasonToSkip(permission) === undefined);
-      for (const permission of skipped) {
-        process.stderr.write(`not tried: ${permission.verb} ${permission.resource}: ${reasonToSkip(permission)}\n`);
-      }
-
-      const silent: string[] = [];
-      const queue = [...tried.entries()];
-      const work = async (): Promise<void> => {
-        for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-          const [index, permission] = next;
-          const why = await isNamed(`rbac-${index}`, permission).then(
-            () => undefined,
-            (error: unknown) =>
-              `${permission.namespace} ${permission.verb} ${permission.resource} ${permission.names}: ${error}`,
-          );
-          if (why !== undefined) silent.push(why);
+    itNightly(
+      "names each missing permission, when they are removed one at a time",
+      async () => {
+        const example = await worldIn("rbac-all");
+        example.write(filesOf("rbac-all"));
+        const { rights } = await example.rights();
+        const skipped = rights.filter((permission) => reasonToSkip(permission) !== undefined);
+        const tried = rights.filter((permission) => reasonToSkip(permission) === undefined);
+        for (const permission of skipped) {
+          process.stderr.write(`not tried: ${permission.verb} ${permission.resource}: ${reasonToSkip(permission)}\n`);
         }
-      };
-      await Promise.all([work(), work(), work(), work(), work(), work()]);
 
-      expect(silent).toEqual([]);
-      expect(tried.length).toBeGreaterThan(skipped.length * 2);
-    });
+        const silent: string[] = [];
+        const queue = [...tried.entries()];
+        const work = async (): Promise<void> => {
+          for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+            const [index, permission] = next;
+            const why = await isNamed(`rbac-${index}`, permission).then(
+              () => undefined,
+              (error: unknown) =>
+                `${permission.namespace} ${permission.verb} ${permission.resource} ${permission.names}: ${error}`,
+            );
+            if (why !== undefined) silent.push(why);
+          }
+        };
+        await Promise.all([work(), work(), work(), work(), work(), work()]);
+
+        expect(silent).toEqual([]);
+        expect(tried.length).toBeGreaterThan(skipped.length * 2);
+      },
+      240_000,
+    );
 
     /** Starts a daemon that lacks this permission, in a situation that needs it, and waits for its log to name it. */
     async function isNamed(name: string, asked: RbacReport["rights"][number]): Promise<void> {

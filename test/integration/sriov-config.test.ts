@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { FOLLOWING, ManualElector } from "../../src/runtime/runtime-fixture.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
+import { itNightly } from "../it-nightly.ts";
 import { Admin } from "./addon-fixture/index.ts";
 import {
   collection,
@@ -129,17 +130,20 @@ describeWithControlPlane(
       await ended(operator);
     });
 
-    it("deletes the webhook configurations and its cluster-scoped objects with the config, and the rest is collected", async () => {
-      const operator = await started();
-      expect((await operator.where("Config", "default")).metadata.finalizers).toEqual([FINALIZER]);
+    itNightly(
+      "deletes the webhook configurations and its cluster-scoped objects with the config, and the rest is collected",
+      async () => {
+        const operator = await started();
+        expect((await operator.where("Config", "default")).metadata.finalizers).toEqual([FINALIZER]);
 
-      await admin.delete(operator.path("Config", "default"));
+        await admin.delete(operator.path("Config", "default"));
 
-      await operator.gone("Config", "default");
-      // Allow a minute, because the garbage collector discovers new kinds only every 30 seconds.
-      for (const [kind, name] of DEFAULT_OPERANDS) await operator.gone(kind, name, 60_000);
-      await operator.stop();
-    });
+        await operator.gone("Config", "default");
+        // Allow a minute, because the garbage collector discovers new kinds only every 30 seconds.
+        for (const [kind, name] of DEFAULT_OPERANDS) await operator.gone(kind, name, 60_000);
+        await operator.stop();
+      },
+    );
 
     it("leaves false and 0 of the spec as they are", async () => {
       const spec = { enableInjector: false, enableOperatorWebhook: false, logLevel: 0, disableDrain: false };

@@ -13,6 +13,7 @@ import {
   writeFiles,
 } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
+import { itNightly } from "../it-nightly.ts";
 import { Admin } from "./addon-fixture/index.ts";
 
 // Each test uses the same name for its set, its package and its namespace.
@@ -282,7 +283,7 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
     expect(await value("a")).toBe("2 true");
   });
 
-  it("keeps its own objects after a reinstall and a rename, and upgrades them only when asked", async () => {
+  itNightly("keeps its own objects after a reinstall and a rename, and upgrades them only when asked", async () => {
     const { apply, facts, keelson, value } = fixture("own", APP);
     await apply("1");
     const before = await facts();

@@ -155,7 +155,7 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
     expect(await cluster.keelson("two", "wait", "--timeout", "10s")).toMatchObject({ code: 0 });
   });
 
-  it("fails an apply whose custom resource was never created", async () => {
+  itNightly("fails an apply whose custom resource was never created", async () => {
     const named = (kind: string) => {
       const { spec, ...rest } = crd(kind, { v1: {} });
       return {

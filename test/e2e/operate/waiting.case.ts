@@ -2,6 +2,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually, pause } from "../../control-plane/index.ts";
+import { itNightly } from "../../it-nightly.ts";
 import { configMap, type Fixture, RECONCILE } from "./fixture.ts";
 
 const job = (name: string) => `apiVersion: batch/v1
@@ -115,7 +116,7 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
     }
   });
 
-  it("stores no revision for a missing directory, and waits until a package is Unmanaged", async () => {
+  itNightly("stores no revision for a missing directory, and waits until a package is Unmanaged", async () => {
     const path = directory("away", {
       "p/keelson.yaml": descriptor("away", "Reconcile"),
       "p/a.yaml": configMap("away-a", "one", ""),
