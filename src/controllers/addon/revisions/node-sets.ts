@@ -74,6 +74,12 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
   return further === undefined ? undefined : { ...lag, node: further[0], has: "news" };
 }
 
+/** A directory's digest, and the state of the files that it was computed from. */
+interface NotedDirectory {
+  readonly digest: Digest;
+  readonly filesSequence: number | undefined;
+}
+
 const NODES = defineResource("v1", "Node", "nodes", { namespaced: false });
 
 /** The dependencies of {@link NodeSets}. */
@@ -101,7 +107,7 @@ export interface NodeSetsPorts {
  */
 export class NodeSets {
   readonly #ports: NodeSetsPorts;
-  #noted: Digest | undefined;
+  #noted: NotedDirectory | undefined;
   /** The directories that this process knows of, oldest first. */
   #known: readonly string[] = [];
   /** Serialises the writes, so that the last one wins. */
@@ -113,12 +119,13 @@ export class NodeSets {
 
   /** Records this node's directory digest. `desired` has its objects, if they are already resolved. */
   async note(
-    { addons, packageInputs }: AddonSnapshot,
+    { addons, packageInputs, filesSequence }: AddonSnapshot,
     desired: DesiredSet | undefined,
     signal: AbortSignal,
   ): Promise<void> {
     const { digests, resolve } = this.#ports;
-    await this.#note(digests.of(desired ?? (await resolve(addons.input, signal)), packageInputs).digest, signal);
+    const { digest } = digests.of(desired ?? (await resolve(addons.input, signal)), packageInputs);
+    await this.#note({ digest, filesSequence }, signal);
   }
 
   /** Records this node's directory digest, and reports whether it lags behind the cluster now. */
@@ -135,7 +142,7 @@ export class NodeSets {
     const noted = new Map(Object.entries(own?.data ?? {}));
     noted.delete(node);
     const directory = await this.#standsFor({ ...snapshot, desired }, noted.size === 0 ? [] : revisions, signal);
-    await this.#note(directory, signal);
+    await this.#note({ digest: directory, filesSequence: snapshot.filesSequence }, signal);
     for (;;) {
       const lag = lagOf({
         node,
@@ -155,7 +162,7 @@ export class NodeSets {
    * returns.
    */
   async storeAgain(signal: AbortSignal): Promise<void> {
-    const own = this.#noted;
+    const own = this.#noted?.digest;
     if (own === undefined) return;
     const { client, names } = this.#ports;
     const others = this.#known.filter((digest) => !own.startsWith(digest));
@@ -202,16 +209,21 @@ export class NodeSets {
   }
 
   /** Queues a write of this node's directory digest. If `directory` is undefined, writes the last digest again. */
-  #note(directory: Digest | undefined, signal: AbortSignal): Promise<void> {
+  #note(directory: NotedDirectory | undefined, signal: AbortSignal): Promise<void> {
     const turn = this.#turn.then(() => this.#write(directory, signal));
     this.#turn = turn.catch(() => {});
     return turn;
   }
 
   /** Writes once per change, and not at all if the ConfigMap already has the digest. */
-  async #write(changed: Digest | undefined, signal: AbortSignal): Promise<void> {
-    const directory = changed ?? this.#noted;
-    if (directory === undefined || this.#noted === changed || this.#ports.isReadOnly) return;
+  async #write(changed: NotedDirectory | undefined, signal: AbortSignal): Promise<void> {
+    const [before, noted] = [this.#noted, changed ?? this.#noted];
+    if (noted === undefined || this.#ports.isReadOnly) return;
+    const directory = noted.digest;
+    if (before?.digest === changed?.digest) {
+      this.#noted = noted;
+      return;
+    }
     const { client, names, node } = this.#ports;
     const own = await readOwn(client, names.nodesConfigMap, signal);
     // If the directory is empty, keep the node's previous entry. Losing files is not a revert, so the node stays ahead of
@@ -219,7 +231,9 @@ export class NodeSets {
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (own?.data[node] !== entry || own.annotations[releaseMark(node)] !== entry) {
       // On the leader, record the previous directory as superseded, even if it was never stored as a revision.
-      const replaced = this.#ports.isLeading() ? own?.data[node] : undefined;
+      // Skip this if the files are the same: their digest also changes when the objects behind an error are added to it.
+      const isReplaced = this.#ports.isLeading() && before?.filesSequence !== noted.filesSequence;
+      const replaced = isReplaced ? own?.data[node] : undefined;
       const write = {
         data: { [node]: entry },
         annotations: { [releaseMark(node)]: entry, ...(replaced && replaced !== entry && withKnown(own, [replaced])) },
@@ -228,7 +242,7 @@ export class NodeSets {
       };
       await writeOwn(client, names.nodesConfigMap, write);
     }
-    this.#noted = directory;
+    this.#noted = noted;
     this.#known = appended(this.#known, [directory]);
   }
 
