@@ -13,7 +13,7 @@ import type { SourceFacts } from "./source-facts.ts";
 export class SourceMemory {
   #set = 0;
   #known = -1;
-  /** The lowest set number that the restored state records for any object. */
+  /** The lowest set number that the restored state records for an object of this source. */
   #oldest = -1;
   #isSuspended = false;
   #since: Since = new Map();
@@ -144,7 +144,9 @@ export class SourceMemory {
   #restore({ source, set, known, since, mounts, left }: SourceState): void {
     this.#source = source;
     this.#set = set;
-    this.#oldest = left.reduce((oldest, [, last]) => Math.min(oldest, last), known);
+    // Skip objects from another source: no revision has them, so a lagging leader keeps their records.
+    const ofThisSource = left.filter(([, last]) => last >= (since["other source"] ?? -1));
+    this.#oldest = ofThisSource.reduce((oldest, [, last]) => Math.min(oldest, last), known);
     this.#known = this.#isSuspended ? this.#oldest : known;
     this.#since = new Map(Object.entries(since));
     this.#mounts = new Set(mounts);
