@@ -20,7 +20,10 @@ const WORDS = "name port route source target policy selector secret backend filt
   " ",
 );
 
-/** Writes `scale` times 20 CRDs and 100 small objects, the same in each run. A scale below 1 shrinks the schemas. */
+/**
+ * Writes 20 CRDs and 100 small objects per unit of `scale`. Every run writes the same files. A `scale` below 1 still gives
+ * 20 CRDs, but with smaller schemas.
+ */
 export function writeCrdLoad(directory: string, scale: number): CrdLoad {
   const files = Math.ceil(scale);
   const { objects } = writeLoad(directory, 100 * scale);

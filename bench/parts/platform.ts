@@ -89,7 +89,8 @@ async function measureDaemons(fixture: Access, load: Charts): Promise<Section> {
       await daemon.untilIdle();
       return daemon.cpuSeconds() - before;
     };
-    // Run each build once first, so that it starts from state that it stored itself.
+    // After switching builds, run the daemon once without measuring, so that the measured daemon starts from state that the
+    // same build stored.
     if (program !== lastProgram) await withIdleDaemon(fixture, { load, program }, edit);
     lastProgram = program;
     return withIdleDaemon(fixture, { load, program }, async (daemon) => ({
