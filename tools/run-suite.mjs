@@ -1,7 +1,7 @@
 // Usage: node tools/run-suite.mjs VITEST_ARGUMENT...
 // Runs vitest. In suites that start servers, each failed file is run once more, with its report in OUTPUT_FILE.retry.
-// vitest's own retry repeats a test on the same API server, where the objects of its first attempt make it fail again.
-// OUTPUT_FILE.times lists how long each file took. vitest's report leaves out hooks, which start the servers.
+// vitest's own retry is not used: it reuses the API server, where objects left by the first attempt fail the test again.
+// Each file's duration is written to OUTPUT_FILE.times, because vitest's report omits the hooks that start the servers.
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, relative } from "node:path";
 import { parseCLI, startVitest } from "vitest/node";

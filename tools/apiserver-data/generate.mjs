@@ -104,7 +104,10 @@ function refOf(schema) {
 
 const MAP_TYPE = "x-kubernetes-map-type";
 
-/** A list type: its keys if it is associative, and its strategic merge strategy and key. */
+/**
+ * Encodes a list type: the item type (`l`), the keys of an associative list (`k`), and the patch strategy (`p`) and merge
+ * key (`pk`) for strategic merge patches.
+ */
 function listTypeOf(schema) {
   const list = { l: typeOf(schema.items) };
   const kind = schema["x-kubernetes-list-type"];

@@ -28,7 +28,7 @@ function carried() {
   return ["LICENSE", "package.json", ...below.filter(isCarried)].sort();
 }
 
-/** The index of the embedded files. Its name is derived from their content, so it changes whenever a file changes. */
+/** The index of the embedded files. Its `name` contains a hash of the files, so the name changes whenever a file changes. */
 function indexOf(paths) {
   const hash = createHash("sha256");
   const sizes = {};

@@ -2,8 +2,9 @@
 // application.
 //
 // Parts that the loader does not map (symbols and section headers) are dropped. The program header table has no room
-// for two more entries, so it moves into the new segment at the end of the file. That segment has the same difference
-// between address and offset as the first one, because older kernels compute the table's address from it.
+// for two more entries, so it moves into the new segment at the end of the file. Older kernels compute the table's
+// address as its file offset plus the first segment's (address - offset), so the new segment must have the same
+// (address - offset) as the first segment.
 
 const LOAD = 1;
 const NOTE = 4;

@@ -114,11 +114,11 @@ class Grammar {
     return built;
   }
 
-  /** A value; parentheses nest up to a depth. */
+  /** Generates an operand of the given kind, with parentheses nested at most `depth` levels deep. */
   private operand(kind: Kind, depth: number): Text {
     return this.rule(`operand ${kind} ${depth}`, () => {
       const made = this.style.functions === "sprig" ? (MADE[kind] ?? []) : [];
-      // Inside a range or with, dot has changed, so a path must start from $.
+      // In careful templates, rewrite `.field` to `$.field`, because `range` and `with` change the value of dot.
       const rooted = RIGHT[kind].map((word) => (this.style.isSloppy ? word : word.replace(/^\.(?=\w)/, "$.")));
       const right = fc.constantFrom(...rooted, ...made);
       const wrong = fc.constantFrom(...WRONG[kind], ...Object.keys(DATA).map((name) => `.${name}`));
@@ -160,7 +160,7 @@ class Grammar {
     });
   }
 
-  /** A word in a call specification that is not a kind is used literally. */
+  /** Generates an argument for one word of a call specification. If the word is not a {@link Kind}, it is used literally. */
   private argument(kind: string, depth: number): Text {
     return isKind(kind) ? this.operand(kind, depth) : fc.constant(kind);
   }

@@ -38,7 +38,8 @@ function* currentLines(): Iterable<string> {
   }
 }
 
-// Additions pass. `npm run record-interface` adds them to the snapshot, and never removes a line.
+// Additions to the interface do not fail this test. `npm run record-interface` adds them to the snapshot, and never removes
+// a line.
 it("keeps everything in the snapshot of the public interface", { timeout: 300_000 }, () => {
   const recorded = readFileSync(SNAPSHOT, "utf8").trim().split("\n");
   const current = new Set(currentLines());
