@@ -194,7 +194,10 @@ export class SetParts {
 
   async #note(decided: Decided | undefined, resolved: DesiredSet, signal: AbortSignal): Promise<void> {
     const { directory, decisions } = decided ?? {};
-    if (directory === undefined || decisions?.of().version.kind !== "source") return;
+    if (directory === undefined || decisions === undefined) return;
+    // Also record a directory that waits behind a pin of the set, because a node may go down with it.
+    const { version, stage } = decisions.of();
+    if (version.kind !== "source" && (stage !== "pinned" || this.lag.lag !== undefined)) return;
     const desired = decisions.some(({ version }) => version.kind === "revision") ? undefined : resolved;
     await this.nodes?.note(directory, desired, signal).catch((error: unknown) => {
       if (isAborted(error)) return;
