@@ -83,7 +83,9 @@ export class ProgramRenders {
         const old = ran.get(identityOf(each));
         return withLiveGenerated(each, [each, twins.get(identityOf(each))], old && treeOf(old));
       });
-      return { ...render, objects, expiry: firstExpiry(objects), secrets: undefined };
+      // Keep the revision's render id even if the new objects differ, so that the record recognizes the running version.
+      const id = revision.renders?.[found.name];
+      return { ...render, id, objects, expiry: firstExpiry(objects), secrets: undefined };
     };
     // Try both an upgrade and an installation, and keep the closer render: the revision does not record which one it was.
     const distance = ({ objects }: Render): number => differences(stored, context.overridden(objects)).length;
