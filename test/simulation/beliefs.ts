@@ -8,6 +8,8 @@ export class Beliefs {
   /** Packages whose `keelson refresh` may still be pending, for example until a pause ends. */
   readonly refreshing: Set<string> = new Set();
   isSetPinned = false;
+  /** Add-ons whose objects a rollback of the set has deleted. That is no uninstall, so their return is an upgrade. */
+  readonly deletedByRollback: Set<string> = new Set();
   /** By add-on: the inputs, with their overrides, that were rolled back automatically. */
   readonly rejected: Map<string, Set<string>> = new Map();
   /** By add-on: the inputs that were applied since the last event other than an edit, oldest first. */

@@ -183,7 +183,7 @@ export function checkEffects(simulation: Simulation): void {
           `${addon.after} has an error`,
           (effect) => effect.key === `Job/${id}-migrate` && effect.what === "succeeded",
         );
-      if (!has(addon, "pre-hooks") || beliefs.isPinned(id)) continue;
+      if (!has(addon, "pre-hooks") || beliefs.isPinned(id) || beliefs.deletedByRollback.has(id)) continue;
       const { all } = world.cluster.effects;
       forbid("Truth/install-hook", "it was installed without its install hook", (effect) => {
         if (effect.key !== `Deployment/${id}` || effect.what !== "created") return false;
@@ -220,6 +220,8 @@ export async function observe(simulation: Simulation): Promise<void> {
       .effectsIn(calm)
       .filter(({ key }) => key === `Deployment/${id}`)
       .map(({ stamp }) => stamp);
+    if (running !== undefined) beliefs.deletedByRollback.delete(id);
+    else if (beliefs.isSetPinned && stamps.length > 0) beliefs.deletedByRollback.add(id);
     if (entryOf(statuses[0], calm, addon)?.stage === "current" && isFree(simulation, addon))
       beliefs.refreshing.delete(id);
     const isRolledBack = entryOf(statuses[0], calm, addon)?.stage === "rolled-back";

@@ -29,7 +29,9 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
   const running = simulation.running(addon);
   if (isRemoved || hasTypo || beliefs.isHeld(addon.id) || addon.after !== undefined || lineage.at(-1) !== running)
     return undefined;
-  if (running === stampOf(source, addon.id)) return lineage.at(-2);
+  // A rollback skips a version that was rejected, even if a resume has applied it again.
+  const mayBeRejected = has(addon, "auto-rollback") && releaseOf(lineage.at(-2) ?? "v0/good").flaw === "image";
+  if (running === stampOf(source, addon.id)) return mayBeRejected ? undefined : lineage.at(-2);
   return release.flaw === "pre-fails" ? running : undefined;
 }
 
@@ -143,7 +145,10 @@ async function followAdvice(simulation: Simulation, addon: Addon, pick: number):
 
 function resumedAll(simulation: Simulation): void {
   simulation.beliefs.isSetPinned = false;
-  for (const { id } of simulation.addons) simulation.beliefs.commanded("resume", id);
+  for (const { id } of simulation.addons) {
+    simulation.beliefs.commanded("resume", id);
+    if (!simulation.source.addons[id]!.isRemoved) for (const world of simulation.worlds) world.removedAs.delete(id);
+  }
   simulation.touch(...simulation.addons.map(({ id }) => id));
 }
 
