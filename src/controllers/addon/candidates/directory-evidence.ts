@@ -46,6 +46,8 @@ export class DirectoryEvidence implements RemovalSource {
   #endedAt = Number.NEGATIVE_INFINITY;
   /** The time at which the current burst of changes began. A burst is a series of changes less than `pruneSettleMs` apart. */
   #changingSince = Number.NEGATIVE_INFINITY;
+  /** See `SourceFacts.change`. */
+  #change = 0;
   /** Why all deletions are suspended, if they are. */
   #suspended: string | undefined;
 
@@ -58,9 +60,13 @@ export class DirectoryEvidence implements RemovalSource {
   seen(snapshot: ManifestSnapshot, addons: SourceParts): void {
     const before = this.#snapshot?.lastChange?.at ?? Number.NEGATIVE_INFINITY;
     const at = snapshot.lastChange?.at ?? before;
-    if (at - before >= this.#ports.pruneSettleMs) this.#changingSince = at;
+    if (at - before >= this.#ports.pruneSettleMs) {
+      this.#changingSince = at;
+      // A file that was still being written belongs to the previous change.
+      if (!this.#snapshot?.unsettled.size) this.#change += 1;
+    }
     this.#snapshot = snapshot;
-    this.#facts.set(snapshot.sequence, factsOf(snapshot, addons, this.#ports));
+    this.#facts.set(snapshot.sequence, { ...factsOf(snapshot, addons, this.#ports), change: this.#change });
   }
 
   /** Called when a desired set takes effect. */

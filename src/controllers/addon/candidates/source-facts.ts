@@ -32,6 +32,10 @@ export interface SourceFacts {
   readonly unresolved: readonly Unresolved[];
   /** The descriptor file of each package, by package name. Default: no packages. */
   readonly packages?: ReadonlyMap<string, string>;
+  /** The packages whose objects come from an older input than their files. Default: none. */
+  readonly outdated?: readonly string[];
+  /** Has the same value in all snapshots of one change, such as a copy of several files. Default: a change of its own. */
+  readonly change?: number;
 }
 
 /** Identifies a source by its name and its default namespace. */
@@ -70,7 +74,9 @@ export function factsOf(
   unresolved.push(...packages.flatMap((view) => (view.state === "failed" ? waitingIn(view, written) : [])));
   const descriptors = new Map(packages.map(({ name, folder }) => [name, `${folder}/${DESCRIPTOR_FILE}`]));
   const { blank, mounts, state } = snapshot;
-  return { source, unreadable, isMissing: state.kind === "missing", blank, mounts, unresolved, packages: descriptors };
+  const outdated = packages.flatMap(({ name, input, rendered = input }) => (rendered === input ? [] : name));
+  const isMissing = state.kind === "missing";
+  return { source, unreadable, isMissing, blank, mounts, unresolved, packages: descriptors, outdated };
 }
 
 /**

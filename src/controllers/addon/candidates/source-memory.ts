@@ -8,7 +8,8 @@ import type { SourceFacts } from "./source-facts.ts";
 /**
  * Records in the inventory which files last declared each object, and tracks since when each error in the source could
  * hide objects. Time is counted in desired sets. An error that began after an object was last declared may explain why
- * it is missing. An older error cannot, because the object was declared in spite of it.
+ * it is missing, and so may an error of the same change. An older error cannot, because the object was declared in spite
+ * of it.
  */
 export class SourceMemory {
   #set = 0;
@@ -21,11 +22,10 @@ export class SourceMemory {
   #source: string | undefined;
   readonly #inventory: Inventory;
   #doubts: Doubts | undefined;
-  /**
-   * The objects that are desired only because a revision is active. Each key maps to the number of the last desired set
-   * before that revision became active.
-   */
-  #restored: ReadonlyMap<string, number> = new Map();
+  /** The number of the last desired set before the newest change of the source. */
+  #beforeChange = 0;
+  /** See `SourceState.behind`. */
+  #behind: ReadonlyMap<string, number> = new Map();
   #last: { readonly desired: DesiredSet; readonly facts: SourceFacts } | undefined;
 
   constructor(state?: SourceState, inventory: Inventory = new Inventory()) {
@@ -38,8 +38,11 @@ export class SourceMemory {
    * ended.
    */
   advance(desired: DesiredSet, facts: SourceFacts): boolean {
+    if (facts.change === undefined || facts.change !== this.#last?.facts.change) this.#beforeChange = this.#set;
     this.#noteLeft(desired.objects);
-    this.#restored = new Map(restoredIn(desired).map((key) => [key, this.#restored.get(key) ?? this.#set]));
+    // On a lagging node, keep the stored entries: its files do not show which packages are outdated.
+    const behind = [...restoredIn(desired), ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
+    this.#behind = new Map(behind.map((addon) => [addon, this.#behind.get(addon) ?? this.#beforeChange]));
     for (const [name, file] of this.#last?.facts.packages ?? [])
       if (!facts.packages?.has(name))
         this.#inventory.setOrigin(refKey(packageRef(name)), { files: [file], set: this.#set });
@@ -49,6 +52,9 @@ export class SourceMemory {
     this.#since = this.#doubts.since;
     // Advance the counter only if a new condition began, so that a restart with the same source stores the same state.
     if ([...this.#since.values()].includes(next)) this.#set = next;
+    // An empty or different source cannot hide an object that was declared afterwards, even within the same change.
+    for (const lasting of ["was empty", "other source"] satisfies LastingDoubt[])
+      this.#beforeChange = Math.max(this.#beforeChange, this.#since.get(lasting) ?? 0);
     this.#mounts = new Set([...this.#mounts, ...facts.mounts]);
     this.#source = facts.source;
     this.#last = { desired, facts };
@@ -138,12 +144,15 @@ export class SourceMemory {
       since: Object.fromEntries(this.#since),
       mounts: [...this.#mounts].filter((folder) => folder !== "").sort(),
       left: [...left.values()],
+      ...(this.#behind.size > 0 && { behind: Object.fromEntries(this.#behind) }),
     };
   }
 
-  #restore({ source, set, known, since, mounts, left }: SourceState): void {
+  #restore({ source, set, known, since, mounts, left, behind = {} }: SourceState): void {
     this.#source = source;
     this.#set = set;
+    this.#beforeChange = set;
+    this.#behind = new Map(Object.entries(behind));
     // Skip objects from another source: no revision has them, so a lagging leader keeps their records.
     const ofThisSource = left.filter(([, last]) => last >= (since["other source"] ?? -1));
     this.#oldest = ofThisSource.reduce((oldest, [, last]) => Math.min(oldest, last), known);
@@ -169,36 +178,34 @@ export class SourceMemory {
     if (this.#last !== undefined) {
       const { desired } = this.#last;
       const repeated = filesOfRepeated(desired);
-      for (const [key, { origin }] of desired.objects) {
+      for (const [key, { origin, manifest }] of desired.objects) {
         if (objects.has(key)) continue;
         const files = [...(repeated.get(key) ?? [origin.file])];
-        this.#inventory.setOrigin(key, { files, set: this.#lastSetOf(key, origin.file) });
+        this.#inventory.setOrigin(key, { files, set: this.#lastSetOf(addonOf(manifest), origin.file) });
       }
     }
   }
 
   /**
-   * The number of the last desired set that declared an object. If only a pin kept the object, returns the set before the
-   * pin, because an error that arose during the pin may hide the object. After a restart the pin's start is unknown, so the
-   * result is also capped at the set before the object's own file became invalid.
+   * The number of the last desired set in which the source declared an object of this add-on. Earlier Keelson releases do
+   * not store when a pin began, so for a pinned add-on the result is also capped at the set before its file became invalid.
    */
-  #lastSetOf(key: string, file: string): number {
-    const restored = this.#restored.get(key);
-    return restored === undefined ? this.#set : Math.min(restored, (this.#doubts?.invalidSince(file) ?? Infinity) - 1);
+  #lastSetOf(addon: string, file: string): number {
+    const behind = Math.min(this.#behind.get(addon) ?? Infinity, this.#behind.get("") ?? Infinity);
+    if (behind === Infinity) return this.#beforeChange;
+    return Math.min(behind, (this.#doubts?.invalidSince(file) ?? Infinity) - 1);
   }
 }
 
-/** The keys of the objects that come from a revision. */
+/** The add-ons whose objects come from a revision. "" stands for the whole set. */
 function restoredIn({ objects, isHeld, policies }: DesiredSet): readonly string[] {
-  const addons = new Map<string, boolean>();
-  const isRestored = (addon: string): boolean => {
-    const { isReviewed = false, keepsData = false } = addons.has(addon) ? {} : (policies?.of(addon) ?? {});
-    if (!addons.has(addon)) addons.set(addon, isReviewed || keepsData);
-    return addons.get(addon) === true;
-  };
-  const keys: string[] = [];
-  for (const { key, manifest } of objects.values()) if (isHeld || isRestored(addonOf(manifest))) keys.push(key);
-  return keys;
+  if (isHeld) return [""];
+  const addons = new Set<string>();
+  for (const { manifest } of objects.values()) addons.add(addonOf(manifest));
+  return [...addons].filter((addon) => {
+    const { isReviewed = false, keepsData = false } = policies?.of(addon) ?? {};
+    return isReviewed || keepsData;
+  });
 }
 
 /** For each object that is declared more than once, the files that declare it. */

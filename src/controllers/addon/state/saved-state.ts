@@ -39,6 +39,11 @@ export interface SourceState {
    * the desired set that last declared them. A key that several files declared is listed under each of those files.
    */
   readonly left: readonly (readonly [file: string, set: number, keys: readonly string[]])[];
+  /**
+   * The add-ons whose objects are older than their files, because of a pin or a pending render. Each maps to the last
+   * desired set before that began: any later error may hide an object that has left the add-on. "" stands for all add-ons.
+   */
+  readonly behind?: Readonly<Record<string, number>>;
 }
 
 /** The stored state of an add-on that has dependencies or is a dependency. Serializable as JSON. */
@@ -192,6 +197,7 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
       since: v.record(v.string(), INTEGER),
       mounts: TEXTS,
       left: v.array(v.tuple([v.string(), INTEGER, TEXTS])),
+      behind: v.exactOptional(v.record(v.string(), INTEGER)),
     }),
   ),
 });
