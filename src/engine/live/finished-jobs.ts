@@ -160,7 +160,8 @@ export class FinishedJobs {
     const isSame = job.digest === digest || (job.content !== undefined && job.content === contentOf(manifest));
     if (!isSame || job.failures !== undefined) return false;
     // Earlier Keelson versions stored no chart release. Assume the current one, so that upgrading Keelson reruns no Job.
-    if (job.release === undefined && release !== undefined) this.#jobs.set(key, { ...job, release: release.id });
+    if (job.release === undefined && release !== undefined)
+      this.#jobs.set(key, { ...job, release: release.id, package: manifest.package?.name ?? "" });
     return release === undefined || (job.release ?? release.id) === release.id;
   }
 
