@@ -378,11 +378,8 @@ export class SetParts {
   #buildRecorder(): RevisionRecorder | undefined {
     const { revisions, instance, intervalMs } = this.#options;
     if (!revisions?.limit) return undefined;
-    const needed = (): readonly number[] => [
-      ...[...this.records.pins.values()].map(({ pin }) => pin.revision),
-      ...this.records.activeRevisions.map(([, revision]) => revision),
-      ...this.rollback.revisions,
-    ];
+    const needed = (): readonly number[] => [...this.records.revisions, ...this.rollback.revisions];
+    const removed = (): readonly string[] => this.packages.removed;
     return new RevisionRecorder({
       ...this.#ports,
       ...this,
@@ -391,7 +388,7 @@ export class SetParts {
       intervalMs,
       limit: revisions.limit,
       enforced: () => this.versions.enforced,
-      retention: new Retention({ ...this.#ports, ...this, limit: revisions.limit, needed }),
+      retention: new Retention({ ...this.#ports, ...this, limit: revisions.limit, needed, removed }),
       note: (signal) => this.noteDirectory(signal),
       resolve: (input, signal) => this.#resolve(input, signal),
       onRevision: this.#context.onChange,

@@ -23,6 +23,8 @@ export interface RetentionPorts {
   readonly limit: number;
   /** The pinned, active and healthy revisions. */
   readonly needed: () => readonly number[];
+  /** The packages that have left the source, but still have a record. They keep their last versions too. */
+  readonly removed: () => readonly string[];
 }
 
 /**
@@ -74,7 +76,7 @@ export class Retention {
       history.push({ ...each, changes });
     }
     this.#changes = known;
-    return revisionsOfVersions(history, addonsOf(await membersOf(all.at(-1))));
+    return revisionsOfVersions(history, [...addonsOf(await membersOf(all.at(-1))), ...this.#ports.removed()]);
   }
 }
 

@@ -79,6 +79,12 @@ export class AddonRecords {
     return [...this.#active.values()].map(({ stored }) => stored);
   }
 
+  /** The numbers of the pinned and the active revisions. */
+  get revisions(): readonly number[] {
+    const pinned = [...this.#pins.values()].map(({ pin }) => pin.revision);
+    return [...pinned, ...this.activeRevisions.map(([, revision]) => revision)];
+  }
+
   /** The add-ons that have a record of their own. */
   get names(): readonly string[] {
     const { rejected, invalid } = this.#control;
