@@ -47,7 +47,7 @@ function comparableStatus(
   const mayLackValues = beliefs.isSetPinned && disturbed.layoutOf(addon).values === "declared";
   // Ignore the state of a pinned add-on with a typo too: Keelson cannot match a renamed folder to it if the files do not
   // parse.
-  const isUnknown = mayLackValues || (hasTypo && beliefs.isPinned(addon.id));
+  const isUnknown = mayLackValues || (hasTypo && (beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id)));
   // Ignore the state of a paused add-on: Keelson may need an apply to find out whether it is in sync, and the pause forbids
   // that.
   const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state;
