@@ -50,7 +50,8 @@ function comparableStatus(
   const isUnknown = mayLackValues || (hasTypo && (beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id)));
   // Ignore the state of a paused add-on: Keelson may need an apply to find out whether it is in sync, and the pause forbids
   // that.
-  const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state;
+  // Treat `broken` as `failed`: a kind that is no longer served gives either, depending on when discovery ran last.
+  const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state.replace("broken", "failed");
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
   // Treat the stage `failed` as `paused` during a pause: a new leader does not render a paused chart, so it never sees the
   // failure.
