@@ -32,12 +32,16 @@ export interface ConditionWriterOptions {
   readonly fieldManager: string;
 }
 
+/** The wait after a refused write. The CRD or the permissions may be upgraded while the operator runs. */
+const RETRY_MS = 10 * 60_000;
+
 /**
  * Writes one condition on the objects of a kind. With upstream's 1.6 CRDs, which have no conditions, it writes nothing.
  */
 export class ConditionWriter {
   readonly #options: ConditionWriterOptions;
-  #isWritable = true;
+  /** No write is sent before this time, in monotonic milliseconds. */
+  #retryAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: ConditionWriterOptions) {
     this.#options = options;
@@ -52,7 +56,7 @@ export class ConditionWriter {
     const isCurrent =
       text.observedGeneration === undefined || condition?.observedGeneration === text.observedGeneration;
     if (condition?.reason === text.reason && condition.message === text.message && isCurrent) return;
-    if (!this.#isWritable) return;
+    if (this.#options.clock.monotonic() < this.#retryAt) return;
     const { resource, type, fieldManager } = this.#options;
     const lastTransitionTime = condition?.status === text.status ? condition.since : this.#now();
     const head = { apiVersion: apiVersionOf(resource), kind: resource.kind, metadata: { name, uid } };
@@ -61,10 +65,10 @@ export class ConditionWriter {
       await client.apply(resource, { namespace, name }, body, { fieldManager, subresource: "status", signal });
     } catch (error) {
       if (isKeelsonError(error, "NotFound")) return;
-      // If the CRD has no conditions or the permission is missing, stop writing the condition instead of failing. Events
-      // carry the same information.
+      // If the CRD has no conditions or the permission is missing, skip the condition for a while instead of failing.
+      // Events carry the same information.
       if (!isKeelsonError(error, "SchemaError", "BadRequest", "Forbidden")) throw error;
-      this.#isWritable = false;
+      this.#retryAt = this.#options.clock.monotonic() + RETRY_MS;
     }
   }
 
