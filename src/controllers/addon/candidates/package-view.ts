@@ -10,7 +10,7 @@ export interface PackageView extends PackageContent {
   readonly input: Digest;
   /**
    * A digest of the files alone, which every node can compute. Set if `input` also covers values from the cluster, or if
-   * the render has failed (only the leader knows about that failure).
+   * a render or hook has failed: such a failure must not change the digest of the directory.
    */
   readonly filesInput?: Digest;
   /** Alternative digests of the same files, which other Keelson releases may have stored. */

@@ -140,8 +140,8 @@ export class Packages {
       const state = this.#stateOf(found.name ?? `${found.folder}/`);
       const view = viewOf(this.#aliased(found), state);
       if (all.findIndex(({ name }) => name === found.name) !== at) return { ...view, objects: [] };
-      const hasRenderError = found.kind === "valid" && state.error !== undefined;
-      const filesInput = referencesOf(found).length > 0 ? found.input : hasRenderError ? view.input : undefined;
+      const hasFailed = found.kind === "valid" && view.state === "failed";
+      const filesInput = referencesOf(found).length > 0 ? found.input : hasFailed ? view.input : undefined;
       return this.#webhooks.filter(filesInput === undefined ? view : { ...view, filesInput }, () => this.#active);
     });
   }

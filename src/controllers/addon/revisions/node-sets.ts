@@ -139,8 +139,9 @@ export class NodeSets {
     ]);
     const revisions = stored.map((each) => ({ ...each, digest: (each.source ?? each).digest }));
     this.#known = appended(knownIn(own), [...revisions.map(({ digest }) => digest), ...this.#known]);
-    const noted = new Map(Object.entries(own?.data ?? {}));
-    noted.delete(node);
+    // Leave out the nodes that have the same directory as this one: they cannot be ahead of it.
+    const { digest: same } = this.#ports.digests.of(desired, snapshot.packageInputs);
+    const noted = new Map(Object.entries(own?.data ?? {}).filter(([name, digest]) => name !== node && digest !== same));
     const directory = await this.#standsFor({ ...snapshot, desired }, noted.size === 0 ? [] : revisions, signal);
     await this.#note({ digest: directory, filesSequence: snapshot.filesSequence }, signal);
     for (;;) {
