@@ -1,17 +1,13 @@
 import type {
-  HeldChangeReport,
-  HeldObject,
   HeldReport,
   OverridesReport,
   PackagePlan,
-  PauseReport,
   PinReport,
   Place,
   ProblemReport,
-  StatusReport,
   SummaryReport,
 } from "../controllers/addon/index.ts";
-import type { JournalLine, RevisionMode, RevisionSummary } from "../history/index.ts";
+import type { RevisionSummary } from "../history/index.ts";
 import type { IgnoredFile } from "../manifest/index.ts";
 import type { KubeObject, ObjectRef } from "../object/index.ts";
 import type { ChartVersion } from "../render/index.ts";
@@ -273,135 +269,6 @@ export interface RbacReport {
   /** How many kinds are watched only because the prune list names them. */
   readonly watchedForPruneOnly: number;
   readonly problems: readonly ProblemReport[];
-}
-
-/** The outcome of an add-on's version. Only in the history of one add-on. */
-export type AddonOutcome = "active" | "pinned" | "superseded" | "rolled back" | "removed" | "pending" | "abandoned";
-
-/** The revisions of a set, oldest first. */
-export interface HistoryReport {
-  /**
-   * If set, the history is limited to this add-on. It lists the revisions that changed the add-on and its pinned revision,
-   * and counts only its objects.
-   */
-  readonly addon?: string;
-  readonly revisions: readonly (RevisionSummary & { readonly outcome?: AddonOutcome; readonly version?: string })[];
-  /** The current failure of the add-on's files, render or hooks. `version` is the chart version that did not become active. */
-  readonly failure?: { readonly message: string; readonly version?: string };
-  /** The source has a version of the add-on that is not applied, because it is waiting or has failed. */
-  readonly pending?: { readonly message: string; readonly version?: string };
-  /**
-   * The most recent chart upgrades that never completed, oldest first. Each was superseded by a later change to the source
-   * before its pre hooks succeeded.
-   */
-  readonly attempts?: readonly {
-    /** The time at which the upgrade was superseded; RFC 3339. */
-    readonly time: string;
-    readonly outcome: "failed" | "abandoned";
-    readonly version?: string;
-    readonly message?: string;
-  }[];
-  readonly pins?: readonly PinReport[];
-  readonly hold?: PinReport;
-}
-
-/** One object of a revision. */
-export interface RevisionObjectReport extends Place {
-  readonly object: ObjectRef;
-  readonly mode: RevisionMode;
-  /** The name of the object's package. */
-  readonly package?: string;
-  readonly digest: string;
-  /** The manifest as it is applied, with Secret values masked. */
-  readonly manifest: KubeObject;
-}
-
-/** A revision with its objects. */
-export interface RevisionReport extends RevisionSummary {
-  readonly contents: readonly RevisionObjectReport[];
-}
-
-/** One object that differs between two revisions. */
-export interface RevisionChangeReport extends Place {
-  readonly action: "added" | "changed" | "removed";
-  readonly object: ObjectRef;
-  readonly diff: readonly FieldChange[];
-}
-
-/** The differences between two revisions. */
-export interface RevisionDiffReport {
-  readonly from: number;
-  readonly to: number;
-  readonly changes: readonly RevisionChangeReport[];
-  /** In a rollback preview: the CRDs of packages that differ between the revisions but are not rolled back. */
-  readonly keptCrds?: readonly string[];
-  /** In a rollback preview: the hooks that Helm would run but Keelson skips, such as `pre-rollback Job undo of db`. */
-  readonly skippedHooks?: readonly string[];
-}
-
-/** The result of a resume. `was` is the set's pin that ended, if there was one. */
-export interface ResumeReport {
-  readonly was?: PinReport;
-  /** The pins of single add-ons that ended. */
-  readonly pins?: readonly PinReport[];
-  /** The keys of the invalid control entries that were removed. */
-  readonly removed?: readonly string[];
-}
-
-/** Pauses that ended. */
-export interface UnpauseReport extends Pick<ResumeReport, "removed"> {
-  readonly ended: readonly PauseReport[];
-}
-
-/** Lines of the audit journal, oldest first. */
-export interface AuditReport {
-  /** From this machine's journal. */
-  readonly lines: readonly JournalLine[];
-  /** Set if the instance that last wrote to the set keeps its journal on another machine or in another state directory. */
-  readonly cluster?: {
-    readonly instance: string;
-    readonly host: string;
-    /** The path of the journal on that host, if it is known. */
-    readonly journal?: string;
-    /** The matching recent changes from the status, oldest first. */
-    readonly recent: NonNullable<StatusReport["recent"]>;
-  };
-}
-
-/** A member of the ApplySet that is adopted. */
-export interface AdoptedReport extends Place {
-  readonly object: ObjectRef;
-  /**
-   * `adopt`: the fields and the label are transferred to this set. `relabel`: only the label is transferred (for
-   * EnsureExists). `leave`: the object is not changed.
-   */
-  readonly action: "adopt" | "relabel" | "leave";
-  /** Why it is left unchanged. */
-  readonly reason?: string;
-  /** Why its adoption failed. */
-  readonly error?: string;
-}
-
-/** The result of an adoption, or with `isDryRun` its preview. */
-export interface AdoptReport {
-  readonly parent: ObjectRef;
-  readonly id: string;
-  /** The tool that managed the ApplySet until now: `kubectl/v1.37.0`. */
-  readonly tooling: string;
-  readonly into: { readonly set: string; readonly parent: ObjectRef; readonly id: string };
-  readonly isDryRun: boolean;
-  readonly members: readonly AdoptedReport[];
-  /** Problems in the directory, and kinds that the parent lists but that are not served. */
-  readonly problems: readonly ProblemReport[];
-}
-
-/** The result of a confirmation. */
-export interface ConfirmReport {
-  readonly digest: string;
-  /** The objects that will be deleted. */
-  readonly released: readonly HeldObject[];
-  /** The CRD change that will be applied. */
-  readonly change?: HeldChangeReport;
 }
 
 /** An object that would be written if it were not paused. */

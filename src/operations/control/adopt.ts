@@ -33,8 +33,8 @@ import type { OperationIo } from "../../setup/index.ts";
 import { toolingOf, withClient } from "../../setup/index.ts";
 import type { Source } from "../../source/index.ts";
 import { loadOffline } from "../offline/render-packages.ts";
-import type { AdoptedReport, AdoptReport } from "../reports.ts";
 import { type ForeignSet, findForeignSet, listMembers, type Member } from "./adopt-source.ts";
+import type { AdoptedReport, AdoptReport } from "./reports.ts";
 
 /** The dependencies of an adoption. */
 export interface AdoptPorts {

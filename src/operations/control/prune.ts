@@ -17,10 +17,10 @@ import type { KubeClient } from "../../kube/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { isoOf, requestOf } from "../history/history-ports.ts";
-import type { ConfirmReport } from "../reports.ts";
 import { statusOfAddon } from "../status/addon-status.ts";
 import { readStatus } from "../status/status.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
+import type { ConfirmReport } from "./reports.ts";
 
 /** A confirmation, with all objects that it deletes. */
 export type Confirmation = ConfirmReport & Covered;

@@ -5,11 +5,11 @@ import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts, Request } from "../history/history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-ports.ts";
-import type { ResumeReport } from "../reports.ts";
 import { findAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { knownAddon } from "./pause-target.ts";
+import type { ResumeReport } from "./reports.ts";
 
 /** Ends the rollback of one add-on, or all rollbacks. */
 export function resume(settings: Settings, io: OperationIo, addon?: string): Promise<ResumeReport> {

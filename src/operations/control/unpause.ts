@@ -9,12 +9,12 @@ import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts, Request } from "../history/history-ports.ts";
 import { controlOf, historyPorts } from "../history/history-ports.ts";
-import type { UnpauseReport } from "../reports.ts";
 import { asServed } from "../served-kind.ts";
 import { findAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { declaredIfReadable, fileOf } from "./pause-target.ts";
+import type { UnpauseReport } from "./reports.ts";
 
 /** Ends the pause of `what`, or all pauses if it is undefined. */
 export function unpause(settings: Settings, what: string | undefined, io: OperationIo): Promise<UnpauseReport> {

@@ -8,11 +8,11 @@ import {
   RenderStore,
   type RevisionSummary,
 } from "../../history/index.ts";
-import type { AddonOutcome, HistoryReport } from "../reports.ts";
 import { versionInRevision } from "../status/addon-name.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
 import { type AddonInRevision, readLineage } from "./addon-lineage.ts";
 import { type HistoryPorts, isoOf, storeOf } from "./history-ports.ts";
+import type { AddonOutcome, HistoryReport } from "./reports.ts";
 import { hasRun, ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
 type Row = HistoryReport["revisions"][number];

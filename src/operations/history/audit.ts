@@ -13,8 +13,8 @@ import {
 } from "../../history/index.ts";
 import { compareText, refKey } from "../../object/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
-import type { AuditReport } from "../reports.ts";
 import { findStatus } from "../status/stored-status.ts";
+import type { AuditReport } from "./reports.ts";
 
 const MAX_RECENT = 50;
 

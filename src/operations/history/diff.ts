@@ -4,12 +4,12 @@ import { diffRevisions as changesBetween, RenderStore, type Revision } from "../
 import { refKey } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
-import type { RevisionDiffReport } from "../reports.ts";
 import { requireServed } from "../served-kind.ts";
 import { addonsOfRevision, requireAddon, revisionOfAddon } from "../status/addon-name.ts";
 import { readRollbackScope } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { historyPorts, storeOf } from "./history-ports.ts";
+import type { RevisionDiffReport } from "./reports.ts";
 
 /** Which revisions to compare. */
 export interface DiffQuery {

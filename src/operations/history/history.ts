@@ -3,12 +3,12 @@ import { pinReport } from "../../controllers/addon/index.ts";
 import { listedRevisions } from "../../history/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
-import type { HistoryReport } from "../reports.ts";
 import { listedName } from "../status/addon-status.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
 import { historyOfAddon, unappliedOfAddon } from "./addon-history.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
+import type { HistoryReport } from "./reports.ts";
 
 /** The revisions of the set. If `addon` is set, only that add-on's revisions, plus its upgrades that were not applied. */
 export function history(settings: Settings, io: OperationIo, addon?: string): Promise<HistoryReport> {

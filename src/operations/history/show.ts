@@ -2,9 +2,9 @@ import type { Settings } from "../../config/index.ts";
 import { contentOf } from "../../history/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
-import type { RevisionReport } from "../reports.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { historyPorts, storeOf } from "./history-ports.ts";
+import type { RevisionReport } from "./reports.ts";
 
 /** One revision, with its objects. */
 export function showRevision(settings: Settings, revision: number, io: OperationIo): Promise<RevisionReport> {

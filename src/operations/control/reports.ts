@@ -1,0 +1,61 @@
+import type {
+  HeldChangeReport,
+  HeldObject,
+  PauseReport,
+  PinReport,
+  Place,
+  ProblemReport,
+} from "../../controllers/addon/index.ts";
+import type { ObjectRef } from "../../object/index.ts";
+
+// The results of resume, adopt and confirm. Their field names are part of the command line's interface.
+
+/** The result of a resume. `was` is the set's pin that ended, if there was one. */
+export interface ResumeReport {
+  readonly was?: PinReport;
+  /** The pins of single add-ons that ended. */
+  readonly pins?: readonly PinReport[];
+  /** The keys of the invalid control entries that were removed. */
+  readonly removed?: readonly string[];
+}
+
+/** Pauses that ended. */
+export interface UnpauseReport extends Pick<ResumeReport, "removed"> {
+  readonly ended: readonly PauseReport[];
+}
+
+/** A member of the ApplySet that is adopted. */
+export interface AdoptedReport extends Place {
+  readonly object: ObjectRef;
+  /**
+   * `adopt`: the fields and the label are transferred to this set. `relabel`: only the label is transferred (for
+   * EnsureExists). `leave`: the object is not changed.
+   */
+  readonly action: "adopt" | "relabel" | "leave";
+  /** Why it is left unchanged. */
+  readonly reason?: string;
+  /** Why its adoption failed. */
+  readonly error?: string;
+}
+
+/** The result of an adoption, or with `isDryRun` its preview. */
+export interface AdoptReport {
+  readonly parent: ObjectRef;
+  readonly id: string;
+  /** The tool that managed the ApplySet until now: `kubectl/v1.37.0`. */
+  readonly tooling: string;
+  readonly into: { readonly set: string; readonly parent: ObjectRef; readonly id: string };
+  readonly isDryRun: boolean;
+  readonly members: readonly AdoptedReport[];
+  /** Problems in the directory, and kinds that the parent lists but that are not served. */
+  readonly problems: readonly ProblemReport[];
+}
+
+/** The result of a confirmation. */
+export interface ConfirmReport {
+  readonly digest: string;
+  /** The objects that will be deleted. */
+  readonly released: readonly HeldObject[];
+  /** The CRD change that will be applied. */
+  readonly change?: HeldChangeReport;
+}
