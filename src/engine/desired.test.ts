@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
 import type { ApiResource } from "../kube/index.ts";
 import { type GroupVersionKind, type KubeObject, parseJson } from "../object/index.ts";
-import { bodyOf, type Declared, type DesiredInput, desiredTree, resolveDesired } from "./desired.ts";
+import { type Declared, type DesiredInput, resolveDesired } from "./desired.ts";
+import { bodyOf, desiredTree } from "./desired-tree.ts";
 import { IDENTITY, manifest, resource } from "./samples.case.ts";
 
 const SERVED: readonly ApiResource[] = [

@@ -1,29 +1,17 @@
 import type { ApiResource, Discovery } from "../kube/index.ts";
-import type { ManifestObject, Origin } from "../manifest/index.ts";
-import { namespaceOf, treeOf, withLiveIgnoredFields } from "../manifest/index.ts";
+import { type ManifestObject, namespaceOf, type Origin } from "../manifest/index.ts";
 import {
-  ADOPTED_ANNOTATION,
-  APPLIED_ANNOTATION,
   type Digest,
   detach,
-  digestOf,
   groupVersionKindOf,
-  IGNORE_FIELDS_ANNOTATION,
-  isJsonObject,
-  type JsonObject,
-  type KubeObject,
   type ObjectRef,
   RECREATE_ANNOTATION,
   refKey,
-  stringifyJson,
 } from "../object/index.ts";
 import type { DeprecatedAddons } from "./deprecated-policies.ts";
 import { activeDeclaration, describeDuplicates } from "./duplicates.ts";
-import { withHelmMarks } from "./helm-marks.ts";
 import { type ApplyPhase, phaseOf } from "./phase.ts";
 import type { RemovalPolicies } from "./removal-policy.ts";
-import type { SetIdentity } from "./set.ts";
-import { withoutYieldedFields } from "./yielded-fields.ts";
 
 /**
  * How an object is managed. `Reconcile` reverts all drift. `EnsureExists` creates it if it is absent, and never changes
@@ -331,90 +319,4 @@ async function possibleRefs(manifest: MentionedObject, context: ResolveContext):
   const namespaced = at(namespaceOf(manifest) ?? context.defaultNamespace);
   if (resource === undefined) return [namespaced, at("")];
   return [resource.namespaced ? namespaced : at("")];
-}
-
-/**
- * Builds the object to send from its manifest. Sets or drops the namespace, adds the set's labels and, in Reconcile mode,
- * adds the digest annotation. `isAdopted` also adds the annotation that says the object existed before an add-on declared
- * it.
- */
-export function desiredTree(desired: DesiredObject, identity: SetIdentity, isAdopted = false): KubeObject {
-  const object = withHelmMarks(treeOf(desired.manifest), desired.manifest);
-  const { namespace: _written, ...metadata } = object.metadata;
-  const placed = desired.ref.namespace === "" ? metadata : { ...metadata, namespace: desired.ref.namespace };
-  const marked =
-    desired.mode === "Reconcile" ? { ...placed, annotations: annotationsWith(placed, desired, isAdopted) } : placed;
-  const tree = { ...object, metadata: marked } as KubeObject;
-  return identity.decorate === undefined ? tree : (identity.decorate(tree) as KubeObject);
-}
-
-/** The object to create, including its ignored fields. Undefined if the manifest sets no ignored fields. */
-export function initialTree(desired: DesiredObject, identity: SetIdentity): KubeObject | undefined {
-  const { initial } = desired.manifest;
-  if (initial === undefined) return undefined;
-  return desiredTree({ ...desired, manifest: { ...desired.manifest, body: initial } }, identity);
-}
-
-/**
- * Builds the object to apply over `live`. It differs from {@link desiredTree} in two ways. It includes the live values of
- * ignored fields that the apply would otherwise erase. For a package, it omits the fields that are left to other managers
- * until the manifest changes.
- */
-export function treeOnto(
-  live: KubeObject,
-  desired: DesiredObject,
-  { identity, isAdopted }: { readonly identity: SetIdentity; readonly isAdopted: boolean },
-): KubeObject {
-  const tree = desiredTree(ignoresFields(desired) ? withLiveValues(desired, live) : desired, identity, isAdopted);
-  const isUpgrade = live.metadata.annotations?.[APPLIED_ANNOTATION]?.startsWith(desired.digest) === false;
-  return desired.manifest.package === undefined || isUpgrade
-    ? tree
-    : withoutYieldedFields(tree, live, identity.manager);
-}
-
-function withLiveValues(desired: DesiredObject, live: KubeObject): DesiredObject {
-  const { manifest } = desired;
-  const whole = treeOf({ ...manifest, body: manifest.initial ?? manifest.body });
-  return { ...desired, manifest: { ...manifest, body: stringifyJson(withLiveIgnoredFields(whole, live)) } };
-}
-
-/** Whether the manifest leaves fields to other managers. */
-export function ignoresFields({ manifest }: DesiredObject): boolean {
-  return manifest.initial !== undefined || manifest.annotations[IGNORE_FIELDS_ANNOTATION] !== undefined;
-}
-
-/**
- * Returns the tree with only the digest in `keelson.dev/applied`, as Keelson's first release wrote it. Objects from that
- * release are compared with this tree, so that the old format alone does not cause a write.
- */
-export function withBareDigest(tree: KubeObject, { digest }: DesiredObject): KubeObject {
-  const annotations = { ...tree.metadata.annotations, [APPLIED_ANNOTATION]: digest };
-  return { ...tree, metadata: { ...tree.metadata, annotations } };
-}
-
-/** The API server parses an apply as YAML, which folds or rejects these characters unless they are escaped. */
-const NOT_YAML = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
-
-/**
- * The request body for a tree. With `uid`, an apply that races with a delete fails instead of recreating the object.
- * With `resourceVersion`, it succeeds only on that version.
- */
-export function bodyOf(tree: KubeObject, uid: string | undefined, resourceVersion?: string): string {
-  const known = resourceVersion === undefined ? { uid } : { uid, resourceVersion };
-  const text = stringifyJson(uid === undefined ? tree : { ...tree, metadata: { ...tree.metadata, ...known } });
-  return text.replace(NOT_YAML, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
-}
-
-function annotationsWith(metadata: JsonObject, { digest, ref }: DesiredObject, isAdopted: boolean): JsonObject {
-  const present = isJsonObject(metadata.annotations) ? metadata.annotations : {};
-  const adopted = isAdopted ? { [ADOPTED_ANNOTATION]: "true" } : {};
-  return { ...present, [APPLIED_ANNOTATION]: `${digest}@${placeMark(ref)}`, ...adopted };
-}
-
-/**
- * A short hash of an object's namespace and name. It is stored on the object, so that a copy under another name can be
- * detected.
- */
-export function placeMark({ namespace, name }: ObjectRef): string {
-  return digestOf([namespace, name]).slice(3, 11);
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { desiredTree } from "./desired.ts";
+import { desiredTree } from "./desired-tree.ts";
 import { desired, IDENTITY, manifest } from "./samples.case.ts";
 
 const TEMPLATE = { metadata: { labels: { app: "web" } } };

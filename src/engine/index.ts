@@ -11,7 +11,7 @@
  * 3. `worker.ts` runs the step (`actions/`), in phase order and with back-off, and stores the response in the row.
  *
  * An object that was removed from the set is a candidate for removal. `prune/` judges all candidates together, right
- * before each delete. `engine.ts` wires these parts together. They all call the table, which sends no requests itself.
+ * before each delete. `parts.ts` wires these parts together. They all call the table, which sends no requests itself.
  *
  * Invariants: `decide` makes every decision about a single object, and `judgeRemovals` those about removals. The
  * planned steps are the executed steps. All writes happen during a leadership term. Every delete needs proof of
@@ -45,7 +45,8 @@ export type {
   RefusedObject,
   SetRemark,
 } from "./desired.ts";
-export { desiredTree, initialTree, resolveDesired } from "./desired.ts";
+export { resolveDesired } from "./desired.ts";
+export { desiredTree, initialTree } from "./desired-tree.ts";
 export { type Declaration, describeDuplicates } from "./duplicates.ts";
 export { Engine } from "./engine.ts";
 export type { EngineListener, EngineOptions, EngineState, EngineStatus, PrunePolicy } from "./engine-types.ts";

@@ -9,7 +9,7 @@ import { heldChangeOf } from "./actions/held-change.ts";
 import type { Change, Executed } from "./change-set.ts";
 import { changedFields } from "./changed-fields.ts";
 import { type Cluster, targetOf } from "./cluster.ts";
-import { ignoresFields } from "./desired.ts";
+import { ignoresFields } from "./desired-tree.ts";
 import type { EngineOptions } from "./engine-types.ts";
 import { failureOrigin } from "./failure-origin.ts";
 import { LONGEST_WAIT_MS, mustWait, noteFailure, quickDelayOf } from "./failures.ts";

@@ -18,7 +18,8 @@ import {
 } from "../../object/index.ts";
 import type { Executed } from "../change-set.ts";
 import { type Cluster, recordOf, targetOf } from "../cluster.ts";
-import { bodyOf, type DesiredObject, desiredTree, ignoresFields, initialTree, treeOnto } from "../desired.ts";
+import type { DesiredObject } from "../desired.ts";
+import { bodyOf, desiredTree, ignoresFields, initialTree, treeOnto } from "../desired-tree.ts";
 import type { SetIdentity } from "../set.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
 import { yieldsFields } from "../yielded-fields.ts";

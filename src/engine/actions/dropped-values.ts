@@ -11,7 +11,7 @@ import {
   refOf,
 } from "../../object/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
-import { desiredTree } from "../desired.ts";
+import { desiredTree } from "../desired-tree.ts";
 import type { ApplyStep } from "../step.ts";
 import { versionsOf } from "./migrate-storage.ts";
 import { removedFromCrd } from "./narrowed-crd.ts";

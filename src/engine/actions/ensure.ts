@@ -2,7 +2,7 @@ import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { describeRef } from "../../object/index.ts";
 import type { Executed } from "../change-set.ts";
 import { type Cluster, recordOf, targetOf } from "../cluster.ts";
-import { bodyOf, desiredTree, initialTree } from "../desired.ts";
+import { bodyOf, desiredTree, initialTree } from "../desired-tree.ts";
 import type { EnsureStep, RelabelStep } from "../step.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
 

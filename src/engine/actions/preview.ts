@@ -11,7 +11,8 @@ import {
   withoutLeaks,
 } from "../../object/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
-import { bodyOf, type DesiredObject, desiredTree, initialTree, treeOnto } from "../desired.ts";
+import type { DesiredObject } from "../desired.ts";
+import { bodyOf, desiredTree, initialTree, treeOnto } from "../desired-tree.ts";
 import { identityFor } from "../set.ts";
 import { rejectIfHeadless } from "./headless.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";

@@ -10,7 +10,8 @@ import {
 } from "../../object/index.ts";
 import type { ReadinessKind } from "../../readiness/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
-import { bodyOf, type DesiredObject } from "../desired.ts";
+import type { DesiredObject } from "../desired.ts";
+import { bodyOf } from "../desired-tree.ts";
 
 /** Kinds whose deletion destroys other objects or data. They are never recreated, even with the annotation. */
 const NEVER_RECREATED: ReadonlySet<string> = new Set([

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { KubeObject, ManagedFieldsEntry } from "../../object/index.ts";
-import { desiredTree } from "../desired.ts";
+import { desiredTree } from "../desired-tree.ts";
 import { desired, digest, IDENTITY, MODE, manifest } from "../samples.case.ts";
 import { type ObserveContext, observe } from "./observe.ts";
 import { baselineOf } from "./record.ts";

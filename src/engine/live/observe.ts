@@ -29,7 +29,8 @@ import {
 import { podCounts, readinessOf, rolloutProgress } from "../../readiness/index.ts";
 import { staysHeadless } from "../actions/headless.ts";
 import { hasInstaller, needsTakeover } from "../actions/takeover.ts";
-import { type DesiredObject, placeMark, treeOnto, withBareDigest } from "../desired.ts";
+import type { DesiredObject } from "../desired.ts";
+import { placeMark, treeOnto, withBareDigest } from "../desired-tree.ts";
 import { driftPatch } from "../drift-patch.ts";
 import { isMissingHelmMark } from "../helm-marks.ts";
 import type { ObjectIdentity, SetIdentity } from "../set.ts";

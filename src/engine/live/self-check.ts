@@ -1,6 +1,7 @@
 import { sendDroppingNulls } from "../actions/rejected-nulls.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
-import { bodyOf, type DesiredObject, desiredTree, ignoresFields, withBareDigest } from "../desired.ts";
+import type { DesiredObject } from "../desired.ts";
+import { bodyOf, desiredTree, ignoresFields, withBareDigest } from "../desired-tree.ts";
 import type { EngineOptions } from "../engine-types.ts";
 import type { Objects } from "../objects.ts";
 import { identityFor } from "../set.ts";
