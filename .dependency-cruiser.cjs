@@ -83,6 +83,7 @@ const indexRules = Object.keys(LAYERS).map((folder) => ({
 /** The engine's files, top to bottom. Each imports only lower ones, and they share state through the object table at the bottom. */
 const ENGINE = [
   ["engine"],
+  ["parts"],
   ["worker", "scheduler", "declarations", "initial-search", "saved-state"],
   ["live/lookups", "live/unserved-kinds", "live/self-check", "status", "object-status", "metric-values"],
   ["live/watches", "prune/removal-judge"],

@@ -1,4 +1,4 @@
-import { WorkQueue } from "../async/index.ts";
+import type { WorkQueue } from "../async/index.ts";
 import type { KeelsonError } from "../errors/index.ts";
 import type { ApiResource } from "../kube/index.ts";
 import { addonOf } from "../manifest/index.ts";
@@ -10,28 +10,28 @@ import { Declarations } from "./declarations.ts";
 import { type AcceptedOptions, withCurrentNames } from "./deprecated-names.ts";
 import { type DesiredInput, type DesiredSet, resolveDesired } from "./desired.ts";
 import type { EngineOptions, EngineState, EngineStatus } from "./engine-types.ts";
-import { InitialSearch } from "./initial-search.ts";
+import type { InitialSearch } from "./initial-search.ts";
 import { watchApis } from "./live/discovery-watch.ts";
-import { FinishedJobs } from "./live/finished-jobs.ts";
-import { KnownKinds } from "./live/known-kinds.ts";
-import { Lookups } from "./live/lookups.ts";
-import { Reachability } from "./live/reachability.ts";
+import type { FinishedJobs } from "./live/finished-jobs.ts";
+import type { KnownKinds } from "./live/known-kinds.ts";
+import type { Lookups } from "./live/lookups.ts";
+import type { Reachability } from "./live/reachability.ts";
 import type { LiveRecord } from "./live/record.ts";
 import type { Scope } from "./live/scope.ts";
 import { checkForever } from "./live/self-check.ts";
-import { UnservedKinds } from "./live/unserved-kinds.ts";
-import { Watches } from "./live/watches.ts";
+import type { UnservedKinds } from "./live/unserved-kinds.ts";
+import type { Watches } from "./live/watches.ts";
 import { type EngineMetrics, engineMetrics } from "./metric-values.ts";
 import { type ObjectStatus, statusOfObject } from "./object-status.ts";
-import { type ObjectRow, Objects } from "./objects.ts";
-import { type Plan, phaseOfDecision, planOf } from "./plan.ts";
+import type { ObjectRow, Objects } from "./objects.ts";
+import { createParts } from "./parts.ts";
+import { type Plan, planOf } from "./plan.ts";
 import type { PausedUntil } from "./prune/facts.ts";
-import { clusterRequests } from "./prune/reads.ts";
-import { RemovalJudge, type RemovalJudgePorts } from "./prune/removal-judge.ts";
+import type { RemovalJudge } from "./prune/removal-judge.ts";
 import { restoreState, savedState } from "./saved-state.ts";
-import { Scheduler } from "./scheduler.ts";
+import type { Scheduler } from "./scheduler.ts";
 import { engineStatus } from "./status.ts";
-import { Worker } from "./worker.ts";
+import type { Worker } from "./worker.ts";
 
 /** How long a one-shot run waits for its watches to open before it continues without them. */
 const WATCH_OPENS_MS = 30_000;
@@ -72,79 +72,29 @@ export class Engine {
   constructor(given: Cluster, givenOptions: AcceptedOptions, state?: EngineState) {
     const options = withCurrentNames(givenOptions);
     const cluster = { ...given, maxRetryMs: options.maxRetryMs };
-    const { clock, watchdog } = cluster;
-    const { listener, prune, source, unwatched = [], isEager = false, concurrency = 16 } = options;
     this.#cluster = cluster;
     this.#options = options;
-    this.#kinds = new KnownKinds(cluster, options, state?.kinds);
-    this.#queue = new WorkQueue({
-      concurrency,
-      clock,
-      work: (key) => this.#worker.work(key),
-      phaseOf: (key) => phaseOfDecision(objects.get(key)?.decision),
-      heartbeat: watchdog?.heart("worker"),
-    });
-    const queue = { add: (key: string, at?: number) => this.#scheduler.queue(key, at) };
-    const jobs = new FinishedJobs(clock, state?.finished);
-    const objects = new Objects({
-      queue,
-      jobs,
-      onStatus: () => listener.onStatus(),
-      onJobFailed: (key, detail) => listener.onJobFailed?.(key, detail),
-    });
-    objects.rememberVerified(state?.verified);
-    const watches = new Watches(cluster, objects, {
-      onSynced: () => void this.pass().catch(() => {}),
-      onAvailability: (resource, error) => listener.onAvailability(resource, error),
-    });
-    this.#objects = objects;
-    this.#jobs = jobs;
-    this.#watches = watches;
-    this.#lookups = new Lookups(cluster, watches, objects, { unwatched, isEager });
-    const isInitialSearch = options.isSearching === true && state?.isSearched !== true;
-    const judgePorts: RemovalJudgePorts = {
-      clock,
-      prune,
-      objects,
-      source,
-      inventory: options.inventory,
-      isInitialSearch,
-      requests: clusterRequests(cluster, objects, source !== undefined),
-      isExecuting: () => this.#worker.isLeading,
-      onChange: () => this.#scheduler.queueAll(),
-    };
-    this.#judge = new RemovalJudge(judgePorts, state);
-    this.#scheduler = new Scheduler({
-      clock,
-      queue: this.#queue,
-      objects,
-      watches,
-      judge: this.#judge,
-      isLeading: () => this.#worker.isLeading,
-    });
-    this.#search = new InitialSearch(cluster, options, {
-      judge: this.#judge,
-      kinds: this.#kinds,
-      scope: () => this.#scope,
+    const parts = createParts(cluster, options, state, {
+      pass: () => this.pass(),
       redeclare: () => this.redeclare(),
       whenIdle: () => this.whenIdle(),
-    });
-    this.#reachability = new Reachability(cluster, (isReachable, error) => this.#onReachable(isReachable, error));
-    const seen: Cluster["seen"] = (desired, state) => watches.records.seen(desired, state);
-    this.#worker = new Worker({ ...cluster, seen, maskSecrets: (text) => objects.maskSecrets(text) }, options, {
-      objects,
-      watches,
-      judge: this.#judge,
-      queue: this.#queue,
-      reachability: this.#reachability,
+      scope: () => this.#scope,
+      signal: () => this.#signal,
+      onReachable: (isReachable, error) => this.#onReachable(isReachable, error),
       onChange: (change) => this.#onChange(change),
     });
-    this.#unserved = new UnservedKinds(cluster, {
-      objects,
-      signal: () => this.#signal,
-      onRefresh: () => watches.refresh(),
-      onServed: () => this.redeclare(),
-    });
+    this.#kinds = parts.kinds;
+    this.#queue = parts.queue;
+    this.#objects = parts.objects;
+    this.#jobs = parts.jobs;
+    this.#watches = parts.watches;
+    this.#lookups = parts.lookups;
+    this.#judge = parts.judge;
+    this.#scheduler = parts.scheduler;
+    this.#search = parts.search;
+    this.#reachability = parts.reachability;
+    this.#worker = parts.worker;
+    this.#unserved = parts.unserved;
   }
 
   /** Starts watching, until `signal` fires. In `list` mode, {@link sync} lists once instead. */
