@@ -1,0 +1,261 @@
+import { policiesFrom } from "../deprecated-policies.ts";
+import type { DesiredObject } from "../desired.ts";
+import type { LiveRecord } from "../live/record.ts";
+import { desired, desiredSet, live, type PruneContext } from "../samples.case.ts";
+import { Inventory } from "./inventory.ts";
+import type { RemovalEvidence } from "./removal-source.ts";
+
+export const other: DesiredObject = desired({ name: "other" });
+
+/** An inventory that saw ConfigMap `a` disappear while `broken` could not be read, or while the directory was empty. */
+export function leftBeside(broken: readonly string[], isEmpty = false): Inventory {
+  const tracker = new Inventory();
+  tracker.advance(desiredSet([desired({ name: "a" }), other]), 0);
+  tracker.advance(desiredSet(isEmpty ? [] : [other], { broken }), 0);
+  if (isEmpty) tracker.advance(desiredSet([other], { broken }), 0);
+  return tracker;
+}
+
+/** A RemovalEvidence stub that blocks no prune, with `changes` applied. */
+export function evidenceWith(changes: Partial<RemovalEvidence>): RemovalEvidence {
+  return { protectedBy: () => undefined, doubtOf: () => undefined, settlesAt: () => 0, ...changes };
+}
+
+/**
+ * The conditions that make each row of the decision table match, in table order. A row's object also matches all rows
+ * below it, so the order is tested too.
+ */
+export interface Row {
+  readonly row: string;
+  readonly filter: string;
+  readonly verdict: string;
+  readonly isConfirmable?: boolean;
+  readonly live?: Partial<LiveRecord>;
+  readonly context?: Partial<PruneContext>;
+}
+
+const withPackage = (state: "failed" | "unmanaged") =>
+  policiesFrom({ packages: new Map([["dns", { input: "v1:x", rendered: undefined, state }]]) }, {});
+export const REJECTED = {
+  key: "b",
+  digest: "v1:b",
+  addon: "b.yaml",
+  isNew: true,
+  file: "b.yaml",
+  package: undefined,
+  state: "failed",
+  reason: "b failed",
+} as const;
+
+export const rows: readonly Row[] = [
+  {
+    row: "its package is Unmanaged",
+    filter: "unmanaged",
+    verdict: "release",
+    live: { package: "dns" },
+    context: { policies: withPackage("unmanaged") },
+  },
+  { row: "no class label", filter: "not-of-the-class", verdict: "ignore", live: { classLabels: [] } },
+  {
+    row: "the same uid is desired",
+    filter: "same-object",
+    verdict: "ignore",
+    context: { isDesiredUid: () => true },
+  },
+  { row: "already being deleted", filter: "terminating", verdict: "ignore", live: { terminating: [] } },
+  {
+    row: "another set made it, and this one never applied it",
+    filter: "never-ours",
+    verdict: "ignore",
+    live: { isRestored: false, hasApplyEntry: false, keeper: { manager: "keelson.edge", isOtherSet: true } },
+  },
+  {
+    row: "labels are all that speaks for it",
+    filter: "never-ours",
+    verdict: "ignore",
+    live: { isRestored: false, hasApplyEntry: false, hasLastApplied: false },
+  },
+  {
+    row: "it waits for a dependency",
+    filter: "delayed",
+    verdict: "keep",
+    context: { desired: desiredSet([other], { delayed: new Map([["ConfigMap/default/a", desired({ name: "a" })]]) }) },
+  },
+  {
+    row: "its document is there, unlabelled",
+    filter: "mentioned",
+    verdict: "keep",
+    context: { desired: desiredSet([other], { mentioned: new Set(["ConfigMap/default/a"]) }) },
+  },
+  {
+    row: "a document that cannot be resolved names it",
+    filter: "unresolved",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { source: evidenceWith({ protectedBy: () => "a.yaml:3 cannot be resolved" }) },
+  },
+  {
+    row: "behind an unreadable document",
+    filter: "behind-a-problem",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { inventory: leftBeside(["b.yaml@x"]) },
+  },
+  {
+    row: "since the directory was empty",
+    filter: "source-was-empty",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { inventory: leftBeside([], true) },
+  },
+  {
+    row: "the source does not really say so",
+    filter: "doubtful-source",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { source: evidenceWith({ doubtOf: () => "a.yaml declares nothing" }) },
+  },
+  {
+    row: "left a moment ago",
+    filter: "just-left",
+    verdict: "wait",
+    context: { inventory: leftBeside([]), now: 1_999 },
+  },
+  {
+    row: "its package has no render",
+    filter: "package-not-rendered",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { package: "dns" },
+    context: { policies: withPackage("failed") },
+  },
+  { row: "Keelson's own", filter: "protected", verdict: "release", live: { isKeelsonOwn: true } },
+  { row: "prune disabled", filter: "prune-disabled", verdict: "keep", live: { isPruneDisabled: true } },
+  { row: "a controller owns it", filter: "controlled", verdict: "keep", live: { hasController: true } },
+  {
+    row: "another set applies it",
+    filter: "kept-by-another",
+    verdict: "release",
+    live: { keeper: { manager: "keelson.edge", isOtherSet: true } },
+  },
+  {
+    row: "another field manager applies it",
+    filter: "kept-by-another",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { keeper: { manager: "flux", isOtherSet: false } },
+  },
+  { row: "a copy", filter: "not-made-by-us", verdict: "release", live: { isCopy: true } },
+  { row: "adopted", filter: "not-made-by-us", verdict: "release", live: { isAdopted: true, package: undefined } },
+  {
+    row: "labels alone",
+    filter: "labels-alone",
+    verdict: "ignore",
+    live: { isProven: false, hasLastApplied: false, isRestored: false },
+  },
+  {
+    row: "restored from a backup",
+    filter: "restored",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { isRestored: true },
+  },
+  {
+    row: "a protection is mistyped",
+    filter: "mistyped-protection",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { mistypedMark: "Disabled" },
+  },
+  {
+    row: "it holds what is not ours",
+    filter: "holds-others",
+    verdict: "keep",
+    isConfirmable: true,
+    context: {
+      obstacles: new Map([["uid-a", { reason: "3 Deployment", isConfirmable: true, isPassing: false, untilMs: 9e9 }]]),
+    },
+  },
+  {
+    row: "a claim of a package",
+    filter: "package-data",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { package: "dns", ref: { group: "", kind: "PersistentVolumeClaim", namespace: "default", name: "a" } },
+  },
+  {
+    row: "not in the prune list",
+    live: { package: undefined },
+    filter: "not-in-prune-list",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { isPrunable: () => false },
+  },
+  {
+    row: "left before its kind was pruned",
+    live: { package: undefined },
+    filter: "left-before",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { isUnlisted: () => true, inventory: new Inventory().open(undefined, { isInitialSearch: true }) },
+  },
+  {
+    row: "labels without our proof, last-applied",
+    filter: "unproven",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { isProven: false, hasLastApplied: true },
+  },
+  {
+    row: "a package adopted it",
+    filter: "adopted",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { isAdopted: true, package: "dns", ref: live({}).ref },
+  },
+  {
+    row: "its successor was rejected",
+    filter: "change-incomplete",
+    verdict: "keep",
+    isConfirmable: true,
+    context: { unappliedWith: () => [REJECTED] },
+  },
+  {
+    row: "a claim that an automatic rollback lacks",
+    filter: "rollback-data",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { package: undefined, ref: { group: "", kind: "PersistentVolumeClaim", namespace: "default", name: "a" } },
+    context: { policies: policiesFrom({ rolledBack: new Set(["dns/"]) }, {}) },
+  },
+  {
+    row: "its upgrade is not healthy",
+    filter: "upgrade-not-healthy",
+    verdict: "wait",
+    context: { policies: { of: () => ({ wait: { reason: "not healthy", isConfirmable: false } }) } },
+  },
+  {
+    row: "a rollout needs it",
+    filter: "still-needed",
+    verdict: "wait",
+    context: {
+      obstacles: new Map([["uid-a", { reason: "a rollout", isConfirmable: false, isPassing: true, untilMs: 9e9 }]]),
+    },
+  },
+  {
+    row: "what is declared is in it",
+    filter: "holds-declared",
+    verdict: "wait",
+    live: { ref: { group: "", kind: "Namespace", namespace: "", name: "apps" } },
+    context: { desired: desiredSet([desired({ namespace: "apps" })]) },
+  },
+  { row: "paused", filter: "switched-off", verdict: "keep", context: { isOff: true } },
+  {
+    row: "delete hooks",
+    filter: "package-hold",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { package: "p", ref: live({}).ref },
+    context: { policies: { of: () => ({ hold: { reason: "hooks" } }) } },
+  },
+];
