@@ -20,8 +20,8 @@ const ca = (text: string): string => Buffer.from(text).toString("base64");
 /**
  * One test per bug report of the upstream operator. Numbers are issues and pull requests of
  * k8snetworkplumbingwg/sriov-network-operator. #1030 (InfiniBand with vfio-pci, and DELETE) and #464 (disableDrain
- * during a sync) concern the admission webhook, and are in src/controllers/sriov/webhook/reviewers.test.ts. #849 (a
- * slow Lease handover) is in sriov-platforms.test.ts.
+ * during a sync) concern the admission webhook, and are in src/controllers/sriov/webhook (policy.test.ts and
+ * reviewers.test.ts). #849 (a slow Lease handover) is in sriov-platforms.test.ts.
  */
 describeWithControlPlane(
   "what users of the SR-IOV operator have reported",
