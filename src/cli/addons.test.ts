@@ -1,62 +1,12 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
-import { CONFIG_MAPS } from "../controllers/addon/index.ts";
-import { fieldOf } from "../object/index.ts";
-import { descriptorOf, directoryWith, type Files, labelled, unlabelled, writeFiles } from "../operations/files.case.ts";
-import { chartOf, configMap, LACKS_PROGRAMS, PROGRAMS } from "../render/packages.case.ts";
-import { clientOfServer, startServer } from "../setup/index.ts";
-import * as operations from "./operations.ts";
+import { describe, expect, it } from "vitest";
+import { descriptorOf, type Files, labelled, unlabelled, writeFiles } from "../operations/files.case.ts";
+import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { cluster, version } from "./addons.case.ts";
 import { runCli } from "./test-host.case.ts";
 
 const PODS = "/api/v1/namespaces/default/pods";
-
-const version = (value: string): Files => ({
-  "net/keelson.yaml": descriptorOf("cni").replace("cni", "cni, namespace: default"),
-  "net/release.yaml": unlabelled("cni", value),
-  "dns/core.yaml": labelled("dns", value),
-  "UP.YAML": labelled("web", value),
-});
-
-/**
- * Starts an embedded API server and applies version 1 of the add-ons, as from a workstation. The tests run the real
- * commands against this server.
- */
-async function cluster() {
-  const server = await startServer({ controllers: false });
-  const client = clientOfServer(server);
-  onTestFinished(async () => {
-    client.close();
-    await server.close();
-  });
-  const [root, home] = [directoryWith(version("1")), directoryWith({})];
-  const environment = {
-    HOME: home,
-    KEELSON_HELM: PROGRAMS.helm,
-    KEELSON_STATE_DIR: home,
-    ADMISSION_CONTROLS_PATH: join(home, "none"),
-    ADDON_PATH: ` ${root}\n`,
-    KUBECTL_OPTS: `--server=${client.server}`,
-    KEELSON_SETTLE: " 0s ",
-    KEELSON_PRUNE_SETTLE: "0s",
-  };
-  const run = (line: string) =>
-    runCli(
-      line.split(" ").map((word) => word.replace("DIR", root)),
-      { operations, environment },
-    );
-  const json = async (line: string) => JSON.parse((await run(`${line} -o json`)).out);
-  const apply = async (files: Files = {}): Promise<void> => {
-    writeFiles(root, files);
-    expect(await run("apply -R -f DIR")).toMatchObject({ code: 0, err: "" });
-  };
-  const value = async (name: string) =>
-    fieldOf((await client.get(CONFIG_MAPS, { namespace: "default", name })).data, "v");
-  const values = async () => (await Promise.all(["cni", "dns", "web"].map(value))).join(" ");
-  const create = (path: string, object: object) => client.raw("POST", path, { body: JSON.stringify(object) });
-  await apply();
-  return { root, run, json, apply, values, create, client };
-}
 
 describe("one add-on", () => {
   it("has a history with outcomes, and with its pinned revision even if that did not change it", async () => {
@@ -277,47 +227,6 @@ describe("one add-on", () => {
   });
 });
 
-describe("keelson apply", () => {
-  it("of one file prunes nothing, and leaves history and later prunes as they are", async () => {
-    const { root, run, json, values } = await cluster();
-    writeFiles(root, version("2"));
-
-    expect((await json("lint DIR/net/keelson.yaml")).objects).toMatchObject([{ package: "cni" }]);
-    expect(await json("apply DIR/dns/core.yaml")).toMatchObject({
-      summary: { configured: 1 },
-      held: { objects: [] },
-      problems: [],
-    });
-
-    expect(await values()).toBe("1 2 1");
-    expect((await json("history")).revisions).toHaveLength(1);
-    expect((await run("apply -f DIR/dns -f DIR/net")).code).toBe(2);
-    rmSync(join(root, "UP.YAML"));
-    expect((await json("apply DIR")).summary).toMatchObject({ deleted: 1 });
-  });
-
-  it("needs leadership without DIR, with an election, and on a control-plane node", async () => {
-    const { run, create } = await cluster();
-    const spec = {
-      holderIdentity: "cp-2_x",
-      leaseDurationSeconds: 3600,
-      renewTime: new Date().toISOString().replace("Z", "000Z"),
-    };
-    await create("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases", {
-      metadata: { name: "kube-controller-manager" },
-      spec,
-    });
-
-    expect((await run("apply DIR")).code).toBe(0);
-    expect((await run("apply")).code).toBe(5);
-    expect((await run("apply DIR --leader-elect true")).code).toBe(5);
-    await create("/api/v1/nodes", {
-      metadata: { name: "cp-1", labels: { "node-role.kubernetes.io/control-plane": "" } },
-    });
-    expect((await run("apply DIR")).code).toBe(5);
-  });
-});
-
 it("names the missing label and the descriptor once, however many objects lack it", async () => {
   const { run, apply } = await cluster();
   await apply({ "big.yaml": Array.from({ length: 460 }, (_, at) => unlabelled(`u${at}`)).join("") });
@@ -344,34 +253,6 @@ it("reads the first release's status from kube-system, unless there is a current
 
 it.each(["diff addons", "diff -f addons"])("keelson %s points to plan", async (line) => {
   expect(await runCli(line.split(" "))).toMatchObject({ code: 2, err: expect.stringContaining("keelson plan") });
-});
-
-describe("a missing directory", () => {
-  it.each([
-    ["apply", 1],
-    ["plan", 3],
-  ])("is the only error of %s, which leaves the status alone", async (command, code) => {
-    const { run, json } = await cluster();
-    const before = await json("status");
-
-    const [ran, report] = [await run(`${command} DIR/typo`), await json(`${command} DIR/typo`)];
-
-    expect(ran).toMatchObject({ code, out: expect.stringContaining("typo: it does not exist") });
-    expect(ran.out).not.toMatch(/keelson\.yaml|ConfigMap|prune/);
-    expect(report).toMatchObject({ steps: [], held: { objects: [] }, problems: [{ file: "" }] });
-    expect(await json("status")).toEqual(before);
-  });
-
-  it("does not keep a rollback from being applied, and is not blamed on a descriptor", async () => {
-    const { run, apply, values } = await cluster();
-    await apply(version("2"));
-    await run("rollback cni");
-
-    const { code, out } = await run("apply DIR/gone");
-
-    expect([code, await values()]).toEqual([1, "1 2 2"]);
-    expect(out).not.toContain("keelson.yaml has an error");
-  });
 });
 
 describe("a DaemonSet with one unready Pod", () => {
