@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { type Difference, firstDifference, runSequence } from "./compare.ts";
+import { CUSTOM_DEFINITIONS } from "./custom-kinds.ts";
 import { DEVIATIONS, deviationOf } from "./deviations.ts";
-import { CUSTOM_DEFINITIONS } from "./kinds.ts";
 import { NAMESPACE, type Sequence, sequenceOf } from "./sequence.ts";
 import { type Embedded, realTarget, startEmbedded } from "./servers.ts";
 import type { Target } from "./target.ts";

@@ -1,5 +1,7 @@
 import { Random } from "../random.ts";
-import { BUILTIN_KINDS, CUSTOM_KINDS, type KindSpec } from "./kinds.ts";
+import { CUSTOM_KINDS } from "./custom-kinds.ts";
+import type { KindSpec } from "./kind-spec.ts";
+import { BUILTIN_KINDS } from "./kinds.ts";
 import type { Call, Json } from "./target.ts";
 
 /** One step: a call that may depend on the stored object. */
