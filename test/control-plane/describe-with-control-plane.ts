@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, it } from "vitest";
 import { findBinaries } from "./binaries.ts";
-import { type ControlPlane, type ControlPlaneOptions, startControlPlane } from "./control-plane.ts";
+import { type ControlPlane, startControlPlane } from "./control-plane.ts";
 import { FixtureError } from "./errors.ts";
+import type { ControlPlaneOptions } from "./setting.ts";
 
 /** Returns the suite's control plane. Call it only in hooks and tests, not while tests are being declared. */
 export type GetControlPlane = () => ControlPlane;

@@ -11,13 +11,7 @@
 export type { AuditedRequest } from "./audit-log.ts";
 export { type Availability, type Binaries, findBinaries, repositoryRoot } from "./binaries.ts";
 export { type Certificate, createLoopbackCertificate } from "./certificate.ts";
-export {
-  type ApiObject,
-  type ControlPlane,
-  type ControlPlaneOptions,
-  startControlPlane,
-  type User,
-} from "./control-plane.ts";
+export { type ApiObject, type ControlPlane, startControlPlane } from "./control-plane.ts";
 export { describeWithControlPlane, type GetControlPlane } from "./describe-with-control-plane.ts";
 export { FixtureError } from "./errors.ts";
 export { type EventuallyOptions, eventually, type Held, pause } from "./eventually.ts";
@@ -25,3 +19,4 @@ export type { Fault, FaultAction, FaultMatch, ProxiedRequest } from "./fault.ts"
 export { type FaultProxy, type FaultProxyOptions, startFaultProxy } from "./fault-proxy.ts";
 export { type KubectlArguments, type KubectlOptions, type KubectlResult, runKubectl } from "./kubectl.ts";
 export { findFreePorts } from "./ports.ts";
+export type { ControlPlaneOptions, User } from "./setting.ts";
