@@ -1,22 +1,10 @@
-import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { systemClock } from "../../src/async/index.ts";
-import { namesOf } from "../../src/controllers/addon/index.ts";
-import type { KubeClient } from "../../src/kube/index.ts";
-import { alwaysLeader, type LeaderElector } from "../../src/leader-election/index.ts";
-import { silentLogger } from "../../src/log/index.ts";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import type { KubeObject } from "../../src/object/index.ts";
-import { applyPass, applyPlannedPass } from "../../src/operations/apply/apply-pass.ts";
-import { parseBoundPlan } from "../../src/operations/apply/bound-plan.ts";
-import { planPass } from "../../src/operations/apply/plan-pass.ts";
-import type { ApplyReport, PassOptions, PassPorts, PlanReport } from "../../src/operations/index.ts";
-import { DirectorySource } from "../../src/source/index.ts";
-import { eventually } from "../control-plane/index.ts";
+import type { PlanReport } from "../../src/operations/index.ts";
 import {
   Admin,
-  clientOf,
   clusterObject,
   configMap,
   crd,
@@ -31,12 +19,11 @@ import {
   reconciled,
   service,
   skipWhereEmbedded,
-  startDaemon,
 } from "./addon-fixture/index.ts";
+import { beforeApply, directoryOn } from "./addon-pass-directory.case.ts";
+import { otherInstanceCases } from "./addon-pass-instances.case.ts";
 
 const WRITES = ["create", "update", "patch", "delete"];
-/** Older than every settle time, so that the files count as stable at once. */
-const LONG_AGO = new Date(Date.now() - 3_600_000);
 
 // `keelson plan` and `keelson apply`, without the command line.
 
@@ -49,70 +36,7 @@ describeWithApiServer(
     });
     afterAll(() => admin.close());
 
-    interface Directory {
-      readonly set: string;
-      readonly path: string;
-      replace(...objects: readonly KubeObject[]): void;
-      plan(options?: Partial<PassOptions>): Promise<PlanReport>;
-      apply(options?: Partial<PassOptions>, elector?: LeaderElector): Promise<ApplyReport>;
-      /** Applies a plan through a wrapped client, with which a test can change an object before Keelson writes it. */
-      applyPlan(plan: PlanReport, through: (client: KubeClient) => KubeClient): Promise<ApplyReport>;
-    }
-
-    function directoryOf(set: string, ...objects: readonly KubeObject[]): Directory {
-      const path = mkdtempSync(join(tmpdir(), "keelson-pass-"));
-      onTestFinished(() => rmSync(path, { recursive: true, force: true }));
-      const replace = (...of: readonly KubeObject[]): void => {
-        writeFileSync(join(path, "all.yaml"), file(...of));
-        utimesSync(join(path, "all.yaml"), LONG_AGO, LONG_AGO);
-        utimesSync(path, LONG_AGO, LONG_AGO);
-      };
-      replace(...objects);
-      const defaults: PassOptions = {
-        path,
-        set,
-        instance: "pass",
-        prune: PRUNE,
-        isForced: false,
-        isUnelected: false,
-        admissionWait: false,
-      };
-      const run = async <T>(
-        pass: (ports: PassPorts, options: PassOptions, signal: AbortSignal) => Promise<T>,
-        options: Partial<PassOptions> = {},
-        elector: LeaderElector = alwaysLeader("test"),
-        through: (client: KubeClient) => KubeClient = (client) => client,
-      ): Promise<T> => {
-        const client = await clientOf(plane());
-        const source = new DirectorySource({ root: path, settleMs: 50 });
-        const admission = new DirectorySource({ root: join(path, "none"), settleMs: 50 });
-        const ports = { client: through(client), clock: systemClock, log: silentLogger, source, admission, elector };
-        const end = new AbortController();
-        try {
-          return await pass(ports, { ...defaults, ...options }, end.signal);
-        } finally {
-          end.abort();
-          client.close();
-        }
-      };
-      return {
-        set,
-        path,
-        replace,
-        plan: (options) => run(planPass, options),
-        apply: (options, elector) => run(applyPass, options, elector),
-        applyPlan: (report, through) => {
-          const plan = parseBoundPlan(JSON.stringify(report), "plan.json");
-          const bound = { plan, planFrom: "plan.json" };
-          return run(
-            (ports, options, signal) => applyPlannedPass(ports, { ...options, ...bound }, signal),
-            {},
-            alwaysLeader("test"),
-            through,
-          );
-        },
-      };
-    }
+    const directoryOf = (set: string, ...objects: readonly KubeObject[]) => directoryOn(plane, set, ...objects);
 
     const requests = async () => plane().requests({ user: "keelson" });
 
@@ -411,83 +335,7 @@ describeWithApiServer(
       expect(summary).toEqual({ unchanged: 0, created: 1, deleted: 1 });
     });
 
-    describe("beside other instances", () => {
-      const follower: LeaderElector = {
-        state: { kind: "following", holder: "cp-1_abc", reason: "cp-1 holds the Lease" },
-        onChange: () => () => {},
-        run: (signal) => new Promise((resolve) => signal.addEventListener("abort", () => resolve(), { once: true })),
-      };
-
-      it("writes nothing if another host leads, and names it", async () => {
-        const directory = directoryOf("follow", reconciled(configMap("follow-a")));
-        const before = (await requests()).length;
-
-        await expect(directory.apply({}, follower)).rejects.toMatchObject({
-          code: "NotLeader",
-          message: expect.stringMatching(/cp-1_abc.*--force-leader/),
-        });
-
-        expect(await writesSince(before)).toEqual([]);
-        expect((await directory.apply({ isForced: true }, follower)).summary).toEqual({ unchanged: 0, created: 1 });
-      });
-
-      it("challenges a recorded daemon, and takes the set over if it does not respond", async () => {
-        const directory = directoryOf("chal", reconciled(configMap("chal-a")));
-        const path = "/api/v1/namespaces/keelson-system/configmaps/keelson-status-chal";
-        await admin.apply("/api/v1/namespaces/keelson-system", namespace("keelson-system"), "test");
-        await admin.create("/api/v1/namespaces/keelson-system/configmaps", {
-          ...object("v1", "ConfigMap", namesOf("chal").statusConfigMap, {
-            metadata: { namespace: "keelson-system", annotations: { "keelson.dev/instance": "daemon" } },
-          }),
-        });
-        const answering = eventually("a challenge comes", async () => {
-          const challenge = (await admin.find(path)).metadata.annotations["keelson.dev/challenge"];
-          if (challenge !== undefined)
-            await admin.patch(path, { metadata: { annotations: { "keelson.dev/answer": challenge } } });
-          return challenge !== undefined;
-        });
-
-        await expect(directory.apply({ isUnelected: true })).rejects.toMatchObject({
-          code: "AnotherInstance",
-        });
-        await answering;
-        expect(await admin.get(pathOf(configMap("chal-a")))).toBeUndefined();
-
-        expect((await directory.apply({ isUnelected: true })).summary).toEqual({
-          unchanged: 0,
-          created: 1,
-        });
-        expect((await admin.find(path)).metadata.annotations?.["keelson.dev/instance"]).toBeUndefined();
-      });
-
-      it("does not run beside an elected daemon, although a pass on the leader's host leads too", async () => {
-        const kept = reconciled(configMap("bes-a"));
-        const daemon = await startDaemon(plane(), { set: "bes", files: { "a.yaml": file(kept) } });
-        await daemon.converged();
-        const directory = directoryOf("bes", reconciled(configMap("bes-a", { by: "the pass" })));
-
-        await expect(directory.apply()).rejects.toMatchObject({ code: "AnotherInstance" });
-        expect((await admin.find(pathOf(kept))).data).toEqual({ a: "1" });
-
-        await daemon.stop();
-        expect((await directory.apply()).summary).toMatchObject({ configured: 1 });
-      });
-    });
+    otherInstanceCases(plane, () => admin, { directoryOf, requests, writesSince });
   },
   { auditLog: true },
 );
-
-/** A client that calls `act` before each apply. */
-function beforeApply(client: KubeClient, act: (name: string) => Promise<void>): KubeClient {
-  const apply: KubeClient["apply"] = async (resource, target, ...rest) => {
-    await act(target.name);
-    return client.apply(resource, target, ...rest);
-  };
-  return new Proxy(client, {
-    get(target, name) {
-      if (name === "apply") return apply;
-      const value: unknown = Reflect.get(target, name);
-      return typeof value === "function" ? value.bind(target) : value;
-    },
-  });
-}

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
 import { addonIdentity, namesOf } from "../../src/controllers/addon/state/identity.ts";
-import { Engine, type EngineState, type RemovalSource } from "../../src/engine/index.ts";
+import { Engine, type EngineState } from "../../src/engine/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {
   Admin,
@@ -19,6 +19,7 @@ import {
   service,
   startEngine,
 } from "./addon-fixture/index.ts";
+import { pruneCases } from "./engine-prune.case.ts";
 
 const WRITES = ["create", "update", "patch", "delete", "deletecollection"];
 
@@ -126,89 +127,7 @@ describeWithControlPlane(
       expect(second.outcomesOf("s-a")).toEqual([]);
     });
 
-    it("prunes an object that was removed while it was down", async () => {
-      const first = await startEngine(plane(), { set: "d" });
-      await first.declare(reconciled(configMap("d-a")), reconciled(configMap("d-b")));
-      await first.converged();
-      const state = first.engine.state();
-      first.stop();
-
-      const second = await startEngine(plane(), { set: "d", state });
-      await second.declare(reconciled(configMap("d-b")));
-      await eventually("pruned", async () => (await dataOf("d-a")) === undefined);
-
-      expect(await dataOf("d-b")).toBeDefined();
-    });
-
-    it("deletes a pruned object with one request, and reports it once", async () => {
-      const daemon = await startEngine(plane(), { set: "o" });
-      await daemon.declare(reconciled(configMap("o-a")), reconciled(configMap("o-b")));
-      await daemon.converged();
-      const before = await requestCount();
-
-      await daemon.declare(reconciled(configMap("o-b")));
-      await eventually("pruned", async () => (await dataOf("o-a")) === undefined);
-      await daemon.converged();
-
-      expect((await writesSince(before)).map(({ verb, name }) => `${verb} ${name}`)).toEqual(["delete o-a"]);
-      expect(daemon.outcomesOf("o-a")).toEqual(["created", "deleted"]);
-    });
-
-    it("reads the source again before it deletes, and keeps an object that has returned", async () => {
-      const [a, b] = [reconciled(configMap("z-a")), reconciled(configMap("z-b"))];
-      let scans = 0;
-      const source: RemovalSource = {
-        protectedBy: () => undefined,
-        doubtOf: () => undefined,
-        settlesAt: () => 0,
-        scanNow: () => {
-          scans += 1;
-          return daemon.declare(a, b);
-        },
-      };
-      const daemon = await startEngine(plane(), { set: "z", source });
-      await daemon.declare(a, b);
-      await daemon.converged();
-      const { uid } = (await admin.find(pathOf(a))).metadata;
-
-      await daemon.declare(b);
-      await eventually("the source was read", () => scans === 1);
-      await daemon.engine.whenIdle();
-      await daemon.converged();
-
-      // Ignore `unchanged`: if a watch reported the object while it was not declared, the engine verifies it with a no-op
-      // apply.
-      expect(daemon.outcomesOf("z-a").filter((outcome) => outcome !== "unchanged")).toEqual(["created"]);
-      expect((await admin.find(pathOf(a))).metadata.uid).toBe(uid);
-    });
-
-    it("deletes nothing, and continues later, if a term ends during that last read", async () => {
-      const [a, b] = [reconciled(configMap("y-a")), reconciled(configMap("y-b"))];
-      let scans = 0;
-      const source: RemovalSource = {
-        protectedBy: () => undefined,
-        doubtOf: () => undefined,
-        settlesAt: () => 0,
-        scanNow: async (signal) => {
-          scans += 1;
-          if (scans === 1) await systemClock.sleep(60_000, signal);
-        },
-      };
-      const daemon = await startEngine(plane(), { set: "y", source });
-      await daemon.declare(a, b);
-      await daemon.converged();
-      const term = new AbortController();
-      daemon.engine.lead(term.signal);
-
-      await daemon.declare(b);
-      await eventually("the source is being read", () => scans === 1);
-      term.abort();
-      await daemon.engine.whenIdle();
-      expect(await admin.get(pathOf(a))).toBeDefined();
-
-      daemon.engine.lead(new AbortController().signal);
-      await eventually("it is gone", async () => (await admin.get(pathOf(a))) === undefined);
-    });
+    pruneCases(plane, () => admin, { dataOf, requestCount, writesSince });
 
     it("recreates an object once its finalizers are removed", async () => {
       const held = reconciled(object("v1", "ConfigMap", "f-a", { data: { a: "1" } }));

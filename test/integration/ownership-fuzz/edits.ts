@@ -1,7 +1,7 @@
 import type { Random } from "../../random.ts";
 import type { Api, ApiAnswer } from "./api.ts";
 import { mutate, partOf } from "./mutate.ts";
-import type { Loose, Scenario } from "./scenarios.ts";
+import type { Loose, Scenario } from "./scenario.ts";
 
 export interface EditContext {
   readonly api: Api;

@@ -16,7 +16,8 @@ import {
 import { Random } from "../../random.ts";
 import type { Api, ApiAnswer } from "./api.ts";
 import { pickEdit } from "./edits.ts";
-import { type Loose, SCENARIOS, type Scenario } from "./scenarios.ts";
+import type { Loose, Scenario } from "./scenario.ts";
+import { SCENARIOS } from "./scenarios.ts";
 
 const APPLIED = "keelson.dev/applied";
 const MANAGER = "keelson";

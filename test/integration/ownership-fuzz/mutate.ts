@@ -1,5 +1,5 @@
 import type { Random } from "../../random.ts";
-import type { Loose, Scenario } from "./scenarios.ts";
+import type { Loose, Scenario } from "./scenario.ts";
 
 /** A location in an object: its parent map or list, and its key or index in that parent. */
 interface Place {

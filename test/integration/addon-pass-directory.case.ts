@@ -1,0 +1,99 @@
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { onTestFinished } from "vitest";
+import { systemClock } from "../../src/async/index.ts";
+import type { KubeClient } from "../../src/kube/index.ts";
+import { alwaysLeader, type LeaderElector } from "../../src/leader-election/index.ts";
+import { silentLogger } from "../../src/log/index.ts";
+import type { KubeObject } from "../../src/object/index.ts";
+import { applyPass, applyPlannedPass } from "../../src/operations/apply/apply-pass.ts";
+import { parseBoundPlan } from "../../src/operations/apply/bound-plan.ts";
+import { planPass } from "../../src/operations/apply/plan-pass.ts";
+import type { ApplyReport, PassOptions, PassPorts, PlanReport } from "../../src/operations/index.ts";
+import { DirectorySource } from "../../src/source/index.ts";
+import { clientOf, file, type Plane, PRUNE } from "./addon-fixture/index.ts";
+
+/** Older than every settle time, so that the files count as stable at once. */
+const LONG_AGO = new Date(Date.now() - 3_600_000);
+
+export interface Directory {
+  readonly set: string;
+  readonly path: string;
+  replace(...objects: readonly KubeObject[]): void;
+  plan(options?: Partial<PassOptions>): Promise<PlanReport>;
+  apply(options?: Partial<PassOptions>, elector?: LeaderElector): Promise<ApplyReport>;
+  /** Applies a plan through a wrapped client, with which a test can change an object before Keelson writes it. */
+  applyPlan(plan: PlanReport, through: (client: KubeClient) => KubeClient): Promise<ApplyReport>;
+}
+
+/** A temporary directory with `objects`, and the passes that run on it. */
+export function directoryOn(plane: () => Plane, set: string, ...objects: readonly KubeObject[]): Directory {
+  const path = mkdtempSync(join(tmpdir(), "keelson-pass-"));
+  onTestFinished(() => rmSync(path, { recursive: true, force: true }));
+  const replace = (...of: readonly KubeObject[]): void => {
+    writeFileSync(join(path, "all.yaml"), file(...of));
+    utimesSync(join(path, "all.yaml"), LONG_AGO, LONG_AGO);
+    utimesSync(path, LONG_AGO, LONG_AGO);
+  };
+  replace(...objects);
+  const defaults: PassOptions = {
+    path,
+    set,
+    instance: "pass",
+    prune: PRUNE,
+    isForced: false,
+    isUnelected: false,
+    admissionWait: false,
+  };
+  const run = async <T>(
+    pass: (ports: PassPorts, options: PassOptions, signal: AbortSignal) => Promise<T>,
+    options: Partial<PassOptions> = {},
+    elector: LeaderElector = alwaysLeader("test"),
+    through: (client: KubeClient) => KubeClient = (client) => client,
+  ): Promise<T> => {
+    const client = await clientOf(plane());
+    const source = new DirectorySource({ root: path, settleMs: 50 });
+    const admission = new DirectorySource({ root: join(path, "none"), settleMs: 50 });
+    const ports = { client: through(client), clock: systemClock, log: silentLogger, source, admission, elector };
+    const end = new AbortController();
+    try {
+      return await pass(ports, { ...defaults, ...options }, end.signal);
+    } finally {
+      end.abort();
+      client.close();
+    }
+  };
+  return {
+    set,
+    path,
+    replace,
+    plan: (options) => run(planPass, options),
+    apply: (options, elector) => run(applyPass, options, elector),
+    applyPlan: (report, through) => {
+      const plan = parseBoundPlan(JSON.stringify(report), "plan.json");
+      const bound = { plan, planFrom: "plan.json" };
+      return run(
+        (ports, options, signal) => applyPlannedPass(ports, { ...options, ...bound }, signal),
+        {},
+        alwaysLeader("test"),
+        through,
+      );
+    },
+  };
+}
+
+/** A client that calls `act` before each apply. */
+export function beforeApply(client: KubeClient, act: (name: string) => Promise<void>): KubeClient {
+  const apply: KubeClient["apply"] = async (resource, target, ...rest) => {
+    await act(target.name);
+    return client.apply(resource, target, ...rest);
+  };
+  return new Proxy(client, {
+    get(target, name) {
+      if (name === "apply") return apply;
+      const value: unknown = Reflect.get(target, name);
+      return typeof value === "function" ? value.bind(target) : value;
+    },
+  });
+}
