@@ -1,9 +1,7 @@
-import { execFile } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, type TestContext } from "vitest";
-import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {
   type Admin,
   adminOf,
@@ -13,46 +11,14 @@ import {
   custom,
   file,
   fresh,
-  type KeelsonProcess,
   PATIENT,
-  type ProcessOptions,
   secret,
-  startKeelson,
 } from "../faults/fixture/index.ts";
+import { corpusCases } from "./history-corpus.case.ts";
+import { Fixture, type Summary } from "./history-fixture.case.ts";
+import { journalCases } from "./history-journal.case.ts";
 
-const corpus = process.env.KEELSON_CORPUS;
-if (corpus === undefined)
-  console.warn("skipped: the rollback of real add-ons reads them from KEELSON_CORPUS, which is not set");
 const SECRETS = "/api/v1/namespaces/keelson-system/secrets";
-
-interface Ran {
-  readonly code: number;
-  readonly out: string;
-  readonly err: string;
-}
-
-interface Summary {
-  readonly revision: number;
-  readonly cause: string;
-  readonly objects: number;
-  readonly added: number;
-  readonly changed: number;
-  readonly removed: number;
-  readonly result: string;
-  readonly digest: string;
-  readonly rollbackTo?: number;
-}
-
-interface Line {
-  readonly seq: number;
-  readonly action: string;
-  readonly result: string;
-  readonly cause: string;
-  readonly revision?: number;
-  readonly object?: { readonly kind: string; readonly name: string };
-  readonly fields?: readonly { readonly path: string; readonly before?: unknown; readonly after?: unknown }[];
-  readonly lost?: number;
-}
 
 /**
  * Tests revisions, pins, pauses and the journal with the built program on a real API server. kubectl makes all other
@@ -64,81 +30,11 @@ describeWithControlPlane(
     let admin: Admin;
     /** The output of all commands, which must contain no Secret value. */
     const printed: string[] = [];
+    const suite = { plane, printed };
     beforeAll(async () => {
       admin = await adminOf(plane());
     });
     afterAll(() => admin?.close());
-
-    /** A daemon with its own set and state directory, and helpers that run CLI commands on that set. */
-    class Fixture {
-      readonly set: string;
-      readonly stateDir: string;
-      readonly daemon: KeelsonProcess;
-
-      constructor(context: TestContext, name: string, options: Partial<ProcessOptions> = {}) {
-        this.set = options.set ?? fresh(name);
-        const root = mkdtempSync(join(tmpdir(), "keelson-history-"));
-        context.onTestFinished(() => rmSync(root, { recursive: true, force: true }));
-        this.stateDir = options.env?.KEELSON_STATE_DIR ?? join(root, "state");
-        this.daemon = startKeelson(context, {
-          kubeconfig: plane().kubeconfigFor("keelson"),
-          ...options,
-          set: this.set,
-          env: { KEELSON_STATE_DIR: this.stateDir, ...options.env },
-        });
-      }
-
-      run(...args: readonly string[]): Promise<Ran> {
-        const env = {
-          PATH: process.env.PATH,
-          HOME: this.stateDir,
-          USER: "alice",
-          KUBECONFIG: plane().kubeconfigFor("admin"),
-          KEELSON_SET: this.set,
-          KEELSON_STATE_DIR: this.stateDir,
-          ADDON_MANAGER_LEADER_ELECTION: "false",
-          ADMISSION_CONTROLS_PATH: join(this.stateDir, "none"),
-          KUBECTL_PRUNE_WHITELIST_OVERRIDE: "core/v1/ConfigMap core/v1/Secret",
-          ADDON_PATH: this.daemon.directory,
-          KEELSON_SETTLE: "50ms",
-          KEELSON_PRUNE_SETTLE: "100ms",
-        };
-        return new Promise((resolve) => {
-          execFile(join(repositoryRoot, "bin/keelson"), args, { env, maxBuffer: 64 << 20 }, (error, out, err) => {
-            printed.push(out, err);
-            resolve({ code: error === null ? 0 : Number(error.code), out, err });
-          });
-        });
-      }
-
-      /** The JSON output of a command that must succeed. */
-      async json<T>(...args: readonly string[]): Promise<T> {
-        const ran = await this.run(...args, "-o", "json");
-        expect(ran, args.join(" ")).toMatchObject({ code: 0 });
-        return JSON.parse(ran.out) as T;
-      }
-
-      async history(): Promise<readonly Summary[]> {
-        return (await this.json<{ revisions: readonly Summary[] }>("history")).revisions;
-      }
-
-      /** Waits until there are `count` revisions. */
-      async revisions(count: number): Promise<readonly Summary[]> {
-        return eventually(
-          `${count} revisions of ${this.set}`,
-          async () => {
-            const all = await this.history();
-            if (all.length === count) return all;
-            throw new TypeError(`${JSON.stringify(all)}\n${this.daemon.log().slice(-2_000)}`);
-          },
-          PATIENT,
-        );
-      }
-
-      async lines(...args: readonly string[]): Promise<readonly Line[]> {
-        return (await this.json<{ lines: readonly Line[] }>("audit", ...args)).lines;
-      }
-    }
 
     const contentOf = async (name: string): Promise<string | undefined> =>
       (await admin.get(configMapPath(name)))?.data?.a;
@@ -146,7 +42,7 @@ describeWithControlPlane(
       eventually(`${name} is ${value}`, async () => (await contentOf(name)) === value, PATIENT);
 
     it.concurrent("has one revision for each applied set, and none for a restart or an empty directory", async (context) => {
-      const fixture = new Fixture(context, "made");
+      const fixture = new Fixture(suite, context, "made");
       const { daemon, set } = fixture;
       await daemon.untilLogged(/Leading/);
       expect(await fixture.history()).toEqual([]);
@@ -181,7 +77,7 @@ describeWithControlPlane(
     });
 
     it.concurrent("is stored in labelled Secrets, with one copy of unchanged objects", async (context) => {
-      const fixture = new Fixture(context, "stored", { env: { KEELSON_REVISIONS: "2" } });
+      const fixture = new Fixture(suite, context, "stored", { env: { KEELSON_REVISIONS: "2" } });
       const { daemon, set } = fixture;
       for (const value of ["1", "2", "3"]) {
         daemon.write("a.yaml", file(configMap(`${set}-a`, value), configMap(`${set}-b`)));
@@ -211,7 +107,7 @@ describeWithControlPlane(
 
     it.concurrent("shows revisions and their differences without Secret values", async (context) => {
       const [old, young] = ["old-secret-value", "young-secret-value"];
-      const fixture = new Fixture(context, "shown");
+      const fixture = new Fixture(suite, context, "shown");
       const { daemon, set } = fixture;
       daemon.write("a.yaml", file(configMap(`${set}-a`), secret(`${set}-s`, old)));
       await fixture.revisions(1);
@@ -251,7 +147,7 @@ describeWithControlPlane(
     });
 
     it.concurrent("rolls back at once, and stays pinned across a SIGKILL until a resume", async (context) => {
-      const fixture = new Fixture(context, "hold");
+      const fixture = new Fixture(suite, context, "hold");
       const { daemon, set } = fixture;
       daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-b`)));
       await fixture.revisions(1);
@@ -290,7 +186,7 @@ describeWithControlPlane(
     });
 
     it.concurrent("rejects a rollback to a revision whose kind is no longer served, and names the kind", async (context) => {
-      const fixture = new Fixture(context, "refused");
+      const fixture = new Fixture(suite, context, "refused");
       const { daemon, set } = fixture;
       const singular = `gadget${set.replaceAll(/[^a-z]/g, "")}`;
       await admin.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd(singular));
@@ -317,7 +213,7 @@ describeWithControlPlane(
     });
 
     it.concurrent("writes nothing to paused objects and reports their drift, until the pause expires or is ended", async (context) => {
-      const fixture = new Fixture(context, "pause");
+      const fixture = new Fixture(suite, context, "pause");
       const { daemon, set } = fixture;
       daemon.write("a.yaml", file(configMap(`${set}-a`)));
       daemon.write("f.yaml", file(configMap(`${set}-f`)));
@@ -362,87 +258,15 @@ describeWithControlPlane(
       expect(daemon.countInLog(/is no longer paused/)).toBe(2);
     });
 
-    it.concurrent("journals each write with its cause and fields, and detects a changed or missing line", async (context) => {
-      const fixture = new Fixture(context, "audit");
-      const { daemon, set } = fixture;
-      await admin.create("/api/v1/namespaces/default/configmaps", {
-        ...configMap(`${set}-old`, "0"),
-        metadata: { name: `${set}-old` },
-      });
-      daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-old`)));
-      await fixture.revisions(1);
-      daemon.write("a.yaml", file(configMap(`${set}-a`, "2"), configMap(`${set}-old`)));
-      await comesTo(`${set}-a`, "2");
-      await plane().kubectl("patch", "configmap", `${set}-a`, "--type=merge", "-p", '{"data":{"a":"9"}}');
-      await comesTo(`${set}-a`, "2");
-      await admin.delete(configMapPath(`${set}-a`));
-      await comesTo(`${set}-a`, "2");
-      daemon.write("a.yaml", file(configMap(`${set}-old`)));
-      await comesTo(`${set}-a`, undefined);
-      daemon.write("bad.yaml", file({ ...configMap(`${set}-bad`), data: { "not a key!": "1" } }));
-      const about = (name: string): Promise<readonly Line[]> => fixture.lines("--object", `configmap/${set}-${name}`);
-      await eventually("the rejection is in the journal", async () => (await about("bad")).length > 0, PATIENT);
-
-      expect((await about("a")).map(({ action, result, cause }) => `${action} ${result}: ${cause}`)).toEqual([
-        "create created: not in the cluster",
-        "apply configured: file a.yaml:1 changed",
-        expect.stringMatching(/^apply configured: drift: data\.a 2→9 by kubectl-patch at \d{4}-.*Z$/),
-        "create created: deleted",
-        "delete deleted: removed from the directory",
-      ]);
-      expect((await about("a")).slice(1, 3).map(({ fields }) => fields)).toMatchObject([
-        [{ path: "data.a", before: "1", after: "2" }],
-        [{ path: "data.a", before: "9", after: "2", by: { manager: "kubectl-patch", operation: "Update" } }],
-      ]);
-      expect((await about("old"))[0]?.cause).toMatch(/^takeover: /);
-      expect((await about("bad"))[0]).toMatchObject({ action: "create", result: "failed", error: { code: "Invalid" } });
-      expect(await fixture.lines("--since", "1h", "--limit", "2")).toHaveLength(2);
-
-      expect(await fixture.run("audit", "verify")).toMatchObject({ code: 0, out: expect.stringContaining("Intact") });
-      await daemon.end();
-      const path = join(fixture.stateDir, `audit-${set}.jsonl`);
-      const whole = readFileSync(path, "utf8");
-      writeFileSync(path, whole.replace('"before":"9"', '"before":"8"'));
-      expect(await fixture.run("audit", "verify")).toMatchObject({
-        code: 1,
-        out: expect.stringContaining("was changed"),
-      });
-      writeFileSync(path, whole.split("\n").toSpliced(2, 1).join("\n"));
-      expect(await fixture.run("audit", "verify")).toMatchObject({ code: 1, out: expect.stringContaining("missing") });
-    });
-
-    it.concurrent("keeps reconciling if its journal is not writable, reports that, and writes the entries later", async (context) => {
-      const root = mkdtempSync(join(tmpdir(), "keelson-history-"));
-      context.onTestFinished(() => rmSync(root, { recursive: true, force: true }));
-      const blocked = join(root, "state");
-      // Simulates a full or read-only disk: no file can be created below this path.
-      writeFileSync(blocked, "");
-      const fixture = new Fixture(context, "blocked", { env: { KEELSON_STATE_DIR: blocked } });
-      const { daemon, set } = fixture;
-      daemon.write("a.yaml", file(configMap(`${set}-a`), configMap(`${set}-b`)));
-      await daemon.converged(admin, 2);
-      await daemon.untilLogged(/^WRN: == the audit journal cannot be written: .*; its entries are kept in memory/);
-      await fixture.revisions(1);
-
-      rmSync(blocked);
-      mkdirSync(blocked);
-      await daemon.untilLogged(/The audit journal can be written again/);
-
-      const lines = await fixture.lines();
-      expect(lines.map(({ action, object }) => `${action} ${object?.name}`).sort()).toEqual([
-        `create ${set}-a`,
-        `create ${set}-b`,
-      ]);
-      expect((await fixture.run("audit", "verify")).code).toBe(0);
-    });
+    journalCases(suite, () => admin, comesTo);
 
     it.concurrent("numbers revisions consecutively if two leaders alternate", async (context) => {
       const set = fresh("turns");
       const env = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
-      const one = new Fixture(context, "turns", { set, env });
+      const one = new Fixture(suite, context, "turns", { set, env });
       const { directory } = one.daemon;
       await one.daemon.untilLogged(/Leading/);
-      const other = new Fixture(context, "turns", { set, env: { ...env, HOSTNAME: "cp-2" }, directory });
+      const other = new Fixture(suite, context, "turns", { set, env: { ...env, HOSTNAME: "cp-2" }, directory });
       one.daemon.write("a.yaml", file(configMap(`${set}-a`)));
       await one.revisions(1);
       let leader = one.daemon;
@@ -468,77 +292,7 @@ describeWithControlPlane(
       ]);
     });
 
-    it.runIf(corpus !== undefined)(
-      "rolls real add-ons back and forward again, and restores the same objects",
-      async (context) => {
-        const fixture = new Fixture(context, "corpus");
-        await fixture.daemon.end();
-        const { directory } = fixture.daemon;
-        cpSync(join(corpus ?? "", "gce-addons"), directory, { recursive: true });
-        const apply = async (): Promise<void> => {
-          const { code, err } = await fixture.run("apply", "--prune-all-kinds");
-          expect([0, 1], err).toContain(code);
-        };
-        await apply();
-        const manifests = readdirSync(directory, { recursive: true, encoding: "utf8" }).filter((name) =>
-          name.endsWith(".yaml"),
-        );
-        const [gone = "", ...rest] = manifests.filter((name) => /metrics-server|fluentd|dashboard/.test(name));
-        rmSync(join(directory, gone));
-        for (const name of rest.slice(0, 3)) {
-          const text = readFileSync(join(directory, name), "utf8");
-          writeFileSync(
-            join(directory, name),
-            text.replaceAll(
-              "addonmanager.kubernetes.io/mode: Reconcile",
-              "addonmanager.kubernetes.io/mode: Reconcile\n    changed: once",
-            ),
-          );
-        }
-        await apply();
-        const before = await stateOf(fixture, 2);
-
-        await fixture.json("rollback", "1");
-        await apply();
-        const back = await stateOf(fixture, 3);
-        await fixture.json("resume");
-        await apply();
-
-        const [first, second, third, fourth] = await fixture.history();
-        expect(second?.digest).not.toBe(first?.digest);
-        expect([third?.digest, fourth?.digest]).toEqual([first?.digest, second?.digest]);
-        expect(Object.keys(back).filter((key) => !Object.hasOwn(before, key))).not.toEqual([]);
-        expect(await stateOf(fixture, 4)).toEqual(before);
-      },
-      240_000,
-    );
-
-    /** The live objects of a revision by key, without the fields that every write changes. */
-    async function stateOf(fixture: Fixture, revision: number): Promise<Readonly<Record<string, unknown>>> {
-      const shown = await fixture.json<{ contents: readonly { object: Ref }[]; unserved?: readonly string[] }>(
-        "show",
-        String(revision),
-      );
-      const { unserved = [] } = shown;
-      const contents = shown.contents.filter(
-        ({ object }) => !unserved.some((kind) => kind.endsWith(` ${object.kind}`)),
-      );
-      const kinds = new Set(
-        contents.map(({ object }) => (object.group === "" ? object.kind : `${object.kind}.${object.group}`)),
-      );
-      const keys = new Set(contents.map(({ object }) => keyOf(object)));
-      const { stdout } = await plane().kubectl(
-        "get",
-        [...kinds].join(","),
-        "-A",
-        "-o",
-        "json",
-        "--show-managed-fields",
-      );
-      const items: readonly Item[] = JSON.parse(stdout).items;
-      const ours = items.map((item) => [keyOf(refOfItem(item)), bare(item)] as const).filter(([key]) => keys.has(key));
-      return Object.fromEntries(ours.toSorted(([a], [b]) => (a < b ? -1 : 1)));
-    }
+    corpusCases(suite);
 
     async function newest(fixture: Fixture): Promise<Summary | undefined> {
       return (await fixture.history()).at(-1);
@@ -556,31 +310,6 @@ describeWithControlPlane(
   },
   { auditLog: true, controllerManager: false },
 );
-
-interface Ref {
-  readonly group: string;
-  readonly kind: string;
-  readonly namespace: string;
-  readonly name: string;
-}
-
-interface Item {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: Readonly<Record<string, unknown>> & { readonly name: string; readonly namespace?: string };
-}
-
-const keyOf = ({ group, kind, namespace, name }: Ref): string => `${kind}.${group}/${namespace}/${name}`;
-
-function refOfItem({ apiVersion, kind, metadata: { namespace = "", name } }: Item): Ref {
-  return { group: apiVersion.includes("/") ? (apiVersion.split("/")[0] ?? "") : "", kind, namespace, name };
-}
-
-function bare(item: Item): unknown {
-  const { resourceVersion: _, generation: __, managedFields, ...metadata } = item.metadata;
-  const managers = ((managedFields ?? []) as readonly object[]).map((entry) => ({ ...entry, time: "" }));
-  return { ...item, metadata: { ...metadata, managers }, status: "" };
-}
 
 function waitingOf(status: object): { readonly added: number } | undefined {
   return (status as { readonly hold?: { readonly waiting?: { readonly added: number } } }).hold?.waiting;
