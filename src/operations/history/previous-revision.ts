@@ -52,7 +52,9 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn }));
   // Start over if a revision was stored in the meantime: the leader may have just stored the newer version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
-  while (!hasNewer && (await isSameVersion(ports, versions.at(-2), versions.at(-1)))) versions.pop();
+  // Compare with the preceding revision, not with the first one of its version: an earlier release stored no inputs.
+  const preceding = (): AddonInRevision | undefined => stored.find((_, at) => stored[at + 1] === versions.at(-1));
+  while (!hasNewer && versions.length > 1 && (await isSameVersion(ports, preceding(), versions.at(-1)))) versions.pop();
   const latest = versions.at(-1)?.summary.revision ?? 0;
   const target = rollbackTarget(stored, {
     latest,
@@ -75,7 +77,9 @@ function afterPrunes(stored: readonly AddonInRevision[], revision: number): numb
   const since = stored.filter(({ summary }) => summary.revision >= revision);
   const end = since.findIndex(({ change }, at) => at > 0 && change !== undefined);
   const own = end < 0 ? since : since.slice(0, end);
-  return own.find(({ members }) => members.size === own.at(-1)?.members.size)?.summary.revision ?? revision;
+  const pruned = own.filter(({ members }) => members.size === own.at(-1)?.members.size);
+  // Prefer a revision that names the chart's render. Revisions from earlier Keelson releases do not.
+  return (pruned.find(({ name, summary }) => summary.renders?.[name]) ?? pruned[0])?.summary.revision ?? revision;
 }
 
 /**
