@@ -1,4 +1,4 @@
-// Computes the health of whole add-ons from the engine's rows. Makes no API requests.
+// Computes the health of whole add-ons from the engine's state of each object (its row). Makes no API requests.
 
 import type { Clock } from "../../../async/index.ts";
 import type { DesiredObject, DesiredSet, ObjectRow } from "../../../engine/index.ts";
@@ -13,7 +13,7 @@ import type { Decided } from "../versions/desired.ts";
 import { failureText } from "./failure-text.ts";
 import { workloadResource } from "./workload-pods.ts";
 
-/** The row of a desired object. */
+/** The engine's state of an object that is in the desired set. */
 export type DesiredRow = ObjectRow & { readonly desired: DesiredObject };
 
 /** Why an add-on is not in sync and ready. */
@@ -40,7 +40,7 @@ export function rowsByAddon(engine: Pick<Engine, "objects">): ReadonlyMap<string
 /**
  * The most serious reason for which one of the objects is not applied or not ready. Drift does not count.
  *
- * @param countsAsReady whether an applied object is ready although its status says otherwise
+ * @param countsAsReady returns true for an applied object that is to be treated as ready despite its status
  */
 export function unreadyIn(
   rows: readonly DesiredRow[],
@@ -58,8 +58,8 @@ export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
 }
 
 /**
- * The add-ons that have live objects whose manifests are hidden by an invalid or empty file. Such an add-on cannot be
- * judged healthy from its remaining objects.
+ * The add-ons with a live object that is missing from the source only because a file is invalid or empty. The remaining
+ * objects are not enough to show that such an add-on is healthy.
  */
 export function partlyHiddenAddons(
   engine: Pick<Engine, "plan">,
@@ -78,8 +78,8 @@ export function partlyHiddenAddons(
       hidden ??= new Set(
         engine.plan().kept.flatMap((each) => (each.isHidden && each.live.hasApplyEntry ? [each.addon] : [])),
       );
-      // Assume that a hidden object with an unknown add-on belongs to this add-on. The add-on of a plain object is unknown
-      // if its file became invalid while no daemon was running.
+      // If the add-on of a hidden object is unknown, assume that it is this add-on. It is unknown for an object outside a
+      // package whose file became invalid while no daemon was running.
       return hidden.has(addon) || hidden.has(undefined);
     },
   };

@@ -49,7 +49,7 @@ interface Upgrade {
   readonly rows: readonly DesiredRow[];
 }
 
-/** While an upgrade is unhealthy, nodes are polled every `CHECK_SHARE` times its time limit, at least once per `CHECK_MS`. */
+/** During an unhealthy upgrade, nodes are polled at this fraction of the time limit, and at least every `CHECK_MS`. */
 const CHECK_SHARE = 0.2;
 const CHECK_MS = 15_000;
 const MAX_CAUSE = 600;
@@ -93,7 +93,7 @@ export class AutomaticRollback {
     return defaultMs > 0 || (pipeline.current?.rules.rollbackAfter.size ?? 0) > 0 || healthy.size > 0;
   }
 
-  /** Whether a version is healthy, but not yet for long enough to be recorded. */
+  /** Whether an add-on is ready, but has not been ready for long enough to be stored as healthy. */
   get isStabilizing(): boolean {
     return this.isUnstored || [...this.#timers.values()].some(({ isHealthy }) => isHealthy);
   }
@@ -180,7 +180,7 @@ export class AutomaticRollback {
     for (const upgrade of upgrades) await this.#rollBackIfDue(upgrade, term);
   }
 
-  /** Reads the Pods that may explain an unready workload. After a crash loop, a version no longer counts as healthy. */
+  /** Reads the Pods of unready workloads. If they are in a crash loop, the version no longer counts as healthy. */
   async #readPods(term: Term): Promise<void> {
     const { engine, pods, healthy, clock } = this.#ports;
     const rows = rowsByAddon(engine);
@@ -270,7 +270,7 @@ export class AutomaticRollback {
         previous: this.#previousOf(addon, rows, timer),
         ...this.facts.keyOf(addon),
       });
-    // A version that has become unhealthy without an upgrade is no longer a rollback target.
+    // If the healthy version itself has stayed unhealthy past the limit, forget it: it is no longer a rollback target.
     else if (healthy?.version === version && timer.isExpired(limit, now)) all.delete(addon);
     else if (healthy !== undefined || unready === undefined) this.#timers.set(addon, timer);
     return healthy !== undefined && this.facts.isUpgraded(addon) ? { addon, timer, healthy, unready, rows } : undefined;
@@ -294,7 +294,7 @@ export class AutomaticRollback {
     return dated;
   }
 
-  /** The rollback target for an upgrade that has just become healthy, in case its changed Pods crash later. */
+  /** The version to roll back to if an upgrade has just become healthy, but its changed Pods crash later. */
   #previousOf(addon: string, rows: readonly DesiredRow[], timer: HealthTimer): HealthyVersion["previous"] {
     const { healthy, clock } = this.#ports;
     const [before, remainingMs] = [healthy.get(addon), timer.appliedAt + this.facts.limitOf(addon) - clock.monotonic()];

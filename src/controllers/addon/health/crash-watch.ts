@@ -18,13 +18,13 @@ export interface CrashWatchPorts extends Pick<SetView, "pipeline" | "clock"> {
 }
 
 /**
- * The polling interval for unready Pods: `share` times the rollback time, at most `maxMs`. Polling is needed because a
- * Pod's state can change while its workload's status does not.
+ * Unready Pods are polled at the fraction `share` of the rollback time limit, and at least every `maxMs`. Polling is needed
+ * because a Pod's state can change while its workload's status does not.
  */
 const READ = { share: 0.1, maxMs: 5_000 } as const;
 const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
 
-/** Detects crash loops in upgrades that have become healthy, but whose rollback time has not passed yet. */
+/** Detects crash loops in upgrades that have become healthy, but are still within their `rollback-after` time limit. */
 export class CrashWatch {
   readonly #ports: CrashWatchPorts;
   /** By add-on: when the API server or a dependency was last unavailable, and whether that outage is over. */
@@ -52,14 +52,14 @@ export class CrashWatch {
     return template !== undefined && templates?.includes(template) === false;
   }
 
-  /** Records an outage for all watched add-ons: the API server is unreachable, or watching has only just started. */
+  /** Records an outage for all watched add-ons. Called if the API server is unreachable, or watching has just begun. */
   noteOutage(): void {
     for (const [addon] of this.#watched) this.#outages.set(addon, { at: this.#ports.clock.now(), isOver: false });
   }
 
   /**
-   * Describes the crash for each add-on whose changed Pods crash without an outage to explain it. Makes no request while
-   * all workloads are ready.
+   * Finds the add-ons whose upgraded Pods are in a crash loop that no outage explains, and returns a message for each.
+   * Makes no request while all workloads are ready.
    */
   async crashes(rows: ReadonlyMap<string, readonly DesiredRow[]>): Promise<ReadonlyMap<string, string>> {
     const { pods } = this.#ports;

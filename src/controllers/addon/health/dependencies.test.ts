@@ -18,7 +18,7 @@ interface Row {
   readonly lostNodes?: readonly string[];
   readonly after?: string;
   readonly error?: string;
-  /** Undefined if the dependent may be rendered. */
+  /** The expected reason for waiting; undefined if the dependent add-on may be rendered. */
   readonly reason?: string;
   readonly isTemporary?: true;
 }

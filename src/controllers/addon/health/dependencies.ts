@@ -28,12 +28,12 @@ export interface DependencyReport {
   readonly file?: string;
   readonly line?: number;
   readonly addon: string;
-  /** Absent if a whole package waits. */
+  /** The object that waits. Absent if the whole package waits. */
   readonly object?: ObjectRef;
   readonly after: readonly string[];
   /** Why the add-ons in `after` do not count as in sync and ready. */
   readonly reason: string;
-  /** RFC 3339. */
+  /** The time at which the wait began; RFC 3339. */
   readonly since: string;
 }
 
@@ -80,12 +80,12 @@ export class Dependencies {
     return this.isUsed && (this.#gate.isIncomplete || this.#waits.length > 0 || !isSettled(this.#ports));
   }
 
-  /** Whether some wait can end without a user's action. */
+  /** Whether at least one wait for a dependency can end without a user's action. */
   get isWorthWaiting(): boolean {
     return this.#waits.some(({ why }) => why.isTemporary);
   }
 
-  /** The waits as of the last {@link update}. */
+  /** The packages and objects that were waiting at the last {@link update}. */
   get reports(): readonly DependencyReport[] {
     return this.#waits.map(({ id, dependency: { addon, after, origin }, object, why }) => ({
       addon,
@@ -172,7 +172,8 @@ export class Dependencies {
     const delayed = new Map(
       [...(this.#ports.engine.desired.delayed?.values() ?? [])].map((object) => [object.digest, object]),
     );
-    // Forget the go-ahead for inputs that no longer exist, so that a package that is removed and added again waits again.
+    // Revoke the permission to render an input that is no longer in the source. If a package is removed and later added
+    // back, it must wait for its dependencies again.
     for (const [name, input] of this.#released)
       if (!packages.some((each) => each.input === input)) this.#released.delete(name);
     return rules.dependencies.flatMap((dependency): readonly Waiter[] => {

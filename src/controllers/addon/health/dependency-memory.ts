@@ -7,8 +7,8 @@ import { matchingAddons } from "../state/addon.ts";
 import type { OrderedAddon } from "../state/saved-state.ts";
 
 /**
- * Remembers dependencies after their files are removed, so that add-ons are pruned in reverse order. The inventory knows
- * the add-on of each removed object.
+ * Remembers the dependencies of add-ons whose files were removed, so that an add-on is pruned before the add-ons that it
+ * depends on. The inventory provides the add-on of each removed object.
  */
 export class DependencyMemory implements RemovalOrder {
   readonly #inventory: Pick<Inventory, "addonOf" | "setAddon">;
@@ -85,7 +85,7 @@ export class DependencyMemory implements RemovalOrder {
     return !this.#present.has(addon) && leadsTo(dependent, addon) && !leadsTo(addon, dependent);
   }
 
-  /** The dependencies that a directory declares. Short names also resolve to add-ons that were just removed. */
+  /** The dependencies that a directory declares. A short name, such as `dns`, can also match a just removed add-on. */
   #declaredBy(directory: AddonSnapshot): ReadonlyMap<string, readonly string[]> {
     const known = new Set([...this.#present, ...this.#addons.keys()]);
     const edges = new Map<string, readonly string[]>();

@@ -70,7 +70,7 @@ export class FailureKeeper {
       if (pin === undefined || !isNew) return;
       const workloads = rows.filter(({ desired }) => workloadResource(desired.ref) !== undefined);
       const unready = workloads.filter(({ live }) => live !== undefined && live.readiness !== "Current");
-      // A Pod in a crash loop is ready from time to time, so an automatic rollback checks all workloads if none is unready.
+      // If all workloads look ready during an automatic rollback, check them all: a crash-looping Pod is ready at times.
       const suspects = unready.length === 0 && pin.rejected !== undefined ? workloads : unready;
       const found = await Promise.all(suspects.slice(0, LIMIT.workloads).map((row) => failingPodOf(row, soon)));
       const failing = found.flatMap((each) => each.slice(0, 1));
@@ -80,8 +80,8 @@ export class FailureKeeper {
   }
 
   /**
-   * Records a hook's container exits as they occur. With `restartPolicy: OnFailure`, the Job controller deletes the Pod as
-   * soon as the Job has failed.
+   * Records a hook's container exits as they occur. Reading them afterwards would be too late: with `restartPolicy:
+   * OnFailure`, the Job controller deletes the Pod as soon as the Job has failed.
    */
   watchHook({ object, ...attempt }: HookAttempt, term: Term): ExitWatch {
     const { namespace, name, uid } = object.metadata;

@@ -9,7 +9,7 @@ const GRANTING: Readonly<Record<string, string>> = {
   ClusterRoleBinding: "the verb bind on the role",
 };
 
-/** The error text for a failed object, without its name. Adds a remedy if the API server's message has none. */
+/** The error text for a failed object, without the object's name. Adds a remedy if the API server's message has none. */
 export function failureText(ref: ObjectRef, error: KeelsonError): string {
   const remedy = remedyFor(ref, error);
   const what = withoutLongValues(withoutSubject(ref, error.message));
@@ -24,8 +24,8 @@ function remedyFor(ref: ObjectRef, { code }: KeelsonError): string | undefined {
       ? `undo the change, or let Keelson delete and recreate the object: ${RECREATE_ANNOTATION}: allowed`
       : `undo the change: Keelson never recreates a ${ref.kind}`;
   }
-  // Name the RBAC verb (escalate or bind) that a client needs to grant permissions that it lacks. The API server's error
-  // does not mention it.
+  // A client needs the RBAC verb `escalate` or `bind` to grant permissions that it does not have itself. Name that verb,
+  // because the API server's error does not.
   const verb = ref.group === "rbac.authorization.k8s.io" ? GRANTING[ref.kind] : undefined;
   if (code !== "Forbidden" || verb === undefined) return undefined;
   return `writing a ${ref.kind} also requires ${verb}, or every permission that it grants`;

@@ -2,13 +2,13 @@ import type { Digest } from "../../../object/index.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 
 /**
- * An add-on must stay ready for `STABLE_SHARE` times its time limit, at most `STABLE_MS`, to count as healthy. A brief
- * ready state proves little: a container without a readiness probe is ready until it crashes.
+ * To count as healthy, an add-on must stay ready for this fraction of its rollback time limit, or for `STABLE_MS` if that
+ * is shorter. Being ready briefly proves little: a container without a readiness probe is ready until it crashes.
  */
 const STABLE_SHARE = 0.2;
 const STABLE_MS = 10_000;
 
-/** For how long a version must be ready to be healthy, given its rollback time. */
+/** How long a version must stay ready to count as healthy, for this rollback time limit. */
 export function stableMsOf(limitMs: number): number {
   return Math.min(STABLE_MS, limitMs * STABLE_SHARE);
 }
@@ -49,7 +49,7 @@ export class HealthTimer {
     }
   }
 
-  /** Restarts the timer, because an external cause has kept the add-on from becoming healthy. */
+  /** Restarts the timer. Call it if an external cause, such as an outage, has kept the add-on from becoming healthy. */
   restart(now: number): void {
     this.#progressAt = now;
   }

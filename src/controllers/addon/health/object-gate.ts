@@ -45,12 +45,12 @@ export class ObjectGate {
     return this.#isIncomplete;
   }
 
-  /** Stops trusting the previous desired set, because another leader may have applied other versions. */
+  /** Stops assuming that the previous desired set is what is applied: another leader may have applied other versions. */
   reset(): void {
     this.#isPreviousApplied = false;
   }
 
-  /** Allows the versions with these digests in every set that is declared until `declare` resolves. */
+  /** Calls `declare`. Until it resolves, the object versions with these digests pass the gate. */
   async release(digests: readonly Digest[], declare: () => Promise<void>): Promise<void> {
     this.#released = new Set(digests);
     try {
@@ -105,7 +105,7 @@ export class ObjectGate {
     return new Map(await Promise.all(gated.map(async (object) => [object, await appliedVersion(object)] as const)));
   }
 
-  /** Reads the live object, whose annotation identifies the version that was applied last. */
+  /** Finds the manifest that was last applied to an object, using the digest in the live object's annotation. */
   async #read(
     object: DesiredObject,
     { before, findStored }: { readonly before: Declared | undefined; readonly findStored: FindStored },

@@ -9,7 +9,7 @@ export interface OutageCheckPorts {
   readonly log: Logger;
   /** Called when a check finds an outage. */
   readonly onOutage: () => void;
-  /** Called if the previous check found an outage. `until` is the monotonic time until which that outage may have lasted. */
+  /** Called by a check that follows an outage. `until` is the latest monotonic time at which the outage may have ended. */
   readonly onLasted: (until: number) => void;
 }
 

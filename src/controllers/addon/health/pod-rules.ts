@@ -3,15 +3,16 @@ import type { PodFacts, WorkloadFacts } from "../../../readiness/index.ts";
 
 /** A workload, and the nodes of its unready Pods. */
 export interface WorkloadPods extends WorkloadFacts {
-  /** The nodes whose `Ready` is `Unknown`, and since when, in milliseconds since the epoch. */
+  /** The lost nodes, whose `Ready` condition is `Unknown`, each with the time it was lost (milliseconds since the epoch). */
   readonly lost: ReadonlyMap<string, number>;
   readonly cordoned: ReadonlySet<string>;
 }
 
-/** A reason why a rollout cannot finish that is not the new version's fault. */
+/** A cause that blocks a rollout although nothing is wrong with the new version. */
 export type RolloutBlocker =
   /**
-   * The rollout waits for an unready Pod of another revision. `isPassing` is true if all such Pods are terminating on time.
+   * The rollout waits for an unready Pod of another revision. `isPassing` is true if the wait will be short: all such Pods
+   * are terminating, and none is overdue.
    */
   | { readonly kind: "other-revision"; readonly pod: PodFacts; readonly isPassing: boolean }
   /** Pods on lost nodes count as unavailable, so the controller replaces no further Pod. */
@@ -24,7 +25,7 @@ export interface RevisionHealth {
   readonly failed: readonly string[];
 }
 
-/** The time that a kubelet gets to remove a Pod after its grace period. */
+/** A terminating Pod counts as overdue if it still exists this long after its grace period has ended. */
 const OVERDUE_MS = 30_000;
 /** A Pod that was created within this time of its StatefulSet counts as one of the initial Pods. */
 const FIRST_POD_MS = 30_000;
@@ -59,7 +60,7 @@ export function rolloutBlockerOf(workload: WorkloadPods, lostBy: number, now: nu
 }
 
 /**
- * A Pod with the workload's current template whose crash loop no outage explains.
+ * Finds a Pod of the workload's current template that is in a crash loop, unless an outage explains the crashes.
  *
  * @param outageAt when the API server or a dependency was last unavailable. Only a container that started later counts.
  */
@@ -94,12 +95,12 @@ export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
   return undefined;
 }
 
-/** Whether the revision of a StatefulSet's Pod was rejected or never healthy. */
+/** Whether a Pod belongs to a StatefulSet revision that was rolled back or was never healthy. */
 export function hasFailedRevision(workload: WorkloadFacts, pod: PodFacts, known: RevisionHealth | undefined): boolean {
   if (known?.healthy.includes(pod.revision)) return false;
   if (known?.failed.includes(pod.revision)) return true;
-  // Infer the answer from `currentRevision`: a revision becomes current only when all its Pods are ready. The exception is
-  // the first revision, which is current from the start, so also check for an initial Pod that was never ready.
+  // We have no record of this revision, so use `currentRevision`: a revision becomes current only when all its Pods are
+  // ready. The first revision is current from the start, so it counts as failed if this initial Pod was never ready.
   const isFirst = pod.wasNeverReady && pod.createdAt - workload.createdAt <= FIRST_POD_MS;
   return pod.revision !== workload.currentRevision || isFirst;
 }

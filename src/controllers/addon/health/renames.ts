@@ -22,7 +22,7 @@ const MAX_FORMER_NAMES = 5;
 export class Renames {
   readonly #ports: RenamesPorts;
   readonly #versionOf: (addon: string) => Digest | undefined;
-  /** The desired set for which the revisions were read. */
+  /** The desired set that `followUpgraded` has already checked, so that it does not read the revisions again. */
   #read: DesiredSet | undefined;
 
   constructor(ports: RenamesPorts, versionOf: (addon: string) => Digest | undefined) {
@@ -30,7 +30,10 @@ export class Renames {
     this.#versionOf = versionOf;
   }
 
-  /** Handles a rename without other changes: copies the healthy version to the new name, once a revision has that name. */
+  /**
+   * Handles an add-on that was renamed but not changed: copies its healthy version to the new name, as soon as a stored
+   * revision contains that name.
+   */
   followUnchanged(rows: ReadonlyMap<string, unknown>): void {
     const { engine, healthy, revisionOf } = this.#ports;
     const [revision, ended] = [revisionOf(engine.desired), [...healthy].filter(([addon]) => !rows.has(addon))];
@@ -67,8 +70,8 @@ function renamed(name: string, version: HealthyVersion): HealthyVersion {
 }
 
 /**
- * Whether `addon` replaces `former`: it is not in the revision `members`, and now has more than half of the objects that
- * `former` had in that revision.
+ * Whether `addon` is the new name of `former`. True if the revision (`members`) has no add-on named `addon`, and `addon`
+ * now has more than half of the objects that `former` had in that revision.
  */
 function succeeds(addon: string, rows: readonly DesiredRow[], members: Members, former: string): boolean {
   const owners = [...members.values()].map(addonOfEntry);

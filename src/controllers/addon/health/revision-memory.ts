@@ -15,7 +15,7 @@ const NEW_MS = 30_000;
 export class RevisionMemory {
   readonly #isWatching: boolean;
   #known: Map<string, StatefulSetState> = new Map();
-  /** By StatefulSet: since when (monotonic) it has been ready in a revision that is not yet known to be healthy. */
+  /** For each StatefulSet whose revision is ready but not yet counted as healthy: when it became ready (monotonic). */
   readonly #ready: Map<string, { readonly revision: string; readonly since: number }> = new Map();
 
   /** @param isWatching whether this process runs for long enough to see a new revision become healthy */
@@ -24,7 +24,7 @@ export class RevisionMemory {
     this.restore(state);
   }
 
-  /** Whether a revision is ready, but not yet for long enough. */
+  /** Whether a StatefulSet's revision is ready, but has not been ready for long enough to count as healthy. */
   get isStabilizing(): boolean {
     return this.#ready.size > 0;
   }
@@ -62,7 +62,7 @@ export class RevisionMemory {
     else this.#ready.set(key, { revision, since });
   }
 
-  /** Marks a StatefulSet's present revision as rejected, even if it was healthy for a while. */
+  /** Marks a StatefulSet's update revision as failed, even if it was healthy for a while. */
   reject(row: DesiredRow): void {
     const revision = row.live?.pods?.updateRevision ?? "";
     if (revision !== "") this.#mark(row, revision, "failed");

@@ -16,10 +16,10 @@ export interface OtherCause {
 const SHOWN_NODES = 3;
 
 /**
- * Finds an external cause that keeps a version unhealthy. If a workload waits for a Pod of another version, that explains
- * the whole add-on, because other workloads may be unready as a result. If a workload waits for lost nodes, it still serves
- * requests, so the rest of the add-on must be healthy. `isOnlyUnready` returns whether the add-on is healthy apart from the
- * rows passed to it.
+ * Finds an external cause that keeps a version unhealthy. A workload that waits for a Pod of another version is always such
+ * a cause, because the add-on's other workloads may be unready as a result. A workload that waits for lost nodes still
+ * serves requests, so it is the cause only if the rest of the add-on is healthy. `isOnlyUnready` returns whether the add-on
+ * is healthy apart from the rows passed to it.
  */
 export function otherCauseOf(
   rows: readonly DesiredRow[],

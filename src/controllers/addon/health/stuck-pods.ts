@@ -39,7 +39,7 @@ export class StuckPods {
   readonly #ports: StuckPodsPorts;
   readonly #memory: RevisionMemory;
   #keys: { readonly of: DesiredSet; readonly keys: readonly string[] } | undefined;
-  /** The last delete for each StatefulSet, by key. `at` is monotonic. */
+  /** The last attempt to delete a Pod of each StatefulSet, by the StatefulSet's key. `at` is a monotonic time. */
   readonly #tried: Map<string, { readonly uid: string; readonly at: number; readonly error?: KeelsonError }> =
     new Map();
   #warnings: readonly (readonly [addon: string, message: string])[] = [];
@@ -59,7 +59,7 @@ export class StuckPods {
     return this.#memory.isStabilizing || this.#rows.some(isRollingOut);
   }
 
-  /** The stuck Pods that a user has to delete. */
+  /** Warnings about stuck Pods that a user has to delete. */
   get warnings(): readonly (readonly [addon: string, message: string])[] {
     return this.#warnings;
   }

@@ -23,7 +23,7 @@ export async function readUnreadyCause(
   return whyUnready({ workload, pods, ...more, hidesOutput: !readsEventsAndLogs });
 }
 
-/** Resolves to undefined if a request is forbidden or fails. The explanation is then merely less detailed. */
+/** Resolves to undefined if the request is forbidden or fails. For requests that only add detail to an explanation. */
 export async function ifAllowed<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;

@@ -15,7 +15,7 @@ export interface UpgradeFactsPorts extends SetView {
   readonly pods: PodReader;
   readonly records: Pick<AddonRecords, "control">;
   readonly healthy: ReadonlyMap<string, HealthyVersion>;
-  /** `--rollback-after`; 0 if only annotations switch it on. */
+  /** `--rollback-after`. If 0, automatic rollback applies only to add-ons with the annotation. */
   readonly defaultMs: number;
 }
 
@@ -30,7 +30,7 @@ export class UpgradeFacts {
     this.#ports = ports;
   }
 
-  /** The add-on's rollback time in milliseconds; 0 if automatic rollback is off for it. */
+  /** How long an upgrade may stay unhealthy before it is rolled back, in milliseconds; 0 if automatic rollback is off. */
   limitOf(addon: string): number {
     const {
       pipeline: { current },
@@ -38,8 +38,8 @@ export class UpgradeFacts {
       defaultMs,
     } = this.#ports;
     const written = current?.rules.rollbackAfter.get(addon);
-    // If no annotation is found, use the limit that was stored with the healthy version in two cases: the annotation's file
-    // may be invalid now, or a pinned add-on's folder may have been renamed.
+    // The annotation may only seem to be missing, because its file is invalid or a pinned add-on's folder was renamed. In
+    // those cases, use the limit that was stored with the healthy version.
     const isUnknown =
       written === undefined && current !== undefined && (this.isPinned(addon) || hasInvalidFiles(addon, current));
     return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
@@ -74,7 +74,7 @@ export class UpgradeFacts {
     return key === undefined ? {} : { key };
   }
 
-  /** The unfinished work, such as hooks, of an add-on whose objects are ready. */
+  /** Why an add-on's upgrade is unfinished although its objects are ready: a post hook or a delayed object remains. */
   unfinishedIn(addon: string): Unready | undefined {
     const { engine, enforced } = this.#ports;
     const { stage, message } = enforced()?.directory.packages.find(({ name }) => name === addon) ?? {};
@@ -84,7 +84,7 @@ export class UpgradeFacts {
       : undefined;
   }
 
-  /** Why a version is not rolled back again: it was rejected before, and a user has asked for it anyway. */
+  /** Returns a reason to skip the rollback if this version was rolled back before, and a user has resumed it anyway. */
   retryOf(addon: string): string | undefined {
     const { pipeline, records, healthy } = this.#ports;
     const rejected = records.control.rejected?.get(addon)?.rejected;
@@ -95,8 +95,8 @@ export class UpgradeFacts {
   }
 
   /**
-   * The cutoff time for ignoring lost nodes: the start of the upgrade. A node that is lost later counts against the
-   * upgrade, because a broken network plugin can take nodes down.
+   * Nodes that were lost before this time, the start of the upgrade, are ignored. A node that is lost later counts against
+   * the upgrade, because a broken network plugin can take nodes down.
    */
   lostBy(addon: string): number {
     const { healthy, clock } = this.#ports;
@@ -128,7 +128,7 @@ export class UpgradeFacts {
     return [`it is not rolled back automatically: ${NEVER_HEALTHY}`];
   }
 
-  /** For a plan: why the upgrade to the desired version of an add-on is not protected, or only in part. */
+  /** For a plan: warnings that automatic rollback will not protect the add-on's upgrade, or will protect it only in part. */
   async preview(addon: string, rows: readonly DesiredRow[]): Promise<readonly string[]> {
     const { healthy, pods } = this.#ports;
     if (this.limitOf(addon) === 0 || this.isPinned(addon)) return [];
@@ -149,7 +149,7 @@ export interface UpgradeReport {
   readonly addon: string;
   /** The last healthy revision. */
   readonly revision: number;
-  /** A duration: `5m`. */
+  /** The time limit, formatted as a duration such as `5m`. */
   readonly rollbackAfter: string;
   /** Why the upgrade is not healthy; absent if it has only just become healthy. */
   readonly reason?: string;

@@ -35,7 +35,7 @@ export function workloadResource(kind: GroupKind): ApiResource | undefined {
   return WORKLOADS.get(groupKindKey(kind));
 }
 
-/** The Pods that a workload controls, among the first hundred that it selects. */
+/** The Pods that a workload controls. Checks only the first 100 Pods that match its selector. */
 export async function podsOf(
   client: KubeClient,
   workload: KubeObject,
@@ -106,8 +106,8 @@ export async function readLogEnd(client: KubeClient, of: LogEnd): Promise<string
 }
 
 /**
- * Lists the objects that a workload selects and controls. Sends no request without a selector, because the API server would
- * return every object.
+ * Lists the objects that a workload selects and controls. If the workload has no selector, sends no request, because the
+ * API server would return every object.
  */
 async function selected(
   client: KubeClient,

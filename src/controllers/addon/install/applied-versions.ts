@@ -25,8 +25,9 @@ import type { DryRunContext } from "./take-over-dry-run.ts";
 import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
 
 /**
- * Whether a package's live objects come from a version that is not in its restored record. Applying the record would then
- * downgrade them. Missing objects do not count, because a backup may be restoring the passwords into an empty cluster.
+ * Checks a package record that was restored from a backup. Returns true if the live objects come from a version that the
+ * record does not contain, so that applying the record would downgrade them. Missing objects are ignored, because the
+ * backup may be restoring the passwords into an empty cluster.
  */
 export async function isContradicted(
   { name, active, next }: PackageRecord,
@@ -49,12 +50,12 @@ export async function isContradicted(
   return others.some((applied) => !older.has(applied));
 }
 
-/** Reads the indexes of revisions. */
+/** The part of the revision store that lists revisions and the objects in each. */
 export type RevisionReader = Pick<RevisionStore, "list" | "members">;
 
 /**
- * The digests of a package's objects that may still have been live at the time of a backup, because a pause or an error
- * blocked their update.
+ * The digests of a package's objects in recent revisions. These older versions may still have been live when the backup was
+ * taken, if a pause or an error blocked their update.
  */
 async function notYetReplaced(name: string, store: RevisionReader, signal: AbortSignal): Promise<ReadonlySet<string>> {
   const digests = new Set<string>();
@@ -62,7 +63,8 @@ async function notYetReplaced(name: string, store: RevisionReader, signal: Abort
     for (const { revision, failed, unapplied } of (await store.list(signal)).toReversed()) {
       for (const entry of (await store.members(revision, signal)).values())
         if (addonOfEntry(entry) === name) digests.add(entry.digest);
-      // Keep searching until the package is found: the newest revisions omit a package whose removal is held.
+      // Stop at the newest revision that contains the package and was fully applied. The latest revisions may lack the
+      // package, if it was removed and its prune is held.
       if (digests.size > 0 && failed === 0 && unapplied?.includes(name) !== true) break;
     }
   } catch (error) {
@@ -107,7 +109,7 @@ export async function withLiveHookSecrets(render: Render, term: Term): Promise<R
     const tree = { ...treeOf(hook), data: live.data };
     return { ...hook, body: stringifyJson(tree), digest: digestOf(tree) };
   });
-  // Copy the array of objects: the store uses its identity to detect a render that is already stored.
+  // Copy the `objects` array, so that the render is stored again. The store skips a render whose array it has already seen.
   return { ...render, objects: [...render.objects], hooks };
 }
 

@@ -5,7 +5,7 @@ import { contentDigest } from "../../../manifest/index.ts";
 import { equalJson, fieldOf, type GroupVersionKind, groupVersionKindOf, parseJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 
-/** How often the API server's version is polled. No event reports an upgrade that leaves discovery unchanged. */
+/** How often the API server's version is polled. No watch event reports a Kubernetes upgrade that adds or removes no API. */
 const VERSION_EVERY_MS = 10 * 60_000;
 
 /**
@@ -26,7 +26,10 @@ export function hasLostApis({ apis, promised = "" }: Capabilities, current: Capa
   return current.unavailable.length === 0 && apis.split(" ").some(isLost);
 }
 
-/** Adds APIs that the chart's own CRDs will provide, and records them as `promised`. */
+/**
+ * Adds the APIs that the chart's own CRDs will provide. Also lists them in `promised`, so that they do not count as removed
+ * while the cluster does not serve them yet.
+ */
 export function withApis(capabilities: Capabilities, apis: readonly GroupVersionKind[]): Capabilities {
   const all = new Set([...capabilities.apis.split(" "), ...apis.map(hashOf)]);
   const promised = apis.map(hashOf).join(" ");
@@ -48,8 +51,8 @@ export class CapabilityReader {
   }
 
   /**
-   * The capabilities, once they have not changed since the last {@link poll}. Undefined until then, because CRDs arrive in
-   * bursts and more may follow.
+   * The capabilities, if they did not change during or after the last {@link poll}. Otherwise undefined, because CRDs
+   * arrive in bursts and more may follow.
    */
   get settled(): Capabilities | undefined {
     return equalJson(this.#polled, this.#last?.value) ? this.#polled : undefined;
@@ -62,7 +65,7 @@ export class CapabilityReader {
     this.#polled = before;
   }
 
-  /** The API groups that have gained kinds since these capabilities, as of the last {@link read}. */
+  /** The API groups in which the last {@link read} found kinds that are not in the given capabilities. */
   groupsAddedSince({ apis }: Capabilities): readonly string[] {
     const known = new Set(apis.split(" "));
     return [...new Set(this.#last?.resources.filter((each) => !known.has(hashOf(each))).map(({ group }) => group))];

@@ -37,7 +37,7 @@ export class ChangingPackages {
     this.#seen = new Map(packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, this.#next(each)]])));
   }
 
-  /** Whether a package that differs from its newest render may still be incomplete. */
+  /** Whether a package has changed so recently that its files may still be incomplete. False if it matches `render`. */
   isSettling(found: FoundPackage, render: RenderDetails | undefined): boolean {
     const seen = this.#seen?.get(found.name ?? "");
     if (seen === undefined || found.kind === "invalid" || found.tree === undefined) return false;

@@ -48,7 +48,7 @@ export class ClusterValues {
     this.#ports = ports;
   }
 
-  /** A package with the values that the cluster has now. See `withClusterValues`. */
+  /** Returns the package with the current content of its `valuesFrom` objects added. See `withClusterValues`. */
   resolve(found: FoundPackage, last: OptionalValues | undefined): FoundPackage {
     const known = this.#resolved.get(found);
     const declared = referencesOf(found)

@@ -37,7 +37,7 @@ export function inputDifferences(revision: HelmRevision, inputs: Inputs): readon
   ];
 }
 
-/** Compares the merged values that templates see, so repeating a default is not a difference. */
+/** The paths of the values that differ. Defaults are merged in first, so setting a value to its default is no change. */
 function changedValues({ chart, config }: HelmRevision, { files, values }: Inputs): readonly string[] {
   const own = mappingOf(files.get("values.yaml"));
   // If the chart has subcharts, start from the release's stored defaults, into which Helm has merged the subcharts'

@@ -85,7 +85,7 @@ export interface StoredRelease {
 export interface HelmRelease extends StoredRelease {
   /** The last revision that Helm deployed; undefined if there is none, or it was uninstalled. */
   readonly deployed: HelmRevision | undefined;
-  /** The field managers that wrote the release's Secrets, and therefore also its objects. */
+  /** The field managers that wrote the release's Secrets. The same managers wrote the release's objects. */
   readonly writers: readonly string[];
   /** The controller that manages the release; undefined for the Helm CLI. */
   readonly controller: string | undefined;
@@ -97,7 +97,10 @@ interface ReleaseName {
   readonly namespace?: string | undefined;
 }
 
-/** Finds releases by the name and namespace that they record. A release that is stored in its own namespace comes first. */
+/**
+ * Finds Helm releases by name and target namespace. Their Secrets may be in any namespace; a release whose Secrets are in
+ * its target namespace is listed first.
+ */
 export async function findReleases({ name, namespace }: ReleaseName, term: Term): Promise<readonly StoredRelease[]> {
   const all = await listSecrets({ name }, term).catch((error: unknown) => {
     if (namespace === undefined || !isKeelsonError(error, "Forbidden")) throw error;

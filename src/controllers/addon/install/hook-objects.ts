@@ -32,7 +32,7 @@ const DATA_KINDS = ["CustomResourceDefinition", "Namespace", "PersistentVolume",
 /** The dependencies for writing hook objects. */
 export interface HookWriter extends Term {
   readonly clock: Clock;
-  /** For the journal: `pre-upgrade hook of package db`. */
+  /** The cause that journal entries show, such as `pre-upgrade hook of package db`. */
   readonly cause: string;
   readonly note: (entry: Omit<JournalEntry, "set" | "instance">) => void;
 }
@@ -42,7 +42,7 @@ export interface HookContext extends HookWriter {
   /** The release namespace. */
   readonly namespace: string;
   readonly run: HookRun;
-  /** If it returns true, no hook is started, and a started hook is deleted unless its Pod is running. */
+  /** Whether the run is no longer wanted. If so, no hook starts, and a started hook is deleted unless its Pod is running. */
   readonly isSuperseded: () => boolean;
 }
 
@@ -54,7 +54,8 @@ interface Found extends Place {
 }
 
 /**
- * Creates the object of the run's current hook, unless this attempt already has, and waits until its state changes.
+ * Creates the object of the run's current hook, and waits until its state changes. If this attempt has already created the
+ * object, only waits.
  *
  * @param earlier the hooks of the run that have succeeded
  */
@@ -65,7 +66,7 @@ export async function runHook(
 ): Promise<HookOutcome> {
   const { run, isSuperseded } = context;
   const found = await find(hook, context).catch((error: unknown) => {
-    // If the run is superseded, ignore a hook that cannot even be read: the new inputs may fix it.
+    // If the run is no longer wanted, ignore an error in reading the hook's object: the new inputs may fix that error.
     if (isSuperseded() && isKeelsonError(error, "NoMatch", "Forbidden", "BadRequest")) return undefined;
     throw error;
   });
@@ -99,7 +100,7 @@ function keepsPod(hook: ManifestObject): boolean {
   return !isStopped && !expires(hook) && !policiesOf(hook).includes("hook-failed");
 }
 
-/** Deletes the objects that this run created for hooks with the given delete policy, last first. */
+/** Deletes, in reverse order, the objects that this run created for hooks with the given delete policy. */
 export async function deleteHooks(
   hooks: readonly ManifestObject[],
   policy: "hook-succeeded" | "hook-failed",
@@ -167,8 +168,8 @@ async function start(hook: ManifestObject, found: Found, context: HookContext): 
 }
 
 /**
- * Recreates the objects that a retry needs but `hook-succeeded` has deleted, such as a ServiceAccount. Jobs are not run
- * again.
+ * Before a retry, recreates the earlier hooks' objects that the `hook-succeeded` policy has deleted, such as a
+ * ServiceAccount. Jobs are not run again.
  */
 async function restore(earlier: readonly ManifestObject[], context: HookContext): Promise<void> {
   for (const hook of earlier.filter((each) => !isAwaited(each) && policiesOf(each).includes("hook-succeeded"))) {

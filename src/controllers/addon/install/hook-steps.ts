@@ -27,7 +27,7 @@ import {
 } from "./records.ts";
 import { keelsonEntries, locate } from "./take-over-managers.ts";
 
-/** If objects of these kinds remain, they may need the Secrets and ConfigMaps that the package's hooks created. */
+/** If objects of these kinds remain after an uninstall, they may need the Secrets and ConfigMaps that hooks created. */
 const NEEDS_SETTINGS = ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "PersistentVolumeClaim"];
 
 const SAMPLED_OBJECTS = 2;
@@ -64,7 +64,7 @@ export async function advanceHooks(record: PackageRecord, run: HookRun, step: Ho
     namespace: render?.namespace ?? "",
     isSuperseded: () => isSuperseded(record, situation()),
   };
-  // Store the start first, so that reverting drift is suspended before the hook runs.
+  // Store the run's start time before creating the hook. That suspends reverting drift before the hook runs.
   if (hook !== undefined && run.startedAt === undefined && !context.isSuperseded())
     return save(withStart(record, run, clock.now()));
   const attempt = { addon: record.name, hook: describeHook(record, run), id: `${run.id} ${run.done} ${run.failures}` };
@@ -90,8 +90,8 @@ export async function advanceHooks(record: PackageRecord, run: HookRun, step: Ho
 }
 
 /**
- * Deletes the record of a removed or `Unmanaged` package. For a removed package, also deletes the hook objects, and keeps
- * the record's render as long as the generated passwords for its volumes exist.
+ * Deletes the record of a removed or `Unmanaged` package. For a removed package, also deletes the hook objects. If
+ * generated passwords for the package's volumes still exist, the record is kept with its render and marked as uninstalled.
  */
 export async function forget(record: PackageRecord, step: HookStep): Promise<void> {
   const { situation, live, isSharedHook, save } = step;

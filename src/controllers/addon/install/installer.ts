@@ -48,11 +48,11 @@ export interface InstallerPorts extends HookPorts {
 /** A result that is valid only for the inputs that it was computed from. */
 type ForInputs<T> = T & { readonly inputs: string };
 
-/** Takes one package through its steps, one at a time. A change takes effect only after it is stored. */
+/** Runs one package's steps (render, hook, uninstall, …) one at a time. A change takes effect only once it is stored. */
 export class Installer {
   readonly #ports: InstallerPorts;
   #record: PackageRecord;
-  /** The result of a render that is not stored yet. */
+  /** The record that a plan has rendered, and that is not stored yet. */
   #preview: ForInputs<{ readonly record: PackageRecord }> | undefined;
   #failure:
     | ForInputs<{
@@ -64,7 +64,7 @@ export class Installer {
     | undefined;
   #running: { readonly step: PackageStep; readonly stop: AbortController; readonly done: Promise<void> } | undefined;
 
-  /** A save is in progress. It is not aborted, because an aborted write may still reach the server. */
+  /** True while the record is being saved. The step is then not aborted: an aborted write may still reach the server. */
   #isSaving = false;
   /**
    * True once a plan has previewed this package. Later renders then also run in plan mode, so that they match the plan even
@@ -87,12 +87,11 @@ export class Installer {
     return { record: this.#record, situation, error, warning };
   }
 
-  /** The stored record. */
   get record(): PackageRecord {
     return this.#record;
   }
 
-  /** The record that the next step would store, or else the stored one. */
+  /** The record that a plan has rendered, if there is one; otherwise the stored record. */
   get previewed(): PackageRecord {
     const record = this.#valid(this.#preview)?.record ?? this.#record;
     const { run } = record;
@@ -118,7 +117,7 @@ export class Installer {
     this.#isPlanned = true;
     try {
       if (this.#record.isRestored === true) this.#record = await this.#verified(term);
-      // Stop at any obstacle except a pause: a plan also shows the changes that a pause delays.
+      // Render nothing if the upgrade is blocked, unless only by a pause: a plan also shows changes that a pause delays.
       if ((obstacleOf(this.#record, situation) ?? "pause") !== "pause") return;
       if (needsRender(this.#record, situation))
         this.#preview = { inputs, record: await this.#render(found, term, true) };
@@ -129,7 +128,7 @@ export class Installer {
     }
   }
 
-  /** Whether the chart may test for one of these API groups, and so has to be rendered again if that group appears. */
+  /** Whether the chart may check `.Capabilities` for one of these API groups, and so needs a new render if it appears. */
   async mayAskFor(groups: readonly string[], signal: AbortSignal): Promise<boolean> {
     const { found, isFollowing } = this.#ports.situation();
     if (found?.kind !== "valid" || !isFollowing || latestOf(this.previewed)?.capabilities === undefined) return false;
@@ -241,8 +240,8 @@ export class Installer {
   }
 
   /**
-   * If the files have returned to a stored version that is running or partly installed, returns a record that continues
-   * with that version instead of upgrading. Otherwise returns undefined.
+   * If the files were reverted to a stored version that is still running or partly installed, returns a record that
+   * continues with that version instead of upgrading. Otherwise returns undefined.
    */
   async #returned(found: AliasedPackage, term: Term): Promise<PackageRecord | undefined> {
     const [record, situation, { store, programs, overridden }] = [this.#record, this.#ports.situation(), this.#ports];
@@ -321,7 +320,7 @@ export class Installer {
     const change = async (from: PackageRecord): Promise<PackageRecord> =>
       (await programs()).change(from, found, { ...term, accepted, isPlan, overridden });
     const isMoved = active !== undefined && active.namespace !== namespace;
-    // Install again instead of upgrading, because an upgrade would skip the failed post-install hook.
+    // If the first installation's post-install hooks did not finish, install again: an upgrade would skip those hooks.
     const isUnfinished = active?.input === found.input && owesHooks === true && active.isUpgrade !== true;
     if (!isMoved && !isUnfinished && !hasLostNamespace(record, situation)) return change(record);
     // Render as a fresh installation, but then restore `isInstalled`: the active render is still installed, and the change
@@ -362,8 +361,7 @@ export class Installer {
     const backoff = before?.backoff ?? new Backoff(retry, clock);
     const message =
       step.kind === "hook" ? `${describeHook(this.#record, step.run)}: ${messageOf(error)}` : messageOf(error);
-    // Log the error only for a removed package. For a package in the directory, it is logged as a problem of the
-    // descriptor.
+    // Log the error only for a removed package. For any other package, the reporter logs it as an error in `keelson.yaml`.
     if (situation().found === undefined && before?.message !== message) this.#log("error", message);
     this.#failure = {
       inputs,

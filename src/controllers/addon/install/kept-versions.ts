@@ -1,5 +1,5 @@
-// The earlier versions in a package's record. If an earlier input returns, its render and hook progress are reused.
-// Pure.
+// Keeps earlier versions in a package's record. If the files are reverted to such a version, its render and hook progress
+// are reused. Pure.
 import { type EarlierRender, type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
 import { isRemoval, newRun } from "./records.ts";
 
@@ -9,13 +9,13 @@ const MAX_ATTEMPTS = 5;
 
 /** The remaining inputs of {@link withHistory}. */
 export interface HistoryContext {
-  /** The id of the render that an active revision uses in place of the record's active render. */
+  /** During a rollback, the id of the render that is running instead of the record's active render. */
   readonly runningId: string | undefined;
   readonly asEarlier: (render: Render) => EarlierRender | undefined;
   readonly now: number;
 }
 
-/** Updates the history in a chart's record: adds the render and the upgrade attempt that a change replaces. */
+/** Updates the history in a chart's `changed` record: adds the replaced render and any abandoned upgrade of `before`. */
 export function withHistory(changed: PackageRecord, before: PackageRecord, context: HistoryContext): PackageRecord {
   const identified = (render: Render | undefined): Render | undefined =>
     render?.chart === undefined || render.id !== undefined ? render : { ...render, id: renderId(render) };
@@ -27,7 +27,7 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
   );
   const added = replaced && context.asEarlier(replaced);
   const all = [...(before.earlier ?? []).filter((each) => !(added && isSame(each, added))), added ?? []].flat();
-  // Sort the running render last, so that it is kept however many upgrades were rolled back to it.
+  // Sort the running render last, so that trimming the list never drops it, even after many rolled-back upgrades.
   const earlier = all
     .filter((each) => record.active === undefined || !isSame(each, record.active))
     .toSorted((a, b) => Number(a.id === context.runningId) - Number(b.id === context.runningId))
@@ -49,8 +49,8 @@ function isSame(a: Pick<Render, "id" | "input">, b: Pick<Render, "id" | "input">
 }
 
 /**
- * The record after a new input has interrupted its hooks. The interrupted render keeps its progress, and an unfinished
- * hook starts again.
+ * The record after a change of the files has interrupted a hook run. The run's progress is saved in its render. If the run
+ * is resumed later, the unfinished hook starts again.
  */
 export function withInterrupted(record: PackageRecord, run: HookRun): PackageRecord {
   if (isRemoval(run)) return { ...record, run: undefined };
@@ -67,7 +67,7 @@ export function continuingNext(record: PackageRecord): PackageRecord | undefined
 }
 
 /**
- * The new record after the files have returned to a render that was applied before. This is not an upgrade, but the
+ * The new record after the files were reverted to a render that was applied before. This is not an upgrade, but the
  * render's unfinished post hooks still run.
  */
 export function continuingWith(record: PackageRecord, render: Render, runId: string): PackageRecord {

@@ -27,8 +27,8 @@ export interface LiveObjects {
   /** The desired version of an object, unless a pause keeps it from being applied. */
   desired(key: string): DesiredObject | undefined;
   /**
-   * Whether the objects that must exist before a run's hooks are applied. They need not be ready, because they may become
-   * ready only after the hooks have run.
+   * Whether a run's hooks can start, because the objects that they need are applied. Those objects need not be ready: some
+   * become ready only after the hooks have run.
    */
   isReadyFor(name: string, run: HookRun): boolean;
   /** Whether a user has confirmed the removal of a package that has delete hooks. */
@@ -86,7 +86,8 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       [...engine.objects].every((row) => row.desired?.manifest.package?.name !== name || isDone(row, run, engine)),
     isRemovalConfirmed(name) {
       const all = statuses(name);
-      // Ignore a temporary hold on a Namespace or CRD, because it may be waiting for the delete hooks.
+      // The removal is not confirmed while any prune is held. Ignore a Namespace or CRD whose prune is held only
+      // temporarily, because that prune may be waiting for the delete hooks.
       const hasHolds = all.some(
         (each) => each.kind === "kept" && isHeld(each) && !(isData(each) && each.untilMs !== undefined),
       );

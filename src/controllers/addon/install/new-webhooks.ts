@@ -6,15 +6,15 @@ import { identityOf, type PackageState } from "./package-view.ts";
 
 const LIMIT_MS = 2 * 60_000;
 
-/** A package, and the step that is running or due. */
+/** A package, and its step that is running or can start now. */
 interface Progress {
   readonly state: PackageState;
   readonly step: PackageStep | undefined;
 }
 
 /**
- * Withholds new webhook configurations while other packages are being installed, because a webhook without a backend
- * would block them.
+ * Delays new webhook configurations while other packages are being installed. Until a webhook's backend is running, the
+ * webhook would block the writes of those packages.
  */
 export class NewWebhooks {
   readonly #clock: Clock;

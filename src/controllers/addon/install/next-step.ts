@@ -15,8 +15,8 @@ export interface Situation {
   readonly found: FoundPackage | undefined;
   readonly isBeingWritten: boolean;
   /**
-   * The package is missing from the settled source, no error could hide it, and pruning is on. Only then may its record be
-   * deleted.
+   * True if the package was really removed: it is missing from the source, the files have stopped changing, no source error
+   * explains its absence, and pruning is on. Only then may its record be deleted.
    */
   readonly isRemoved?: boolean;
   /** The dependencies that have to be ready before new files are rendered. */
@@ -41,9 +41,12 @@ export interface Situation {
   readonly now: number;
 }
 
-/** One step of a package. Each ends with one write of its record. */
+/** One step in installing, upgrading or removing a package. Each step ends with one write of the package's record. */
 export type PackageStep =
-  /** `render` follows a user's change, `rerender` a change of the cluster, `sync` any change that needs no render. */
+  /**
+   * `render`: a user changed the package. `rerender`: the cluster's version or APIs changed. `sync`: the change needs no
+   * render.
+   */
   | { readonly kind: "render" | "rerender" | "sync"; readonly found: AliasedPackage }
   | { readonly kind: "hook"; readonly run: HookRun }
   | { readonly kind: "verify" | "migrate" | "orphan" | "uninstall" | "forget" };
@@ -61,15 +64,15 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
   if (found === undefined) return removalStep(record, situation, live);
   if (record.isRestored === true) return { kind: "verify" };
   if (record.isMigrating === true) return situation.isPaused ? undefined : { kind: "migrate" };
-  // Run the hook step for a superseded run too: that step waits for any running hook, and then ends the run.
+  // Also choose the hook step if the run is no longer wanted. The step then waits for any running hook, and ends the run.
   if (run !== undefined && (isSuperseded(record, situation) || isDue(record, situation, live)))
     return { kind: "hook", run };
   return found.kind === "valid" ? renderStep(record, found, situation) : undefined;
 }
 
 /**
- * The next step of a pinned package. A restored render is verified even during a pin, because it shows which objects have
- * moved into the package.
+ * The next step of a pinned package. A record that was restored from a backup is verified even during a pin, because its
+ * render shows which objects have moved into the package.
  */
 function pinnedStep(record: PackageRecord, { found, running, isListed }: Situation): PackageStep | undefined {
   if (running === undefined) return undefined;
@@ -91,8 +94,8 @@ function renderStep(record: PackageRecord, found: AliasedPackage, situation: Sit
 }
 
 /**
- * Whether the files have a change that needs no render and is not in the record yet. This applies even while the
- * package is pinned or a hook runs.
+ * Whether the record lacks a change of the files that needs no render, such as a moved folder. Such a change is stored even
+ * while the package is pinned or a hook runs.
  */
 export function needsSync(
   record: PackageRecord,
@@ -161,8 +164,8 @@ export function hasInput({ inputs, source }: Revision, found: AliasedPackage): b
 }
 
 /**
- * Why an installation or upgrade cannot begin. Files that match a stored version, either running or partly installed, are
- * never blocked.
+ * Why an installation or upgrade cannot begin; undefined if it can. Returning to a stored version that is running or partly
+ * installed is never blocked.
  */
 export function obstacleOf(
   record: PackageRecord,

@@ -9,7 +9,7 @@ import { hooksOf, isSkipped, latestOf, postEventOf } from "./records.ts";
 /** What a pass would do for a chart, apart from writing its objects. */
 export interface PackagePlan {
   readonly name: string;
-  /** `migrate`: a take-over, of a Helm release or of objects without one. */
+  /** `migrate` takes over an installed chart: either its Helm release, or its objects if there is no release. */
   readonly action: "install" | "upgrade" | "migrate";
   readonly chart: ChartVersion;
   readonly from?: ChartVersion;

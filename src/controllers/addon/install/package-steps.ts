@@ -4,15 +4,15 @@ import type { Pipeline } from "../candidates/pipeline.ts";
 import type { PackageState } from "./package-view.ts";
 import type { Packages } from "./packages.ts";
 
-/** How often the leader checks for retries that are due and for new APIs. That costs no request. */
+/** How often the leader checks whether a failed step can be retried, and whether APIs were added. Needs no request. */
 const CHECK_MS = 2_000;
 const STORE_RETRY_MS = 5_000;
 /** The check interval when idle. Short enough to warn about an expiring certificate. */
 const IDLE_MS = 3_600_000;
 
 /**
- * Returns a function that starts the due package steps, and retries storing the overrides. That function returns the delay
- * in milliseconds after which it must be called again even if nothing changes.
+ * Returns a function that starts each package's next step, and retries storing the overrides. That function returns the
+ * delay in milliseconds after which it must be called again even if nothing changes.
  */
 export function packageSteps(
   { pipeline, packages }: { readonly pipeline: Pipeline; readonly packages: Packages },

@@ -27,7 +27,7 @@ import { hooksOf, latestOf } from "./records.ts";
 
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
 const AWAITING_HOOKS = "the pre-delete hooks run first";
-/** After this time a hook is reported as slow, and drift is reverted again if its Pod has not started. */
+/** After this time, a hook is reported as slow. If its Pod has still not started, Keelson also resumes reverting drift. */
 const SLOW_HOOK_MS = 10 * 60_000;
 
 const ORPHANING = {
@@ -41,7 +41,7 @@ export interface PackageState {
   readonly record: PackageRecord;
   readonly situation: Situation;
   readonly error: string | undefined;
-  /** The error of an automatic render. The stored render still matches the files, so the package has not failed. */
+  /** The error of a render that a cluster change triggered. Only a warning: the stored render still matches the files. */
   readonly warning: string | undefined;
 }
 
@@ -144,7 +144,7 @@ function yieldsUntil({ record: { run }, situation: { now, isFollowing }, error }
   return now < run.startedAt + SLOW_HOOK_MS ? run.startedAt + SLOW_HOOK_MS : undefined;
 }
 
-/** The hold on pruning the objects that a package no longer has. Pure. */
+/** Why the prune of a package's removed objects is held; undefined if it is not. Pure. */
 export function holdOf({ record, situation: { found, isFollowing }, error }: PackageState): RemovalHold | undefined {
   const { name, active, run } = record;
   if (found === undefined) {
@@ -191,7 +191,7 @@ export function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<stri
   return new Map(objects.map((each) => [identityOf(each), each]));
 }
 
-/** The objects to declare. The `crds/` of the next render are included, because they must precede its pre hooks. */
+/** The objects to apply. They include the next render's `crds/`, which must be applied before its pre hooks run. */
 function objectsOf({ active, next }: PackageRecord): readonly ManifestObject[] {
   const objects = active?.objects ?? [];
   if (next === undefined) return objects;
@@ -205,7 +205,7 @@ function aliasesOf(found: FoundPackage | AliasedPackage): NonNullable<PackageVie
   return "aliasOf" in found && found.aliasOf !== undefined ? [found.legacyInput, found.aliasOf] : [found.legacyInput];
 }
 
-/** Whether the pending version may have new objects. Until the files are rendered, any object may have moved into them. */
+/** Whether the pending version may add objects. True for files that need a render, because their objects are unknown. */
 function mayGrow(found: FoundPackage, { active, next }: PackageRecord): boolean {
   if (active?.input === found.input) return false;
   if (next?.input === found.input) return hasNew(next.objects, active);
@@ -222,8 +222,8 @@ function problemsOf(found: FoundPackage, { record, situation, error }: PackageSt
   const message = error ?? (needsRender(record, situation) ? undefined : record.run?.failure?.message);
   if (message === undefined) return [];
   const problem = packageProblem(found.folder, { message });
-  // Limit the problem to this package, because the files themselves are readable. After a hook failure the package's
-  // objects are also known, so the problem does not hold any prune.
+  // Attribute the problem to this package only, because its files are readable. If a hook failed, the package's objects are
+  // known as well, so the problem blocks no prune at all.
   return [
     { ...problem, ...(record.run !== undefined && { holds: false }), named: { kind: "Addon", name: record.name } },
   ];

@@ -45,7 +45,7 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   readonly render: RenderSettings;
   readonly overridden: InstallerPorts["overridden"];
   readonly intervalMs: number | undefined;
-  /** A single pass retries no step. */
+  /** True for a single pass, which does not retry a failed step. */
   readonly isSinglePass: boolean;
   /** `--prune-settle` */
   readonly settleMs: number;
@@ -103,7 +103,7 @@ export class Packages {
     return new Map([...this.#folders].map(([name, folder]) => [folder, name]));
   }
 
-  /** Takes the directory's files. `found` is set if overrides have changed the directory's packages. */
+  /** Called with the directory's files. If there are overrides, `found` has the packages with the overrides merged in. */
   async take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
     const packages = found ?? findPackages(snapshot, this.known);
     await this.#values.add(packages, signal);
@@ -164,7 +164,7 @@ export class Packages {
     return record !== undefined && isGone ? passwordsOf(record) : undefined;
   }
 
-  /** The steps that are running or due. */
+  /** The package steps that are running or can start now. */
   get steps(): readonly PackageStep[] {
     return this.#active.flatMap(({ step }) => step ?? []);
   }
@@ -205,7 +205,7 @@ export class Packages {
     return isOrphaned(record, situation);
   }
 
-  /** The hold on pruning the objects that a package no longer has. */
+  /** Why the prune of a package's removed objects is held; undefined if it is not. */
   holdOf(name: string): RemovalHold | undefined {
     if (this.#loadError === undefined) return holdOf(this.#stateOf(name));
     return { reason: `package ${name} may have delete hooks, but ${this.#loadError}`, until: "they can be read" };
@@ -222,7 +222,7 @@ export class Packages {
     return (await this.#installers.get(name)?.mayAskFor(groups, signal)) === true;
   }
 
-  /** Starts the due steps of the given kinds, or of all kinds. Returns a promise for each step; none rejects. */
+  /** Starts each package's next step, optionally only steps of these kinds. Returns a promise for each; none rejects. */
   advance(term: Term, kinds?: readonly PackageStep["kind"][]): readonly Promise<void>[] {
     this.#term = term.signal;
     // Remove the listener limit, because each running step listens to this signal.

@@ -17,7 +17,7 @@ function secretsOf(render: Pick<Render, "objects" | "hooks">): readonly Manifest
   return [...render.objects, ...render.hooks].filter(isSecret);
 }
 
-/** Whether the StatefulSets of a render create claims, which Keelson neither sees nor deletes. */
+/** Whether a render has a StatefulSet with `volumeClaimTemplates`. Keelson neither watches nor deletes the resulting PVCs. */
 export function hasClaimTemplates(render: Render | undefined): boolean {
   return (render?.objects ?? []).some(({ kind, body }) => {
     const templates = kind === "StatefulSet" && fieldOf(fieldOf(parseJson(body), "spec"), "volumeClaimTemplates");

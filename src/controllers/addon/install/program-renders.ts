@@ -33,7 +33,7 @@ interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
 /** A leadership term, plus the objects of an earlier render, whose unchanged CRDs need not be parsed again. */
 type RenderContext = Term & { readonly previous?: Render["objects"] | undefined };
 
-/** A render, and whether the chart has called `lookup` for it. */
+/** A render, and whether the chart called `lookup` while rendering. */
 interface Attempt {
   readonly render: Render;
   readonly looksUp: boolean;
@@ -94,7 +94,7 @@ export class ProgramRenders {
     return distance(install) < distance(upgrade) ? install : upgrade;
   }
 
-  /** A render in which the fields that depend on the package's secret values are masked. Nothing else changes. */
+  /** Returns the render with every field masked that depends on the package's secret values. Nothing else changes. */
   async masked(render: Render, found: AliasedPackage, { client, signal }: Term): Promise<Render> {
     const { secrets, objects, hooks, isUpgrade = false } = render;
     // If an earlier Keelson release masked this render, only search it for the secret values instead of rendering again.
@@ -104,7 +104,7 @@ export class ProgramRenders {
     return { ...masked, secrets: found.secrets };
   }
 
-  /** Whether a chart may test for APIs of these groups. */
+  /** Whether a chart may check `.Capabilities` for APIs of these groups. */
   mayAskFor(found: ValidPackage, groups: readonly string[], signal: AbortSignal): Promise<boolean> {
     return this.#renderer.mayAskFor(found, groups, signal);
   }
@@ -155,7 +155,7 @@ export class ProgramRenders {
       objects: isSame ? active.objects : objects,
       capabilities: render.capabilities,
       needsRefresh: !isAddable || ignored.length > 0,
-      // Also hold removals if the active render may still lack objects that were omitted because discovery was incomplete.
+      // Also hold the package's prunes if the active render may be missing objects because discovery was incomplete.
       holdsRemovals: active.holdsRemovals === true || (!isAddable && before?.unavailable.length !== 0),
     };
   }
@@ -169,7 +169,8 @@ export class ProgramRenders {
       const twin = needsTwin
         ? (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render
         : undefined;
-      // With `lookup`, a second render would reuse the generated values, so compare with a render without cluster access.
+      // Find the generated Secrets by comparing with a second render. If the chart calls `lookup`, make that render without
+      // cluster access: otherwise it would reuse the generated values.
       const fresh = hasPasswords ? (looksUp ? await this.#withoutCluster(found, options) : twin) : undefined;
       return {
         ...render,

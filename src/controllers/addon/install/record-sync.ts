@@ -15,7 +15,10 @@ import {
 /** The number of input aliases that a record keeps. */
 const MAX_ALIASES = 20;
 
-/** A package with the digests that its record compares. `input` may be an alias. */
+/**
+ * A package with the digests that are compared with its record. `input` may be an alias: a different digest under which the
+ * record already knows the same files.
+ */
 export interface AliasedPackage extends PackageWithValues, Pick<RenderDetails, "merged" | "secrets"> {
   /** If `input` is an alias, the package's real input digest. */
   readonly aliasOf?: Digest;
@@ -26,7 +29,7 @@ export interface AliasedPackage extends PackageWithValues, Pick<RenderDetails, "
   readonly dueMerged?: Digest;
 }
 
-/** A package with the digests of its merged input and of its secret values. */
+/** Returns the package with two digests added: of its input with all values merged, and of its secret values. */
 export function identified(found: PackageWithValues): AliasedPackage {
   const { descriptor, tree } = found;
   if (tree === undefined) return found;
@@ -44,10 +47,10 @@ export function mergedOf({ merged, input }: Pick<RenderDetails, "merged" | "inpu
 }
 
 /**
- * Sets a package's input digest to the digest that its record uses for the same files. If a stored render has the same
- * merged input, uses that render's digest. If an earlier Keelson release stored the render, uses the legacy digest, which
- * that release's pins and revisions refer to. The next write stores this alias in a form that earlier releases can read
- * too.
+ * Replaces a package's input digest with an alias if its record knows the same files under another digest. If a stored
+ * render has the same merged input, the alias is that render's digest. If an earlier Keelson release stored the render, the
+ * alias is the legacy digest, which that release's pins and revisions refer to. The next write stores the alias in a form
+ * that earlier releases can read too.
  */
 export function withAlias(found: AliasedPackage, record: PackageRecord): AliasedPackage {
   const { aliases, earlier = [], active, next } = record;
@@ -59,7 +62,7 @@ export function withAlias(found: AliasedPackage, record: PackageRecord): Aliased
   return alias === found.input ? found : { ...found, input: alias, aliasOf: found.input, merged };
 }
 
-/** Whether a record has a render that an earlier Keelson release stored, and that no files have matched since. */
+/** Whether a record has a render from an earlier Keelson release that has not been matched to the current files yet. */
 export function hasLegacyRender({ active, next }: PackageRecord): boolean {
   return [active, next].some((render) => render !== undefined && render.legacyInput === undefined);
 }

@@ -30,7 +30,7 @@ export function isSkipped(render: Render | undefined, event: HookEvent): boolean
   return render?.skipsHooks === true || (render?.isEnsureExists === true && event.endsWith("-upgrade"));
 }
 
-/** The hooks of an event in Helm's order, also if they are skipped. */
+/** The hooks of an event in Helm's order, even if they are skipped. */
 export function hooksOf(render: Render | undefined, event: HookEvent): readonly ManifestObject[] {
   const weight = (hook: ManifestObject): number =>
     Number(/^[+-]?\d+$/.exec(treeOf(hook).metadata.annotations?.["helm.sh/hook-weight"] ?? "")?.[0] ?? 0);
@@ -48,19 +48,19 @@ export function latestOf({ next, active }: PackageRecord): Render | undefined {
   return next ?? active;
 }
 
-/** A run that has not begun. */
+/** A new hook run for an event, with no hook started yet. */
 export function newRun(id: string, event: HookEvent): HookRun {
   return { id, event, done: 0, failures: 0 };
 }
 
-/** Whether a run belongs to the removal of its package. */
+/** Whether a run executes pre-delete or post-delete hooks. */
 export function isRemoval(run: HookRun | undefined): boolean {
   return run?.event.endsWith("-delete") === true;
 }
 
 /**
- * Begins installing a render, or upgrading to it. During a take-over, the existing Helm release is applied once before the
- * upgrade.
+ * Returns the record that begins installing a render, or upgrading to it. During a take-over, the objects of the existing
+ * Helm release are applied once before the upgrade.
  */
 export function withRender(record: PackageRecord, next: Render, id: string): PackageRecord {
   const run = newRun(id, record.isInstalled ? "pre-upgrade" : "pre-install");

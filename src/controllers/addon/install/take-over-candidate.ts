@@ -22,7 +22,7 @@ export interface TakeOverContext extends DryRunContext {
 
 /** The live objects or Helm release that a package would take over. */
 export interface Candidate {
-  /** The render that the package starts with if the take-over changes nothing. */
+  /** The render that becomes the package's first active render if the take-over changes nothing. */
   readonly render: Render;
   readonly runs: readonly DryRun[];
   /** The candidate's description in messages. */

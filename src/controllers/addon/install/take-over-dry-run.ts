@@ -27,7 +27,7 @@ import {
 } from "./take-over-managers.ts";
 
 const MAX_REJECTION = 200;
-/** All former field managers are merged under one name, so the result is the same for every set. */
+/** The identity for dry runs. It is the same for every set, because all former field managers are merged under one name. */
 const IDENTITY = { ...addonIdentity(namesOf("")), sibling: FORMER_MANAGER };
 const MARK_PREFIXES: readonly string[] = [KEELSON_PREFIX, "meta.helm.sh/"];
 const MARKS: readonly string[] = [

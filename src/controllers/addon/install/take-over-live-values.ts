@@ -73,7 +73,7 @@ function counterpart(item: unknown, at: number, list: unknown): unknown {
   return named.length === 1 ? named[0] : list[at];
 }
 
-/** The part of a value that a set of managed fields names. */
+/** Extracts the fields of a value that are listed in a managedFields set. */
 function extract(value: unknown, fields: FieldSet): unknown {
   if (isLeaf(fields)) return value;
   if (isJsonObject(value))

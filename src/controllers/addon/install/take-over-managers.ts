@@ -16,7 +16,7 @@ import {
 import type { Term } from "../../../runtime/index.ts";
 import { addonIdentity, namesOf } from "../state/identity.ts";
 
-/** A temporary field manager name for all managedFields entries that are merged into Keelson's entry. It is never stored. */
+/** A temporary name for the field managers that Keelson replaces. It is never written to the cluster. */
 export const FORMER_MANAGER = "keelson-former";
 
 /** The field managers of Helm's command line, which are named after its executable: `helm`, `Helm`, `helm3`, `helm.exe`. */
@@ -94,8 +94,8 @@ export async function mapInParallel<T, R>(items: readonly T[], task: (item: T) =
 }
 
 /**
- * Transfers the installer's fields to Keelson. It also sets Keelson's labels, so that the first apply does not treat
- * the objects as adopted.
+ * Makes Keelson the field manager of the fields that the installing tool owns. Also sets Keelson's labels, so that the
+ * first apply does not treat the objects as adopted.
  */
 export async function absorb(
   objects: readonly ManifestObject[],

@@ -17,7 +17,7 @@ import { helmControllerOf, keelsonEntries, type Located, locate, mapInParallel }
 /** The objects of two renders of the same input. */
 type Twins = readonly [readonly ManifestObject[], readonly ManifestObject[]];
 
-/** Compares a chart with its live objects; undefined if it can simply be applied. */
+/** Compares a chart with its live objects. Undefined if no take-over is needed, and the chart can be applied normally. */
 export async function fromObjects(
   record: PackageRecord,
   found: ValidPackage,
@@ -37,8 +37,9 @@ export async function fromObjects(
   const events = isInstalled ? (["pre-upgrade", "post-upgrade"] as const) : (["pre-install", "post-install"] as const);
   const isGenerating = twins.some(([a, b]) => differences(a, b).length > 0);
   const isHarmless = !isGenerating && !events.some((event) => hasHooks(render, event));
-  // If a first installation is harmless, skip the comparison. If Keelson installed the objects before, compare them anyway:
-  // the chart would be rendered as an upgrade, which may produce different objects.
+  // Applying a chart without generated values or hooks is harmless, so a first installation needs no comparison. If Keelson
+  // installed the objects before, compare anyway: the chart is then rendered as an upgrade, which may produce different
+  // objects.
   if (isHarmless && !isInstalled) return undefined;
 
   const first = await compared(render, twins, context);

@@ -23,8 +23,8 @@ export type { Renders, TakeOverContext } from "./take-over-candidate.ts";
 const SHOWN_DIFFERENCES = 10;
 
 /**
- * The first record of a chart that has no stored render for its name and namespace; undefined if there is nothing to take
- * over. Writes nothing.
+ * Builds the first record of a chart that has no stored render for its name and namespace. Returns undefined if there is
+ * nothing to take over. Writes nothing.
  *
  * @throws KeelsonError `Refused`, with the differences, if the take-over needs `keelson adopt`
  */
@@ -101,7 +101,7 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
   };
 }
 
-/** Adds source files and the objects of `crds/` from the render, because a release's manifest has neither. */
+/** Completes the objects of a Helm release, which lack source locations and `crds/`. Both are taken from the render. */
 function withOrigins(released: readonly ManifestObject[], { objects }: Render): readonly ManifestObject[] {
   const origins = new Map(objects.map((each) => [identityOf(each), each.origin]));
   const present = new Set(released.map(identityOf));
@@ -111,7 +111,7 @@ function withOrigins(released: readonly ManifestObject[], { objects }: Render): 
   ];
 }
 
-/** The objects of the next render that only a failed revision of the release has created. */
+/** Finds the objects of the next render that already exist because a failed Helm revision created them. */
 async function leftOver(
   next: Render,
   { runs, release }: { readonly runs: readonly DryRun[]; readonly release: HelmRelease | undefined },
