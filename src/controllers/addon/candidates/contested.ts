@@ -43,7 +43,7 @@ function scaledMessage(manifest: ManifestObject, scaled: ReadonlyMap<string, str
  * other manager, which may be a user.
  */
 export function adviceForKnownManager(path: string, manager: string, subresource = ""): string | undefined {
-  // Check the manager too, because `kubectl scale` also writes to this subresource.
+  // The `scale` subresource alone does not prove that an autoscaler wrote the field, because `kubectl scale` uses it too.
   if (path === "spec.replicas" && subresource === "scale" && manager === "kube-controller-manager")
     return "an autoscaler scales it: leave spec.replicas out of the manifest";
   if (/(?:^|\.)caBundle$/.test(path) && /cert|ca-?injector|service-ca/.test(manager))

@@ -18,7 +18,7 @@ export interface EvidencePorts extends SourceIdentity {
   readonly clock: Clock;
   /** How long the directory must be unchanged before a removed object is deleted, in milliseconds. */
   readonly pruneSettleMs: number;
-  /** Scans the directory now, and resolves when the result is declared. */
+  /** Scans the directory now, and resolves when the engine has the resulting desired set. */
   readonly scanNow: (signal: AbortSignal) => Promise<void>;
   /** The objects of the newest revision, by key. If omitted, no revision is consulted. */
   readonly newestMembers?: (signal: AbortSignal) => Promise<ReadonlyMap<string, { readonly file: string }>>;
@@ -42,7 +42,7 @@ export class DirectoryEvidence implements RemovalSource {
   /** The facts of the active snapshot and of newer ones, by sequence number. */
   readonly #facts: Map<number, SourceFacts> = new Map();
   #snapshot: ManifestSnapshot | undefined;
-  /** The last time at which an error that blocked prunes ended without a file change, in monotonic milliseconds. */
+  /** When a source error last went away without a file change, in monotonic milliseconds. Prunes then wait again. */
   #endedAt = Number.NEGATIVE_INFINITY;
   /** The time at which the current burst of changes began. A burst is a series of changes less than `pruneSettleMs` apart. */
   #changingSince = Number.NEGATIVE_INFINITY;
@@ -56,13 +56,13 @@ export class DirectoryEvidence implements RemovalSource {
     this.#memory = new SourceMemory(state, this.inventory);
   }
 
-  /** Records a snapshot before it is declared. */
+  /** Records a snapshot before its objects are passed to the engine. */
   seen(snapshot: ManifestSnapshot, addons: SourceParts): void {
     const before = this.#snapshot?.lastChange?.at ?? Number.NEGATIVE_INFINITY;
     const at = snapshot.lastChange?.at ?? before;
     if (at - before >= this.#ports.pruneSettleMs) {
       this.#changingSince = at;
-      // A file that was still being written belongs to the previous change.
+      // Count a new change, unless a file was still being written in the last snapshot: then the previous change continues.
       if (!this.#snapshot?.unsettled.size) this.#change += 1;
     }
     this.#snapshot = snapshot;
@@ -97,8 +97,8 @@ export class DirectoryEvidence implements RemovalSource {
   }
 
   /**
-   * Looks up the objects' files in the newest revision. A failed read is ignored: without the files, prune only becomes
-   * more cautious.
+   * Looks up in the newest revision which file declared each of these objects. A failed read is ignored, because prune is
+   * only more cautious about an object whose file is unknown.
    */
   async recall(keys: readonly string[], signal: AbortSignal): Promise<void> {
     const members = await this.#ports.newestMembers?.(signal).catch((error: unknown): undefined => {
@@ -116,7 +116,7 @@ export class DirectoryEvidence implements RemovalSource {
     return this.#memory.lacksPackage(name) && this.doubtOf(packageRef(name)) === undefined;
   }
 
-  /** A user has confirmed the deletion of a package's objects. */
+  /** Records that a user has confirmed the deletion of a package's objects. */
   confirmRemoval(name: string): void {
     this.#memory.settle(packageRef(name));
   }
@@ -153,8 +153,7 @@ export class DirectoryEvidence implements RemovalSource {
   changingFile(): ChangingFile | undefined {
     const now = this.#ports.clock.monotonic();
     const last = this.#snapshot?.lastChange;
-    // Check only the last file change, and ignore `#endedAt`: the end of an error also delays prunes, but no file is to
-    // blame.
+    // Check only the last file change. `#endedAt` also delays prunes, but not because of a file that we could report.
     if (last === undefined || last.at + this.#ports.pruneSettleMs <= now) return undefined;
     if (now - this.#changingSince < REPORT_CHANGING_AFTER_MS) return undefined;
     return { file: last.file, minutes: Math.floor((now - this.#changingSince) / 60_000) };

@@ -7,7 +7,7 @@ import { environmentConflict, environmentError, isInUse } from "./environment-ru
 
 /** The dependencies of an {@link EnvironmentGuard}. */
 export interface EnvironmentPorts {
-  /** `--environment` */
+  /** The value of `--environment`. */
   readonly given: Environment | undefined;
   readonly source: Pick<Source, "select">;
   readonly write: (environment: Environment, signal: AbortSignal) => Promise<void>;
@@ -15,7 +15,7 @@ export interface EnvironmentPorts {
   readonly isPreview: boolean;
 }
 
-/** The files that may be used. */
+/** The result of checking the source against the environment: the files that may be applied. */
 export interface Admitted {
   readonly files: ManifestSnapshot;
   /** True if the source's files were rejected. `files` is then the fallback that is used instead. */
@@ -62,7 +62,7 @@ export class EnvironmentGuard {
     this.#status = status;
   }
 
-  /** Takes the environment that is stored in the control ConfigMap. Returns whether it has changed. */
+  /** Called with the environment that is stored in the control ConfigMap. Returns whether it has changed. */
   onStored(text: string | undefined): boolean {
     const before = this.#stored;
     this.#stored = parseEnvironment(text);
@@ -71,8 +71,8 @@ export class EnvironmentGuard {
   }
 
   /**
-   * Checks the files against the environment. Rejected files are replaced by the last good ones, as in a registry
-   * outage.
+   * Checks the files against the environment. If they are rejected, the last good files are used instead, just as when an
+   * OCI registry is unreachable.
    */
   admit(files: ManifestSnapshot): Admitted {
     const [{ isPreview }, selected, conflict] = [this.#ports, this.#selected, this.conflict];

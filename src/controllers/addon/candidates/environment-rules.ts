@@ -10,7 +10,7 @@ import { STATUS_KEY } from "../state/saved-state.ts";
 
 /** The environment that the user specified, and the environment that is stored in the cluster. */
 export interface EnvironmentFacts {
-  /** `--environment` */
+  /** The value of `--environment`. */
   readonly given: Environment | undefined;
   readonly stored: Environment | undefined;
   /** See {@link isInUse}. Only called if the cluster has no environment yet. */

@@ -7,7 +7,7 @@ import { APPLYSET_PART_OF_LABEL } from "../state/identity.ts";
 /** How an object is treated according to kube-addon-manager's labels. Label values are case-sensitive. */
 export type Treatment =
   | { readonly kind: "declared"; readonly mode: Exclude<Mode, "Absent">; readonly isDeprecated: boolean }
-  /** No label selects the object. `hint` is set if a label looks like a typo. */
+  /** The object has no label that makes Keelson apply it. `hint` is set if a label looks like a typo. */
   | { readonly kind: "omitted"; readonly hint: string | undefined };
 
 /** Determines an object's treatment from its labels. Every combination of labels has a result. */
@@ -22,7 +22,7 @@ export function treatmentOf(labels: Readonly<Record<string, string>>): Treatment
   return { kind: "omitted", hint: hintFor(labels) };
 }
 
-/** What to do about objects that no label selects. */
+/** The advice for objects that are skipped because they have no mode label. */
 export const UNLABELLED_ADVICE: string = `add the label ${MODE_LABEL}: Reconcile, or put the file in a folder with a keelson.yaml descriptor (keelson add NAME FILE)`;
 
 /** The hook events that Helm runs during an install or upgrade. Other hooks may uninstall the add-on or destroy its data. */
@@ -33,7 +33,7 @@ export function isSkippedHook({ hooks }: ManifestObject): boolean {
   return hooks !== undefined && !hooks.some((event) => INSTALL_HOOK.test(event));
 }
 
-/** As {@link treatmentOf}, but Helm's delete, test and rollback hooks and stray descriptors are never applied. */
+/** Like {@link treatmentOf}, but also skips Helm's delete, test and rollback hooks, and misplaced descriptors. */
 export function treatmentOfObject(manifest: ManifestObject): Treatment {
   const { labels, hooks = [], apiVersion } = manifest;
   if (isSkippedHook(manifest))
@@ -65,7 +65,7 @@ function hintFor(labels: Readonly<Record<string, string>>): string | undefined {
     : `label ${JSON.stringify(misspelled)} has no effect: did you mean ${MODE_LABEL}?`;
 }
 
-/** An object without a label that selects it. */
+/** An object that is not applied, usually because it has no valid mode label. */
 export interface OmittedObject {
   readonly manifest: ManifestObject;
   readonly hint: string | undefined;
@@ -75,7 +75,7 @@ export interface OmittedObject {
 export interface DesiredAddons {
   readonly input: DesiredInput;
   readonly omitted: readonly OmittedObject[];
-  /** Objects that only the deprecated label selects. */
+  /** Objects that are applied only because of the deprecated `kubernetes.io/cluster-service` label. */
   readonly deprecated: readonly ManifestObject[];
 }
 

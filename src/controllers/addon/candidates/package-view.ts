@@ -4,13 +4,13 @@ import type { PackageContent } from "../../../source/index.ts";
 
 /** One package of the source, with the objects of its active render. */
 export interface PackageView extends PackageContent {
-  /** The package's name. If that cannot be read, its folder with a trailing slash. */
+  /** The package's name. If the name cannot be read, the package's folder with a trailing slash. */
   readonly name: string;
   /** The input digest of the package's files. */
   readonly input: Digest;
   /**
-   * A digest of the files alone, which every node can compute. Set if `input` also covers values from the cluster, or if
-   * a render or hook has failed: such a failure must not change the digest of the directory.
+   * A digest of the files alone, which is the same on every node. Set in two cases: if `input` also covers values from the
+   * cluster, or if a render or hook has failed, because such a failure must not change the directory's digest.
    */
   readonly filesInput?: Digest;
   /** Alternative digests of the same files, which other Keelson releases may have stored. */
@@ -21,7 +21,7 @@ export interface PackageView extends PackageContent {
   readonly renderId?: Digest | undefined;
   /** See `RenderDetails.succeededJobs`. */
   readonly succeededJobs?: readonly string[] | undefined;
-  /** The keys that an automatic rollback stores to reject an input: one for the active render, one for the current files. */
+  /** The `inputKey` of the active render and of the current files. Automatic rollback stores them to reject an input. */
   readonly keys?: { readonly rendered: Digest | undefined; readonly files: Digest };
   /**
    * - `current`: the active render matches the package's files.
@@ -33,7 +33,7 @@ export interface PackageView extends PackageContent {
   readonly state: "current" | "rendering" | "progressing" | "failed" | "unmanaged";
   /** The error message, or a description of what the package is waiting for. */
   readonly message?: string | undefined;
-  /** The pending version has new or unknown objects. They may have moved here from another add-on. */
+  /** The pending version adds objects, or its objects are not known yet. Objects may have moved in from another add-on. */
   readonly isGrowing?: boolean;
   /**
    * Why the package's files are not rendered yet. `rejected` means that this version was rolled back before, and waits
@@ -48,7 +48,7 @@ export interface PackageView extends PackageContent {
   readonly isUninstalled?: boolean | undefined;
   /** True if the package's objects already exist in the cluster, and still belong to another manager. */
   readonly isTakingOver?: boolean | undefined;
-  /** Identifies the hooks that start once these objects are applied. */
+  /** Identifies the hook run that starts once this view's objects are applied. */
   readonly stage?: string | undefined;
   /** The object of the hook that has started. */
   readonly hook?: ObjectRef | undefined;

@@ -29,15 +29,15 @@ export interface PipelinePorts {
   readonly overrides: Omit<OverrideStagePorts, "packages">;
   readonly environment: EnvironmentPorts;
   /**
-   * True for a single pass, which takes the digest of an environment's overrides from the status instead of reading the
-   * stored overrides.
+   * True for a single pass. It compares an environment's overrides with the digest in the status, so that it need not read
+   * the copy that is stored in the cluster.
    */
   readonly isSinglePass: boolean;
   readonly evidence: Pick<DirectoryEvidence, "seen">;
   /** Id of the ApplySet that members are marked with. */
   readonly applySet: string | undefined;
   readonly keepsRevisions: boolean;
-  /** Resolves when the engine has the result. */
+  /** Passes the result to the engine, and resolves when the engine has it. */
   readonly declare: (result: AddonSnapshot) => Promise<void>;
 }
 
@@ -96,7 +96,7 @@ export function loadOverrides(): Promise<typeof import("../overrides/index.ts")>
 export class Pipeline {
   readonly #ports: PipelinePorts;
   readonly #environment: EnvironmentGuard;
-  /** `#offered` are the files as the source delivered them, and `#files` those that the environment guard admitted. */
+  /** `#offered` is what the source delivered. `#files` is what is used, after the environment check. */
   #offered: ManifestSnapshot | undefined;
   #files: ManifestSnapshot | undefined;
   #overrides: OverrideStage | undefined;
@@ -113,7 +113,7 @@ export class Pipeline {
     this.#environment = new EnvironmentGuard(ports.environment);
   }
 
-  /** The environment that takes effect, why it could not be stored, and the digest of the stored overrides. */
+  /** The active environment, the error from storing it (if any), and the digest of the stored overrides. */
   get stored(): {
     readonly environment: readonly string[];
     readonly hasConflict: boolean;
@@ -129,7 +129,7 @@ export class Pipeline {
     return this.#current;
   }
 
-  /** Called with the directory's files. Resolves when their objects are declared. */
+  /** Called with the directory's files. Resolves when the engine has their objects. */
   take(files: ManifestSnapshot, signal: AbortSignal): Promise<void> {
     return this.#run(async () => {
       // Ignore a snapshot unless it is newer. Both the watch and the scan before a deletion deliver snapshots, in any
@@ -174,7 +174,8 @@ export class Pipeline {
     await overrides.save(signal, isLost);
     if ((overrides.storeError === undefined) === (before === undefined)) return;
     this.#isStale = true;
-    // Not awaited: the engine calls this during a declaration, so waiting for the next one would deadlock.
+    // Do not await the update. The engine calls this method while it takes a new desired set, so waiting for the next
+    // desired set would deadlock.
     this.update().catch(() => {});
   }
 
@@ -183,7 +184,7 @@ export class Pipeline {
     return this.#overrides?.overridesOf(addon) ?? [];
   }
 
-  /** Applies the active overrides to objects that are not declared yet. */
+  /** Merges the active overrides into objects that have not been passed to the engine yet. */
   overridden(objects: readonly ManifestObject[]): readonly ManifestObject[] {
     return this.#overrides?.mergeInto(objects) ?? objects;
   }
@@ -198,15 +199,15 @@ export class Pipeline {
     return this.#run(async () => this.#offered && this.#take(this.#offered, signal));
   }
 
-  /** Confirms the held removal of the overrides, and carries it out. */
+  /** Removes the overrides whose removal was waiting for a user's confirmation. */
   removeOverrides(signal: AbortSignal): Promise<void> {
     this.#overrides?.confirmRemoval();
     return this.retryOverrides(signal);
   }
 
   /**
-   * Declares the current state of the packages. If `signal` is set, first retries loading the stored renders that could not
-   * be read.
+   * Passes the current state of the packages to the engine. If `signal` is set, first retries loading the stored renders
+   * that could not be read.
    */
   update(signal?: AbortSignal): Promise<void> {
     return this.#run(async (packages) => signal && packages.load(signal));
@@ -226,7 +227,10 @@ export class Pipeline {
     [this.#offered, this.#files] = [offered, files];
   }
 
-  /** Runs one step at a time. The next step does not wait for the declaration, which may take long. */
+  /**
+   * Runs `step` after all earlier calls, then passes the result to the engine. The next call does not wait for the engine,
+   * which may take long.
+   */
   async #run<T>(step: (packages: Renders) => Promise<T>): Promise<T> {
     const turn = this.#turn.then(() => {
       const before = this.#files;
@@ -253,8 +257,8 @@ export class Pipeline {
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");
     const addons = { ...labelled, input: { ...labelled.input, isEmptyMeant } };
     evidence.seen(snapshot, { ...addons, packages, written: files.objects });
-    // Add rule errors to the snapshot only after `evidence.seen`. They cannot hide an object, so they must not block
-    // prunes.
+    // Add errors in the `after` and `rollback-after` annotations only after `evidence.seen`. Such an error cannot make an
+    // object look removed, so it must not block prunes.
     const rules = upgradeRules(snapshot, packages, this.#ports);
     this.#current = {
       snapshot: withRuleProblems(snapshot, rules),

@@ -11,7 +11,7 @@ import { treatmentOfObject } from "./labels.ts";
 /** One parsed `keelson.dev/after` annotation. */
 export interface Dependency {
   readonly addon: string;
-  /** The object that waits; undefined if a whole package does. */
+  /** The object that waits; undefined if the whole package waits. */
   readonly manifest: ManifestObject | undefined;
   readonly origin: Origin;
   /** The add-ons to wait for. A name that matches no add-on is kept as written. */
@@ -20,7 +20,7 @@ export interface Dependency {
   readonly error: string | undefined;
 }
 
-/** The rules of one directory. */
+/** The dependencies and automatic rollback settings that one directory declares. */
 export interface UpgradeRules {
   readonly dependencies: readonly Dependency[];
   /** Each add-on's `keelson.dev/rollback-after`, in milliseconds. 0 disables automatic rollback. */
@@ -75,7 +75,7 @@ export function withRuleProblems(snapshot: ManifestSnapshot, { problems }: Upgra
   return problems.length === 0 ? snapshot : { ...snapshot, problems: [...snapshot.problems, ...problems] };
 }
 
-/** The add-ons that are in the directory, also those whose files are empty or invalid. */
+/** The add-ons in the directory, including those whose files are empty or invalid. */
 export function addonsOfSnapshot(
   { objects, problems, blank }: ManifestSnapshot,
   packages: readonly RuledPackage[],

@@ -7,7 +7,7 @@ import { type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts
 /** Maps each condition of the source, such as an unreadable file, to the number of the desired set in which it began. */
 export type Since = ReadonlyMap<string, number>;
 
-/** When and where an object was declared last. */
+/** The files and the desired set in which an object was last declared. */
 export interface LastDeclared {
   /** All files that declared it at that time; empty if they are unknown. */
   readonly files: readonly string[];
@@ -21,7 +21,7 @@ interface Seen {
   readonly facts: SourceFacts;
   /** The sequence number of `desired`. */
   readonly set: number;
-  /** The conditions as of the previous set. */
+  /** The conditions that the source had in the previous desired set. */
   readonly before: Since;
   /** Folders that have ever been mount points. */
   readonly mounts: ReadonlySet<string>;
@@ -30,8 +30,8 @@ interface Seen {
 }
 
 /**
- * The reasons (doubts) why objects may be missing from a source without having been removed. They are indexed, because
- * they are queried for thousands of objects.
+ * A doubt is a reason why an object may be missing from the source although no user removed it, such as an unreadable file.
+ * The doubts are indexed, because they are queried for thousands of objects.
  */
 export interface Doubts {
   readonly since: Since;
@@ -127,7 +127,10 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
   }));
 }
 
-/** Doubts about the files that last declared an object, or about any file if those are unknown. */
+/**
+ * Returns a lookup of the doubts that concern an object's former files: a file is empty, or its folder is unmounted. If the
+ * object's files are unknown, all such doubts apply.
+ */
 function doubtsByPlace(
   { facts, mounts }: Seen,
   note: Note,
@@ -183,9 +186,9 @@ function unresolvedByName({ facts, desired }: Seen, note: Note): ReadonlyMap<str
 }
 
 /**
- * Whether an unresolved document may be this object's manifest: it has the same kind (in any group, version or namespace),
- * or it is in a file that declared the object. If the document already existed while the object was still declared, it
- * matches only if its kind and namespace are the same.
+ * Whether an unresolved document with the object's name may be the object's manifest, with a typo. It always may if kind
+ * and namespace match too. If the document appeared after the object was last declared, less is enough: the same kind (in
+ * any group, version or namespace), or being in a file that may have declared the object.
  */
 function mayMean(document: Named, ref: ObjectRef, { files, set }: LastDeclared): boolean {
   const isKind = document.kind === ref.kind;

@@ -4,7 +4,7 @@ import { DESCRIPTOR_FILE, isInFolder } from "../../../source/index.ts";
 import type { DesiredAddons } from "./labels.ts";
 import type { PackageView } from "./package-view.ts";
 
-/** A document in the directory that yields no object. It protects the object that it names from pruning. */
+/** A YAML document that is not applied, for example because it is invalid. The object that it names is not pruned. */
 export interface Unresolved {
   readonly file: string;
   readonly line: number;
@@ -21,7 +21,7 @@ export interface Unresolved {
 export interface SourceFacts {
   /** The source's name. */
   readonly source: string;
-  /** The problems that could hide any object: problem key to file. */
+  /** The problems that could make any object look removed. Maps each problem's key to its file. */
   readonly unreadable: ReadonlyMap<string, string>;
   /** True if the whole directory is unreadable. Every problem then has that one cause. Default: false. */
   readonly isMissing?: boolean;
@@ -32,9 +32,12 @@ export interface SourceFacts {
   readonly unresolved: readonly Unresolved[];
   /** The descriptor file of each package, by package name. Default: no packages. */
   readonly packages?: ReadonlyMap<string, string>;
-  /** The packages whose objects come from an older input than their files. Default: none. */
+  /** The packages whose objects were rendered from an older version of their files. Default: none. */
   readonly outdated?: readonly string[];
-  /** Has the same value in all snapshots of one change, such as a copy of several files. Default: a change of its own. */
+  /**
+   * Groups snapshots into one change, such as copying several files: they all have the same number. If omitted, the
+   * snapshot is a separate change.
+   */
   readonly change?: number;
 }
 
@@ -47,7 +50,7 @@ export interface SourceIdentity {
 /** The pipeline's results for a snapshot. */
 export interface SourceParts extends Pick<DesiredAddons, "omitted"> {
   readonly packages?: readonly PackageView[];
-  /** The objects of all files as they were read, those of packages included. */
+  /** The objects of all files before rendering and overrides, including the files inside packages. */
   readonly written?: readonly ManifestObject[];
 }
 
@@ -80,8 +83,8 @@ export function factsOf(
 }
 
 /**
- * The readable documents of a failed package that are not in its last good render. Objects may have moved into them at
- * any time since the failure.
+ * The readable documents of a failed package that are not in its last good render. They protect objects from pruning,
+ * because a manifest may have been moved into the package at any time since the failure.
  */
 function waitingIn({ name: addon, folder, objects }: PackageView, written: readonly ManifestObject[]): Unresolved[] {
   const rendered = new Set(objects.map(({ kind, name }) => `${kind} ${name}`));
@@ -110,7 +113,7 @@ export function sourceNameOf(source: string, defaultNamespace: string): string {
   return `${source} (${defaultNamespace})`;
 }
 
-/** The reverse of {@link sourceNameOf}. Empty for a state that names no source. */
+/** The inverse of {@link sourceNameOf}. Returns an empty object if the saved state has no source name. */
 export function parseSourceName(name = ""): { readonly source?: string; readonly namespace?: string } {
   const [, source, namespace] = /^(.*) \(([^()]*)\)$/s.exec(name) ?? [];
   return source === undefined || namespace === undefined ? {} : { source, namespace };

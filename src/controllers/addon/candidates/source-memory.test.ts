@@ -49,7 +49,7 @@ class Story {
     return desired;
   }
 
-  /** The API server stops serving this kind. */
+  /** Makes the simulated API server stop serving this kind. */
   withdraw(kind: string): void {
     this.#kinds.delete(kind);
   }
@@ -64,7 +64,7 @@ const DNS = "Deployment.apps/default/dns";
 const whole = { "dns.yaml": manifest("Deployment", "dns"), "other.yaml": manifest("ConfigMap", "other") };
 const rest = { "other.yaml": manifest("ConfigMap", "other") };
 
-/** A history that starts with everything declared. */
+/** A `Story` whose directory initially declares all objects. */
 async function begun(): Promise<Story> {
   const story = new Story();
   await story.declare(whole);

@@ -6,15 +6,15 @@ import { type Doubts, doubtsOf, type LastDeclared, type Since } from "./source-d
 import type { SourceFacts } from "./source-facts.ts";
 
 /**
- * Records in the inventory which files last declared each object, and tracks since when each error in the source could
- * hide objects. Time is counted in desired sets. An error that began after an object was last declared may explain why
- * it is missing, and so may an error of the same change. An older error cannot, because the object was declared in spite
- * of it.
+ * Tracks when each object was last declared, in which files, and when each error in the source began. Desired sets are
+ * numbered in sequence, and these numbers serve as the time. An error may explain why an object is missing if it began
+ * after the object was last declared, or in the same change. An older error cannot, because the object was still declared
+ * while that error existed.
  */
 export class SourceMemory {
   #set = 0;
   #known = -1;
-  /** The lowest set number that the restored state records for an object of this source. */
+  /** The lowest desired set number that the restored state records for any object of this source. */
   #oldest = -1;
   #isSuspended = false;
   #since: Since = new Map();
@@ -40,7 +40,8 @@ export class SourceMemory {
   advance(desired: DesiredSet, facts: SourceFacts): boolean {
     if (facts.change === undefined || facts.change !== this.#last?.facts.change) this.#beforeChange = this.#set;
     this.#noteLeft(desired.objects);
-    // On a lagging node, keep the stored entries: its files do not show which packages are outdated.
+    // Update the list of add-ons whose objects are older than their files. A lagging node keeps the stored entries, because
+    // its own files do not show which packages are outdated.
     const behind = [...restoredIn(desired), ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
     this.#behind = new Map(behind.map((addon) => [addon, this.#behind.get(addon) ?? this.#beforeChange]));
     for (const [name, file] of this.#last?.facts.packages ?? [])
@@ -52,7 +53,8 @@ export class SourceMemory {
     this.#since = this.#doubts.since;
     // Advance the counter only if a new condition began, so that a restart with the same source stores the same state.
     if ([...this.#since.values()].includes(next)) this.#set = next;
-    // An empty or different source cannot hide an object that was declared afterwards, even within the same change.
+    // Raise `#beforeChange` to the last desired set in which the source was empty or was switched. Neither event explains
+    // the absence of an object that was declared later, even within the same change.
     for (const lasting of ["was empty", "other source"] satisfies LastingDoubt[])
       this.#beforeChange = Math.max(this.#beforeChange, this.#since.get(lasting) ?? 0);
     this.#mounts = new Set([...this.#mounts, ...facts.mounts]);
@@ -72,9 +74,9 @@ export class SourceMemory {
   }
 
   /**
-   * Call with true while this leader is lagging. It then applies a revision, which includes objects that a source error
-   * hides on other nodes, and so loses the record of when those objects were last declared. To be safe, objects without a
-   * record get the oldest known set number.
+   * Call with true while this leader is lagging. A lagging leader applies a revision, which may include objects that are
+   * missing on other nodes because of a source error. Applying those objects erases the record of when they were last
+   * declared. To be safe, objects without a record then get the oldest known desired set number.
    */
   suspend(isSuspended: boolean): void {
     this.#isSuspended = isSuspended;
@@ -106,7 +108,7 @@ export class SourceMemory {
     return this.#lastDeclared(refKey(ref)).files[0];
   }
 
-  /** Whether the active set comes from a source without this package. */
+  /** Whether the source of the current desired set lacks this package. */
   lacksPackage(name: string): boolean {
     return this.#last !== undefined && this.#last.facts.packages?.has(name) !== true;
   }
@@ -124,8 +126,8 @@ export class SourceMemory {
   }
 
   /**
-   * The state that must survive a restart. `undesired` are the keys of the objects that are in the cluster but not
-   * declared.
+   * The state that must survive a restart. `undesired` are the keys of the objects that exist in the cluster but are not in
+   * the desired set.
    */
   state(undesired: Iterable<string>): SourceState {
     const left = new Map<string, [file: string, set: number, keys: string[]]>();
@@ -153,7 +155,8 @@ export class SourceMemory {
     this.#set = set;
     this.#beforeChange = set;
     this.#behind = new Map(Object.entries(behind));
-    // Skip objects from another source: no revision has them, so a lagging leader keeps their records.
+    // Compute `#oldest` without the objects of a previous source. No revision contains them, so a lagging leader never
+    // erases their records.
     const ofThisSource = left.filter(([, last]) => last >= (since["other source"] ?? -1));
     this.#oldest = ofThisSource.reduce((oldest, [, last]) => Math.min(oldest, last), known);
     this.#known = this.#isSuspended ? this.#oldest : known;
@@ -187,8 +190,9 @@ export class SourceMemory {
   }
 
   /**
-   * The number of the last desired set in which the source declared an object of this add-on. Earlier Keelson releases do
-   * not store when a pin began, so for a pinned add-on the result is also capped at the set before its file became invalid.
+   * The number of the last desired set in which the source is known to have declared the add-on's objects. For a pinned
+   * add-on, the result is never later than the last desired set in which `file` was valid, because earlier Keelson releases
+   * did not store when a pin began.
    */
   #lastSetOf(addon: string, file: string): number {
     const behind = Math.min(this.#behind.get(addon) ?? Infinity, this.#behind.get("") ?? Infinity);

@@ -1,5 +1,5 @@
-// Holds the removal of overrides whose directory is empty or omitted, until a user confirms it. The directory may be empty
-// because the node is new or a volume is not mounted, and a user may have forgotten the flag. Pure.
+// If an overrides directory is empty or its flag is omitted, its overrides stay active until a user confirms their removal.
+// The cause may be an accident: a new node, an unmounted volume or a forgotten flag. Pure.
 
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { type Digest, digestOf } from "../../../object/index.ts";
@@ -33,7 +33,7 @@ interface Remembered {
 
 const NAMED_FILES = 10;
 
-/** Compares the current layers with the stored files, and holds the removal of a layer that is missing or empty. */
+/** Compares the current layers with the stored files. Removing a missing or empty layer needs a user's confirmation. */
 export function presenceOf(given: readonly Layer[], { files, generation, paths }: Remembered): Presence {
   const keysOf = (isMeant: (id: string) => boolean): readonly string[] =>
     [...files.keys()].filter((key) => isMeant(placeOf(key).id));
@@ -57,7 +57,8 @@ export function presenceOf(given: readonly Layer[], { files, generation, paths }
   const local = given.filter(({ id }) => isLocal(id));
   const needed = Math.max(0, ...keysOf(isLocal).map((key) => Number(placeOf(key).id)));
   if (local.length < needed) {
-    // Read none of the `--overrides` directories. Paths differ between machines, so we cannot tell which one is missing.
+    // Fewer `--overrides` directories were passed than before, so ignore all of them and keep the stored files. Paths
+    // differ between machines, so we cannot tell which directory is missing.
     const unread = unreadLayers(needed, paths);
     const words =
       local.length === 0

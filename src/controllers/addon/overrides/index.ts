@@ -2,9 +2,11 @@
  * # overrides: local changes to add-ons
  *
  * Overrides of kind `Addon` take effect before packages are rendered (`addons.ts`), all others afterwards (`objects.ts`).
- * Environments and `--overrides` directories are layers (`layers.ts`). `last-good.ts` chooses the version of each file, and `stage.ts` keeps those versions in the cluster.
+ * Environments and `--overrides` directories are layers (`layers.ts`). `last-good.ts` chooses the version of each file,
+ * and `stage.ts` stores those versions in the cluster.
  *
- * Invariant: no error removes an override, and removing all of them needs a confirmation. This folder is loaded only for a set with overrides.
+ * Invariant: an error never removes an override, and removing all overrides needs a confirmation. This folder is loaded only
+ * for a set with overrides.
  *
  * Within `controllers/addon`, it may import only `state`.
  */

@@ -40,7 +40,7 @@ export function mergeAll(target: JsonObject, overrides: readonly Override[]): Me
   return { tree, fields, warnings };
 }
 
-/** The override to blame for an error in the merged result: the last one that sets the field that `message` names. */
+/** The override that caused an error in the merged result: the last override that sets the field named in `message`. */
 export function culpritOf({ fields }: MergedTree, message: string): Override | undefined {
   const [named = ""] = message.split(/:? /);
   return fields.findLast(({ at }) => named.startsWith(formatPath(at)) || formatPath(at).startsWith(named))?.by;

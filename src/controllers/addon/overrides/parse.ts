@@ -80,9 +80,9 @@ function overrideOf(value: unknown, place: Pick<Override, "origin" | "layer" | "
       place.origin,
       `an override of an add-on needs apiVersion ${DESCRIPTOR_API_VERSION} and kind Addon`,
     );
-  // A package is identified by its name alone. Its namespace is a setting.
   const isEnabling = fieldOf(rest.annotations, DISABLING) === "enabled" && fields.$patch !== "delete";
   const own = isEnabling ? withoutSwitch(rest) : rest;
+  // Keep the namespace in an add-on's patch. The name alone identifies a package, so its namespace can be overridden.
   const metadata = isForAddon(identity) && written ? { ...own, namespace: written } : own;
   const isDisabling = fieldOf(rest.annotations, DISABLING) === "disabled" || fields.$patch === "delete";
   return {

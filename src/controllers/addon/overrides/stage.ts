@@ -31,13 +31,13 @@ export interface OverrideStagePorts {
   readonly usesStored?: boolean | undefined;
 }
 
-/** What the status records about the overrides, and whether the source may be used. */
+/** The context of {@link OverrideStage.take}: the overrides' entry in the status, and the environment check's result. */
 export interface TakeContext {
   /** The `--overrides` directories that were used when the set was last applied. */
   readonly paths: readonly string[];
-  /** The digest of the overrides stored in the cluster. If the local files have the same digest, that copy is not read. */
+  /** The digest of the overrides stored in the cluster. If the local files match it, the stored copy is not read. */
   readonly storedDigest?: string | undefined;
-  /** The source must not be used, so all overrides stay as they are. */
+  /** True if the environment check rejected the source. All overrides then stay as they are. */
   readonly isRefused: boolean;
 }
 
@@ -56,7 +56,8 @@ interface Overridden {
 }
 
 /**
- * The timeout for reading or writing the stored copy, so that a hanging webhook cannot block the override that disables it.
+ * The timeout for reading or writing the copy of the overrides in the cluster. Without it, a hanging webhook could block
+ * the override that disables that webhook.
  */
 const STORE_WITHIN_MS = 15_000;
 
@@ -66,7 +67,7 @@ export class OverrideStage {
   readonly #cache: MergeCache = new WeakMap();
   readonly #writes: Limiter = new Limiter(1);
   #lastGood: ActiveFiles | undefined;
-  /** Part of a held removal's digest. It changes after each confirmed removal, so that a confirmation works only once. */
+  /** Part of the digest that confirms removing overrides. It changes after each removal, so a digest works only once. */
   #generation = "";
   /** The environments that the last good files belong to. */
   #environment: readonly string[] = [];
@@ -137,8 +138,8 @@ export class OverrideStage {
     const environment = isMissing ? this.#environment : (files.environments?.selected ?? []).map(({ name }) => name);
     const presence = this.#presence(files, context);
     const { layers, held } = presence;
-    // Keep earlier rejections of override files if the add-on directory is incomplete or has an error, unless the overrides
-    // have changed. An override's target may be missing in that state, so a bad override would look valid.
+    // Keep rejecting the override files that failed to merge earlier, if they are unchanged and the add-on directory is
+    // incomplete or has an error. An override's target may be missing then, which would make a bad override look valid.
     const mayHideTargets = isPartial || files.problems.length + files.blank.size > 0;
     const seen = JSON.stringify(
       layers.map(({ directory }) => [...(directory?.nested ?? [])].map(([path, { digest }]) => [path, digest])),
@@ -149,7 +150,8 @@ export class OverrideStage {
       held === undefined
         ? this.#unknownAbsence(layers, context)
         : [overrideProblem({ file: held.root }, held.reason, "Unreadable")];
-    // After a change of environment, the last good files of the previous environment must not be used as a fallback.
+    // Find the layers that have no last good version to fall back on. After a change of environment, these include the
+    // environment's layers, because the stored files belong to the previous environment.
     const isNew = environment.join() !== this.#environment.join();
     const unproven = this.#lastGood === undefined ? layers : layers.filter(({ id }) => isNew && !isLocal(id));
     // Merge, reject the changed files that fail to merge, and repeat. The loop ends because each repetition rejects at

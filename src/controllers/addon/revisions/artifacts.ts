@@ -3,7 +3,7 @@ import type { Decided } from "../versions/desired.ts";
 import { digestsOf } from "../versions/digests.ts";
 import type { AddonRecords } from "../versions/records.ts";
 
-/** An artifact that the tag points to, but that will not become fully active without a user's action. */
+/** An OCI artifact that the configured tag points to, but that will not be fully applied without a user's action. */
 export interface RejectedArtifact {
   readonly digest: string;
   readonly reason: string;

@@ -13,9 +13,9 @@ interface HiddenObjectsContext {
 }
 
 /**
- * Returns the desired objects plus the objects that an error in the source hides. Each hidden object is copied from the
- * newest revision that has it; if no revision has it, the result is undefined. EnsureExists objects are never in `hidden`,
- * because they are never pruned, so they count as hidden if their file has an error.
+ * Returns the desired objects plus the hidden objects: those that are missing from the source only because of an error.
+ * Each hidden object is copied from the newest revision that contains it; if no revision does, the result is undefined.
+ * `hidden` never lists EnsureExists objects, because they are never pruned. They are copied if their file has an error.
  */
 export async function withHidden(
   desired: DesiredSet,

@@ -1,5 +1,5 @@
-// The digests of the directories that revisions were made from. They are kept after the revisions are deleted, because a
-// node that is down may return with one of those directories.
+// Remembers the digests of the directories that revisions were made from, even after the revisions are deleted. A node that
+// was down may come back with such a directory, which must still be recognized as outdated.
 import type { KubeClient } from "../../../kube/index.ts";
 import type { SetNames } from "../state/identity.ts";
 import { type OwnConfigMap, writeOwn } from "../state/own-config-map.ts";
@@ -23,7 +23,7 @@ export function appended(before: readonly string[], directories: readonly string
   return [...before.filter((digest) => !added.has(digest)), ...added].slice(-MAX_KNOWN);
 }
 
-/** The directories in the nodes ConfigMap. */
+/** The shortened digests of past directories, read from the annotation of the nodes ConfigMap. */
 export function knownIn(nodes: OwnConfigMap | undefined): readonly string[] {
   return nodes?.annotations[ANNOTATION]?.split(" ") ?? [];
 }

@@ -21,22 +21,22 @@ export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   readonly onEnd: () => void;
 }
 
-/** A node that is being upgraded is assumed to have the whole new release once its directory has not changed for this long. */
+/** Once a lagging node's directory has stopped changing for this long, the node's upgrade is assumed to be complete. */
 const UPGRADED_MS = 10_000;
 /** Errors after which the same request may succeed. */
 const TRANSIENT = ["Unreachable", "Timeout", "ServerError", "TooManyRequests", "Unauthorized"] as const;
 
 /**
- * Detects whether this node's files may be older than the cluster's: a directory during a rolling upgrade, or an
- * artifact while its tag cannot be checked.
+ * Detects whether this node lags, meaning that its files may be older than those applied to the cluster. A local directory
+ * can lag during a rolling upgrade of the nodes, and an OCI artifact can lag while its tag cannot be checked.
  */
 export class LagCheck {
   readonly #ports: LagCheckPorts;
   #directory: AddonSnapshot | undefined;
   #lag: Facts["lag"];
   /**
-   * The revision that stays active while the source fails. Not needed if this leader had the newest files when the
-   * failure began.
+   * The revision that is applied while the source cannot be read or verified. Undefined if this leader already had the
+   * newest files when the failure began.
    */
   #fallback: Facts["lag"];
   readonly #checks: Limiter = new Limiter(1);
@@ -53,8 +53,8 @@ export class LagCheck {
   }
 
   /**
-   * Whether the lag has been checked. Nothing may be applied before, because an old directory would become the newest
-   * revision.
+   * Whether the first check has finished. Nothing may be applied until then, because an old directory would become the
+   * newest revision.
    */
   get isKnown(): boolean {
     return this.#isKnown;
@@ -64,7 +64,7 @@ export class LagCheck {
   async take(directory: AddonSnapshot): Promise<void> {
     const isFirst = this.#directory === undefined;
     const { failure, artifact } = directory.snapshot;
-    // Check the lag again if the source has lost its artifact, which happens when the key that signed it is removed.
+    // Check the lag again if the source no longer has an artifact. That happens when the artifact's signing key is removed.
     const hasLostArtifact = artifact === undefined && this.#directory?.snapshot.artifact !== undefined;
     this.#directory = directory;
     if (failure === undefined) this.#fallback = undefined;
@@ -81,7 +81,7 @@ export class LagCheck {
 
   async #check(): Promise<void> {
     const { nodes, store, read, log, changeLog, signal } = this.#ports;
-    // If the revision is damaged, still report the lag: the damage does not prove that the directory is up to date.
+    // If the newest revision is missing or damaged, still report the lag: this node's directory is outdated either way.
     const load = (revision: number): Promise<Revision | undefined> =>
       store.load(revision, signal).catch((error: unknown): undefined => {
         if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;

@@ -24,7 +24,7 @@ export interface Lag {
   readonly newest: number;
   /** A node that is ahead. */
   readonly node: string;
-  /** `newest`: that node has the newest revision. `news`: it has a directory that is in no revision. */
+  /** What `node` has: `newest` is the newest revision's directory, `news` is a directory that no revision records yet. */
   readonly has: "newest" | "news";
   /** The add-ons that have changed since the newest revision. */
   readonly unrecorded?: readonly string[];
@@ -59,7 +59,8 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
   if (!isKnown(directory)) return undefined;
   const changed = unrecordedSince(newest.revision, unrecorded);
   const isNewest = newest.digest === directory;
-  // If this node has the newest revision, only the last leader's unrecorded changes can be ahead of it.
+  // Choose the nodes that may be ahead. If this node has the newest revision, that can only be the last leader, and only if
+  // it applied changes that no revision records yet.
   const others = [...noted].filter(
     ([name]) => name !== node && (!isNewest || (changed.length > 0 && name === unrecorded?.node)),
   );
@@ -108,7 +109,7 @@ export interface NodeSetsPorts {
 export class NodeSets {
   readonly #ports: NodeSetsPorts;
   #noted: NotedDirectory | undefined;
-  /** The directories that this process knows of, oldest first. */
+  /** The shortened digests of all past directories that this process knows of, oldest first. */
   #known: readonly string[] = [];
   /** Serialises the writes, so that the last one wins. */
   #turn: Promise<void> = Promise.resolve();
@@ -231,8 +232,8 @@ export class NodeSets {
     // older nodes.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (own?.data[node] !== entry || own.annotations[releaseMark(node)] !== entry) {
-      // On the leader, record the previous directory as superseded, even if it was never stored as a revision.
-      // Skip this if the files are the same: their digest also changes when the objects behind an error are added to it.
+      // On the leader, record the previous directory as superseded, even if it was never stored as a revision. Skip this if
+      // the files are unchanged: the digest then changed only because objects that a file error hides were added to it.
       const isReplaced = this.#ports.isLeading() && before?.filesSequence !== noted.filesSequence;
       const replaced = isReplaced ? own?.data[node] : undefined;
       const write = {

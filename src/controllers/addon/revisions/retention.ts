@@ -23,7 +23,7 @@ export interface RetentionPorts {
   readonly limit: number;
   /** The pinned, active and healthy revisions. */
   readonly needed: () => readonly number[];
-  /** The packages that have left the source, but still have a record. They keep their last versions too. */
+  /** The packages that were removed from the source, but still have a record. Their last versions are retained too. */
   readonly removed: () => readonly string[];
 }
 
@@ -32,7 +32,7 @@ export interface RetentionPorts {
  */
 export class Retention {
   readonly #ports: RetentionPorts;
-  /** The changes between each pair of consecutive revisions. Revisions are immutable, so each index is read only once. */
+  /** The changes between consecutive revisions, cached so that each revision's immutable object list is read only once. */
   #changes: ReadonlyMap<string, AddonChanges> = new Map();
 
   constructor(ports: RetentionPorts) {

@@ -17,7 +17,7 @@ const contentsOf = (...names: readonly string[]): Revision["contents"] =>
     return { key, ref, manifest, mode: "Reconcile" };
   });
 
-/** A fixture whose directory declares only ConfigMap a, and whose newest revision, if any, has these ConfigMaps. */
+/** A fixture whose directory declares only the ConfigMap `a`. `newest` names the ConfigMaps in the newest revision, if any. */
 function fixture(...newest: readonly string[]) {
   const stored: string[] = [];
   const set = desiredSet([desired({ name: "a" })]);

@@ -52,15 +52,15 @@ interface SeenSet {
 }
 
 /**
- * The minimum time between checks for a due revision. A check iterates over all objects, and is pointless while the engine
- * is busy.
+ * The minimum time between checks of whether to store a revision. A check iterates over all objects, and is pointless while
+ * the engine is busy.
  */
 const MIN_CHECK_INTERVAL_MS = 100;
 /** The interval is at least this many times the duration of a check. */
 const CHECK_INTERVAL_FACTOR = 20;
 
 /**
- * How long a revision waits for pending renders once other add-ons have changed. Waiting lets one change produce one
+ * How long storing a revision waits for pending renders once other add-ons have changed, so that one change produces one
  * revision. `first` applies if there is no revision yet.
  */
 const RENDERS_WITHIN_MS = { first: 30_000, later: 5_000 } as const;
@@ -77,18 +77,21 @@ const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 export class RevisionRecorder {
   readonly #ports: RevisionRecorderPorts;
   readonly #burst: Burst;
-  /** Identifies the set of the newest revision. */
+  /** The digest of the desired set that the newest revision records. */
   #recorded: Digest | undefined;
   #newest: RevisionSummary | undefined;
   #made = 0;
-  /** The set that was checked last. */
+  /** The desired set that was checked last. */
   #seen: DesiredSet | undefined;
-  /** The last desired set that needs no further revision, as long as `hidden` still lists the objects that errors hide. */
+  /**
+   * The last desired set that was handled. `hidden` lists the objects that source errors hid at the time; if that list
+   * changes, another revision may be needed.
+   */
   #settled:
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
   #checkIntervalMs = MIN_CHECK_INTERVAL_MS;
-  /** The monotonic time since which a due revision has been delayed only by a pending render. */
+  /** When storing the next revision began to wait for a pending render, as a monotonic time. */
   #waitingSince: number | undefined;
   readonly #flushes: Limiter = new Limiter(1);
 
@@ -147,9 +150,9 @@ export class RevisionRecorder {
   }
 
   /**
-   * Call before a new desired set takes effect. Stores the outgoing set as a revision if the history would otherwise miss a
-   * package's render, or a version whose revision was only waiting for another add-on's render. Rapid edits of plain files
-   * are not stored separately. Never rejects.
+   * Call before a new desired set takes effect. First stores the outgoing desired set as a revision in two cases: the new
+   * set replaces a package's render that no revision has, or the revision was only waiting for another add-on's render.
+   * Rapid edits of plain files get no revision each. Never rejects.
    */
   async declaring(desired: DesiredSet, next: Decided, signal: AbortSignal): Promise<void> {
     const { unrecorded, enforced } = this.#ports;
@@ -163,14 +166,14 @@ export class RevisionRecorder {
   }
 
   /**
-   * Stores a revision now, if one is due. Set `isLast` if the desired set is about to be replaced, to skip waiting for
-   * pending work. Rejects if the write fails.
+   * Stores a revision now, if the desired set needs one. Set `isLast` if the desired set is about to be replaced, to skip
+   * waiting for pending work. Rejects if the write fails.
    */
   flush(signal: AbortSignal, isLast = false): Promise<void> {
     return this.#flushes.run(() => this.#flush(signal, isLast), signal);
   }
 
-  /** Whether only a new desired set can cause another revision. */
+  /** True if no further revision is needed until the desired set changes. */
   get #isFinal(): boolean {
     return this.#settled?.hidden === "" && this.#newest?.unapplied === undefined;
   }
@@ -304,8 +307,8 @@ export class RevisionRecorder {
     );
     // Also include running objects that may belong to, or have moved into, a package that waits for its render or hooks.
     const unknown = waiting.filter(({ findings }) => findings?.some(({ rule }) => rule === "package-not-rendered"));
-    // Wait only for prunes that are waiting out the settle time. A prune that waits for a rollout may wait forever, and a
-    // rollback of that rollout needs this revision.
+    // Delay the revision only for prunes that wait for `--prune-settle`. A prune that waits for a rollout may wait forever,
+    // and rolling back that rollout needs this revision.
     const isSettling = waiting.some(({ reason }) => reason === undefined);
     // At the end of a term, do not wait for unfinished work: this process will not finish it.
     const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
@@ -351,7 +354,7 @@ export class RevisionRecorder {
   }
 }
 
-/** Whether the next decisions replace a package's active render with a different render. */
+/** Whether a package's active render in `next` differs from its active render in `before`. */
 function replaces(next: Decided, before: Decided, addon: string): boolean {
   const [first, second] = [before, next].map((decided) => activeRender(addon, decided));
   return first?.input !== undefined && !equalJson(first, second);

@@ -12,8 +12,8 @@ export function objectsOf({ objects }: Pick<DesiredSet, "objects">): readonly Re
 }
 
 /**
- * Identifies a directory by its plain objects and its packages' inputs and overrides, so that a follower can compute the
- * digest without rendering. If there are no packages, the result equals the digest of the desired set.
+ * Computes a directory's digest from its objects outside packages, and from each package's inputs and overrides. A follower
+ * can therefore compute it without rendering. If there are no packages, the result equals the digest of the desired set.
  */
 export function sourceOf(
   { delayed }: DesiredSet,
@@ -42,7 +42,7 @@ export class SetDigests {
     return this.#last.source;
   }
 
-  /** Caches the digest of `objects`, which include the hidden objects, as the digest of this desired set. */
+  /** Caches a digest for this desired set that is computed from `objects`, and so also covers objects that errors hide. */
   standsFor(desired: DesiredSet, objects: readonly RevisionObject[], inputs: RevisionSource["packages"]): void {
     this.#last = { desired, source: sourceOf(desired, objects, inputs) };
   }

@@ -21,8 +21,8 @@ export interface UnrecordedPorts {
 /** Timeout for the status write, so that a hanging webhook cannot block the change that removes that webhook. */
 const WRITE_WITHIN_MS = 2_000;
 /**
- * Maximum number of add-on names, which must fit into an annotation. Only a first installation changes more add-ons at
- * once.
+ * The maximum number of add-on names to store, because the list must fit into an annotation. Only a first installation
+ * changes more add-ons at once.
  */
 const MAX_NAMED = 2_000;
 
@@ -45,7 +45,7 @@ export class UnrecordedVersions {
     this.#ports = ports;
   }
 
-  /** The value in the status ConfigMap. */
+  /** The list of changed add-ons that is stored in the status ConfigMap. */
   get stored(): Unrecorded | undefined {
     return this.#stored;
   }
@@ -87,7 +87,7 @@ export class UnrecordedVersions {
     return this.#update(async () => this.#add(changed));
   }
 
-  /** Called when the newest revision has this desired set. */
+  /** Called once the desired set `recorded` is stored as the newest revision. */
   onRecorded(revision: number, recorded: DesiredSet): Promise<void> {
     return this.#update(async () => {
       this.#newest = revision;

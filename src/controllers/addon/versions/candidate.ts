@@ -9,8 +9,8 @@ import { digestsOf } from "./digests.ts";
 const WAITS = { rejected: "waiting", dependency: "waiting", pause: "paused", orphaning: "orphaning" } as const;
 
 /**
- * The candidate of an add-on. Computing its digests iterates over all objects, so that is done only for a pinned add-on
- * or one with rejected versions.
+ * Describes the source's version of an add-on. Computing its digests iterates over all objects, so they are computed only
+ * if the add-on is pinned or has rejected versions.
  */
 export function candidateOf(
   { addon = "", active, pin, rejected }: AddonRecord,
@@ -35,7 +35,8 @@ export function candidateOf(
   if ([...new Set([addon, ...declaring])].some((name) => hasInvalidFiles(name, directory))) return progress;
   const pinned = pin?.version.revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) ?? [];
   if (pinned.some(({ manifest }) => directory.snapshot.blank.has(manifest.origin.file))) return progress;
-  // An add-on that was removed has no new version, even if a few of its objects have moved elsewhere.
+  // Return no digests for a removed add-on: it has no new version. It counts as removed, not renamed, if at most half of
+  // its objects have moved to other add-ons.
   const isDeclared = directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
   if (!isDeclared && 2 * declaring.length <= pinned.length) return progress;
   return { ...progress, digests: digestsOf(addon, directory, moves) };

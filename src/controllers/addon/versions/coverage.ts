@@ -6,7 +6,7 @@ import { addonOf, namespaceOf } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { Decisions, RevisionVersion } from "./decide.ts";
 
-/** The objects of a source, and those that were applied until now. */
+/** The objects that the source declares, and the objects that are currently applied (`running`). */
 export interface Objects {
   readonly source: readonly Declared[];
   readonly running: readonly Declared[];
@@ -24,7 +24,7 @@ export interface Move {
   readonly isKept: boolean;
 }
 
-/** The objects of a source that are assigned to another add-on than the one that declares them. */
+/** The source's objects that a rollback assigns to a different add-on than the one that declares them. */
 export type Moves = ReadonlyMap<Declared, Move>;
 
 /** The objects that moved into or out of add-ons whose active version is a revision. */
@@ -32,7 +32,8 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   const moves = new Map<Declared, Move>();
   if (versions.size === 0) return moves;
   const running = byKey(objects.running, objects);
-  // Process pins with an object list last, so that they override a revision that is still active under another add-on name.
+  // Process pins that list their objects last, so that they win over a revision that is still active under another add-on
+  // name.
   const ranked = [...versions].toSorted(
     ([, a], [, b]) => Number(a.covers !== undefined) - Number(b.covers !== undefined),
   );
@@ -49,7 +50,8 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
       if (listed !== undefined) return keys.some((key) => listed.has(key));
       return ran === undefined ? stored.has(keys[0]) : isOwn(ran);
     };
-    // Find the covered objects that have left the add-on. An object that both this and another add-on declare has not left.
+    // Find the covered objects that have moved out of the add-on. An object that the add-on still declares has not moved,
+    // even if another add-on declares it too.
     const left = objects.source.filter((each) => isCovered(each) && !declared.has(keysOf(each, objects)[0]));
     const renamed = own.length === 0 ? successors(left, { ...objects, revision, size: stored.size }) : new Set();
     for (const each of left) moves.set(each, { addon, isKept: true });
@@ -61,8 +63,8 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
         moves.set(each, { addon: undefined, isKept: true });
     }
   }
-  // Drop a move if the declaring add-on's own pin lists the object. A renamed add-on's pin takes precedence over the
-  // revision that is still active under its former name.
+  // Ignore a move if the add-on that declares the object has its own pin that lists the object. A pin under an add-on's new
+  // name takes precedence over the revision that is still active under the former name.
   const isListedByOwn = (each: Declared): boolean =>
     keysOf(each, objects).some((key) => versions.get(addonOf(each.manifest))?.covers?.includes(key));
   return new Map([...moves].filter(([each]) => !isListedByOwn(each)));
@@ -85,7 +87,7 @@ function successors(
   return new Set(added.filter((addon) => 2 * count(plain, addon) > Math.min(size, count(source, addon))));
 }
 
-/** Maps a folder or file to its former name: the rolled-back add-on that covers all of its objects. */
+/** Maps a renamed folder or file to its former name, which is the rolled-back add-on that covers all of its objects. */
 export function pinnedNames(moves: Moves, source: readonly Declared[]): ReadonlyMap<string, string | undefined> {
   const names = new Map<string, string | undefined>();
   for (const each of moves.size === 0 ? [] : source.filter(({ manifest }) => manifest.package === undefined)) {
@@ -104,7 +106,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   if (revisions.size === 0) return source;
   const revisionOf = (addon: string, each: Declared): Revision | undefined => {
     const { version } = decisions.of(addon);
-    // An automatic rollback does not revert CRDs, because no user has reviewed it.
+    // An automatic rollback does not revert CRDs, because no user has reviewed the rollback.
     return version.kind === "revision" && !(version.isAutomatic && isCrd(each)) ? version.revision : undefined;
   };
   const stored = [...revisions].flatMap((revision) =>
@@ -123,8 +125,8 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const ran = running.get(key);
     if (ran === undefined) return isInRevision ? each : undefined;
     const { version } = decisions.of(moved?.addon ?? addon);
-    // If the pin has no object list, keep the running version. Its add-on name is the only evidence that the object has
-    // moved here from another add-on.
+    // If the pin does not list its objects, keep the applied manifest. That manifest still names the object's former
+    // add-on, which is the only evidence that the object has moved.
     const isListed = version.kind === "revision" && version.covers !== undefined;
     return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? each : ran;
   };
@@ -132,14 +134,15 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     source.map((each) => [each, versionOf(each)]),
     objects,
   );
-  // Omit a revision's object if it had moved to another add-on before the rollback: that add-on's version applies.
+  // Omit a revision's object if it had moved to another add-on before the rollback. The other add-on's manifest is applied.
   const taken = byKey(following, objects);
   return [...following, ...withNewestCrds(stored, objects).filter((each) => !taken.has(keysOf(each, objects)[0]))];
 }
 
 /**
- * Removes duplicates, which arise when two add-ons declare an object while it moves. Each pair is a declaration and the
- * version chosen for it. A version that differs from its declaration is kept only if no other pair provides the object.
+ * Removes duplicates, which arise when two add-ons declare an object while it moves between them. Each pair is a manifest
+ * in the source and the manifest chosen for it. If the two differ, the chosen manifest is kept only if no other pair
+ * provides the same object.
  */
 function withoutRepeats(
   versions: readonly (readonly [Declared, Declared | undefined])[],

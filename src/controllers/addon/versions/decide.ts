@@ -4,7 +4,7 @@ import type { Revision } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { describeRollback, type Pin } from "../state/control.ts";
 
-/** The objects that the engine enforces for an add-on. */
+/** A version of an add-on: where the objects that the engine reconciles come from. */
 export type Version =
   /** The source's version: plain files, or the active render of a package, with their overrides. */
   | { readonly kind: "source" }
@@ -30,7 +30,7 @@ export interface AddonRecord {
   readonly pin?: (Pin & { readonly version: RevisionVersion }) | undefined;
   /** Set if a control entry that may affect the add-on is invalid, or names a revision that cannot be read. */
   readonly controlError?: string | undefined;
-  /** The version digest that was healthy last. */
+  /** The digest of the add-on's last healthy version. */
   readonly healthy?: Digest | undefined;
   /** Inputs that were rolled back automatically, and that no user has resumed since. */
   readonly rejected: readonly Digest[];
@@ -66,7 +66,7 @@ interface CandidateDigests {
   readonly input: Digest;
   /** The digest of the objects alone. */
   readonly version: Digest;
-  /** A package's input alone, which is known before a render. */
+  /** The digest of a package's input alone, which is known before rendering. */
   readonly key?: Digest | undefined;
   /**
    * The digest of a chart's render and overrides. Unlike `version`, it does not change when values become secret and are
@@ -97,7 +97,7 @@ export interface Lagging {
   readonly unrecorded?: readonly string[] | undefined;
 }
 
-/** One word for why a version is active. */
+/** Why a version is active, as the single word that the status shows. */
 export type Stage =
   | "control-error"
   | "pinned"
@@ -132,8 +132,8 @@ export const UNKNOWN: Version = { kind: "unknown" };
 /** Chooses the active version. Implements the table in docs/reference/versions.md, where the first matching row wins. */
 export function decide(record: AddonRecord, candidate: Candidate, facts: Facts): Decision {
   const overruled = overrule(record, facts);
-  // While the add-on is paused, do not activate a pinned revision: it is not applied yet, so the previous version stays
-  // active.
+  // While the add-on is paused, do not store a pinned revision as the active version. The pause keeps that revision from
+  // being applied, so the previous version stays active.
   if (overruled !== undefined) return candidate.isPaused === true ? { ...overruled, activates: undefined } : overruled;
   const { active, pin } = record;
   const { stage, reason, isReady, isRefused = false } = candidate;
@@ -155,11 +155,15 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   if (isRefused) return { version: active, ...refusal };
   if (!isReady) return { version: active, stage, reason };
   if (isRejected && record.healthy !== undefined) return { version: UNKNOWN, ...refusal };
-  // If a package returns before its uninstall, the version that ran must still be the active one.
+  // If a rolled-back package is missing from the source but not uninstalled yet, leave its stored active version unchanged.
+  // That version must still be active if the package is added back.
   return { version: SOURCE, activates: candidate.isAway ? undefined : true, action: pin && "unpin", stage, reason };
 }
 
-/** The rows of the decision table that do not depend on the source. If one matches, no package renders or runs a hook. */
+/**
+ * Evaluates the rows of the decision table that do not depend on the source: a control error, a user's pin, and a lagging
+ * node. If a row matches, the add-on is not rendered and runs no hook.
+ */
 export function overrule(
   { addon = "", active, pin, controlError }: AddonRecord,
   { lag }: Pick<Facts, "lag">,
@@ -189,7 +193,7 @@ function isRejectedIn({ pin, rejected, resumed = [], healthy }: AddonRecord, { d
   return rejected.some(isIt) && !resumed.includes(digests.key ?? "");
 }
 
-/** Whether a new version is on its way, and has not failed. */
+/** Whether a new version is being prepared or is waiting, and has not failed. */
 export function isUnderWay({ stage }: Pick<Decision, "stage">): boolean {
   return ["taking-over", "waiting", "paused", "rendering", "hooks", "orphaning"].includes(stage);
 }

@@ -17,7 +17,7 @@ import type { Decision, Decisions, RevisionVersion, Stage } from "./decide.ts";
 
 /** The parts of a removal policy that change while the desired objects stay the same. */
 export interface RemovalGuards {
-  /** The hold of a package, including a removed one. */
+  /** Why a package's prunes are held. Also works for a removed package. */
   holdOf(name: string): RemovalHold | undefined;
   /** Whether a package is `Unmanaged`, or was when it was removed. */
   isOrphaned(name: string): boolean;
@@ -43,11 +43,12 @@ export function desiredInput(
   const declared = declaredOf(decisions, moves, objects);
   // On a lagging node, ignore the local files and their errors.
   if (stage === "lagging") return { ...NOTHING, policies, releases, declared };
-  // Pass on the source's errors even while the set is pinned. After a resume, they then count as older than any removal, so
-  // they do not hold its prune.
+  // Report the source's errors to the engine even while the set is pinned. An error holds only the prunes of objects that
+  // disappeared after it began, so errors that the engine already knows do not hold the prunes that follow a resume.
   if (stage === "pinned")
     return { ...NOTHING, snapshot: input.snapshot, broken: input.broken, isHeld: true, policies, releases, declared };
-  // Judge emptiness by the source's objects alone: a pinned add-on has objects even if the directory is missing.
+  // Compute `isSourceEmpty` from the source's objects, not from `declared`. A pinned add-on has objects even if the
+  // directory is missing.
   return { ...input, policies, releases, declared, isSourceEmpty: input.declared.length === 0 };
 }
 
@@ -58,7 +59,8 @@ export function desiredInput(
 function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredInput["releases"] {
   return new Map(
     decided.directory.packages.flatMap(({ name, renderId, succeededJobs, state, rendered, input: files }) => {
-      // The input is not final while a record of the previous release, which stores no merged input, is being updated.
+      // Give the release no id while its record is being updated without a render. A record from an earlier Keelson release
+      // stores no merged input, so the id could still change.
       if (state === "rendering" && rendered === files && decided.decisions.of(name).version.kind === "source")
         return [];
       const { id, input } = activeRender(name, decided);
@@ -75,7 +77,8 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
     const { version, stage, reason } = decisions.of(addon);
     const view = packages.find(({ name }) => name === addon);
     const isPackage = addonNamed(addon, packages).kind === "package";
-    // Check the hold of a removed package whichever version is active, because it may have delete hooks.
+    // Ask whether a package's prunes are held if the source's version is active. For a removed package, always ask, because
+    // it may have delete hooks.
     const hold = isPackage && (view === undefined || version.kind === "source") ? guards.holdOf(addon) : undefined;
     const always = {
       isPresent: view !== undefined,
@@ -97,7 +100,7 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
         : undefined,
     };
   };
-  // The policy for an object whose add-on is unknown. It may belong to any add-on, so the restrictions of all apply.
+  // The policy for an object whose add-on is unknown. It may belong to any add-on, so every add-on's restrictions apply.
   const ofAny = (): RemovalPolicy => ({
     wait: guards.waitOf(undefined),
     keepsData: decisions.some(({ version }) => version.kind === "revision" && version.isAutomatic),

@@ -51,8 +51,8 @@ export function versionsOf(objects: Iterable<Declared>): ReadonlyMap<string, Dig
 export const inputKey: (merged: Digest) => Digest = memoizeByText((merged) => digestOf(["input", merged]), 16_384);
 
 /**
- * The digests that an automatic rollback rejects. If the healthy version has the same input, a refresh or an override
- * caused the failure, so the input is not rejected.
+ * The digests that an automatic rollback records as rejected. The package's input (`key`) is left out if the healthy
+ * version has the same input, because a refresh or an override must then have caused the failure.
  */
 export function rejectedBy(
   { input, key, render }: NonNullable<Candidate["digests"]>,
@@ -64,8 +64,8 @@ export function rejectedBy(
 /** The digests of the source's version of an add-on; undefined if the source has none. */
 export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, moves?: Moves): Candidate["digests"] {
   const view = packages.find(({ name }) => name === addon);
-  // Follow moves only between plain files. A package consists of its render's objects, and packaging changes an object's
-  // digest.
+  // Find the add-on that an object counts towards, taking into account only moves between plain files. A package always
+  // consists of its render's objects, and moving an object into or out of a package changes the object's digest.
   const ownerOf = (each: Declared): string | undefined => {
     const move = view === undefined && each.manifest.package === undefined ? moves?.get(each) : undefined;
     return move === undefined ? addonOf(each.manifest) : move.addon;
@@ -73,7 +73,7 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   const own = addons.input.declared.filter((each) => ownerOf(each) === addon);
   if (own.length === 0) return undefined;
   const version = versionDigest(own.map(memberOf));
-  // For a package, leave out the CRDs' digests: the next render's CRDs are declared before that render is active.
+  // For a package, leave out the CRDs' digests: the next render's CRDs are applied before that render becomes active.
   const parts = view === undefined ? own.map(({ manifest }) => manifest.digest).sort() : [view.rendered ?? "", version];
   const overridden = own.filter(({ manifest }) => manifest.overridden).map(({ manifest }) => manifest.digest);
   const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);

@@ -7,7 +7,7 @@ import { type Control, EMPTY_CONTROL, type InvalidEntry, isAbout, isSamePin, typ
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { type AddonRecord, type Decisions, SOURCE, UNKNOWN, type Version } from "./decide.ts";
 
-/** A pin with its revision, or the reason why that cannot be read. */
+/** A pin with its revision, or with the error that prevented reading the revision. */
 export type LoadedPin = { readonly pin: Pin } & (
   | { readonly revision: Revision; readonly error?: undefined }
   | { readonly revision?: undefined; readonly error: KeelsonError }
@@ -16,7 +16,7 @@ export type LoadedPin = { readonly pin: Pin } & (
 /** The dependencies of {@link AddonRecords}. */
 export interface RecordsPorts {
   readonly store: Pick<RevisionStore, "list" | "load">;
-  /** Runs a read. The daemon repeats it until it succeeds. */
+  /** Runs an API read. In the daemon, the read is retried until it succeeds. */
   readonly read: <T>(what: string, request: () => Promise<T>) => Promise<T>;
   readonly healthy: ReadonlyMap<string, HealthyVersion>;
   readonly keepsRevisions: boolean;
@@ -27,7 +27,7 @@ export interface RecordsPorts {
 interface Rollback {
   /** The revision that is active in place of the package's render. */
   readonly running: Revision | undefined;
-  /** A user chose that revision. */
+  /** True if a user chose the `running` revision, false for an automatic rollback. */
   readonly isReviewed: boolean;
   /** The inputs that the package must not render. */
   readonly barred: readonly Digest[];
@@ -161,7 +161,7 @@ export class AddonRecords {
     return {
       running: version.kind === "revision" ? version.revision : undefined,
       isReviewed: version.kind === "revision" && !version.isAutomatic,
-      // Bar rejected inputs only if there is a pin or a healthy version: otherwise there is no revision to run instead.
+      // Block rejected inputs only if there is a pin or a healthy version. Otherwise there is no revision to run instead.
       barred: pin?.rejected ?? (healthy === undefined ? [] : rejected),
     };
   }
