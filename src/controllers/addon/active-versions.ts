@@ -63,7 +63,7 @@ export class ActiveVersions {
   /** True if the active revisions were read again after the last decisions were made. */
   #isStale = false;
   #cause: string | undefined;
-  /** The objects that are running as a result of the last decisions. */
+  /** The objects that the last decisions keep running in the cluster. */
   #running: Objects["running"] = [];
   #moves: { readonly inputs: readonly unknown[]; readonly moves: Moves } | undefined;
 
@@ -71,7 +71,7 @@ export class ActiveVersions {
     this.#ports = ports;
   }
 
-  /** The newest decisions. */
+  /** The newest decisions. The engine may not have applied them yet: see {@link enforced}. */
   get decisions(): Decisions {
     return this.#latest?.decisions ?? new Decisions();
   }
@@ -93,16 +93,17 @@ export class ActiveVersions {
   isFollowing(addon: string): boolean {
     const { records, lag } = this.#ports;
     const isKnown = this.#stored !== undefined && lag.isKnown && this.#directory !== undefined;
-    // Return false while the engine still applies a revision to the whole set. A chart that was rendered now would get that
-    // revision's values instead of the source's.
+    // Return false while the engine still applies a revision to the whole set. A chart rendered now would read its values
+    // from that revision's objects instead of the source's.
     const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of().stage ?? "");
     return isKnown && !isOverruled && overrule(records.recordOf(addon, true), lag) === undefined;
   }
 
-  /** Called with a new state of the source. Resolves when the result is declared. */
+  /** Called with a new state of the source. Resolves when the engine has the resulting desired set. */
   async onDirectory(directory: AddonSnapshot): Promise<void> {
-    // Clear the cause only if a revision has recorded it, or if the files have changed. A new pin also triggers this
-    // method, through the package views, and must remain the cause of the next revision.
+    // `#cause` names the rollback or resume that the next revision records as its cause. Clear it only once a revision has
+    // recorded it, or if the files have changed. A new pin also calls this method, by changing the package views, and that
+    // call must not clear the cause.
     const isRecorded = this.#enforced?.cause === this.#cause && this.#ports.isRecorded?.() !== false;
     if (isRecorded || directory.filesSequence !== this.#directory?.filesSequence) this.#cause = undefined;
     this.#directory = directory.isBlocked ? undefined : directory;
@@ -112,8 +113,8 @@ export class ActiveVersions {
   }
 
   /**
-   * Takes the content of the control ConfigMap, and resolves when the result is declared. `stored` is set if the active
-   * revisions were read again; `valid` is the subset of `stored` that is still valid.
+   * Called with the content of the control ConfigMap. Resolves when the engine has the resulting desired set. Pass `stored`
+   * if the active revisions were read again; `valid` is the subset of `stored` that is still valid.
    */
   async onControl(control: Control, stored?: readonly ActiveRevision[], valid: typeof stored = stored): Promise<void> {
     const { records, log, onPinChange } = this.#ports;
@@ -153,8 +154,8 @@ export class ActiveVersions {
     const cause = setPin === undefined ? this.#cause : describeRollback(setPin);
     const decided = { directory, decisions, moves, cause };
     const input = { ...desiredInput(decided, objects, guards), cause: stage === "lagging" ? reason : cause };
-    // Keep counting the objects of packages without an active render as running. A package declares no objects while its
-    // restored render is being checked, but they are still in the cluster.
+    // If a package has no active render, keep its previous objects in `#running`. A package declares no objects while its
+    // restored render is being verified, but the objects are still in the cluster.
     const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
     const stillRunning = objects.running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
     this.#running = stillRunning.length === 0 ? input.declared : [...new Set([...stillRunning, ...input.declared])];
@@ -163,7 +164,7 @@ export class ActiveVersions {
     return this.#latest.declared;
   }
 
-  /** The decisions behind an engine input. */
+  /** The decisions from which this engine input was built. */
   decidedFor(input: DesiredInput): Decided | undefined {
     return this.#byInput.get(input);
   }
@@ -238,7 +239,8 @@ export class ActiveVersions {
     // Collect the add-ons that are rolled back individually. Skip a rollback of the whole set, which already covers every
     // object.
     const rolledBack = all.flatMap(([addon, { pin, active }]) => {
-      // Drop a pin's object list when the pin ends, even if its revision stays active for a while.
+      // If the pin has ended, drop `covers`, the list of objects that it pinned. The revision itself may stay active
+      // longer.
       const version =
         pin === undefined ? { ...active, covers: undefined } : pin.addon === addon ? pin.version : undefined;
       return addon !== "" && version?.kind === "revision" ? [[addon, version] as const] : [];
@@ -277,7 +279,8 @@ export class ActiveVersions {
       return;
     }
     changeLog.clear("declare");
-    // Update the suspension only now: writes to an add-on must not resume until its readable version has taken effect.
+    // Suspend writes to add-ons whose version is unreadable, and resume the others. Do this only now: writes to an add-on
+    // must not resume before the engine has its readable version.
     if (this.#latest?.decisions === decisions) pauses.suspend("versions", suspendedByUnknownVersions(decisions));
     onDeclared();
   }

@@ -21,7 +21,7 @@ export function valuesOfAddon(
   const state = packages.states.find(({ record }) => record.name === addon);
   const [found, render] = [state?.situation.found, state && latestOf(state.record)];
   if (found?.kind !== "valid" || found.descriptor.spec.chart === undefined) return undefined;
-  // Include the objects in the package's view: a plan does not store its render, so they are not in the record.
+  // Also take objects from the package's view. A plan does not store its render, so the record lacks those objects.
   const previewed = pipeline.current?.packages.find(({ name }) => name === addon)?.objects ?? [];
   const rendered = [...previewed, ...(render?.objects ?? []), ...(render?.hooks ?? [])];
   try {

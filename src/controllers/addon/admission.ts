@@ -18,10 +18,10 @@ import { type AdmissionResult, type AdmissionStep, admissionEntry, type Entry } 
 /** The retry limits for one file, the same as in kube-addon-manager. */
 const MAX_TRIES = 100;
 const RETRY_MS = 10_000;
-/** Admission controls are applied in this namespace. An object with another namespace is reported as an error in its file. */
+/** Admission controls are applied in this namespace. A manifest that names another namespace is reported as an error. */
 const NAMESPACE = "default";
 
-/** Prune never accepts this field manager as proof of ownership, so admission controls are never deleted. */
+/** Admission controls have their own field manager. Prune never treats its objects as ours, so they are never deleted. */
 const IDENTITY: SetIdentity = {
   manager: "keelson-admission",
   selectors: [],

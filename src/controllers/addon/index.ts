@@ -1,7 +1,7 @@
 /**
  * # controllers/addon: the life cycle of add-ons
  *
- * `loop.ts` is the one loop of the daemon (`reconciler.ts`), `apply` and `plan`. Each folder imports only those before it:
+ * `loop.ts` is the one loop of the daemon (`reconciler.ts`), `apply` and `plan`. A folder imports only earlier ones:
  *
  * - `state`: reads and writes the state in the cluster
  * - `overrides`, `candidates`: files, overrides and renders become one candidate per add-on
@@ -13,7 +13,7 @@
  * Invariants: nothing is written without a claim on the set; a version is stored as active before it is applied; no log line,
  * Event or status contains a value of a Secret.
  *
- * It does not parse files, choose credentials or serve HTTP.
+ * This module does not parse files, choose credentials or serve HTTP.
  */
 
 export { valuesOfAddon } from "./addon-preview.ts";

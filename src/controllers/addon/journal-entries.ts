@@ -27,7 +27,7 @@ export function changeEntry(change: Change, revision: number | undefined): Entry
 /** A write of an admission control. */
 export type AdmissionStep = Extract<Step, { readonly kind: "create" | "ensure" }>;
 
-/** The result of that write. */
+/** The result of writing an admission control. */
 export interface AdmissionResult {
   readonly outcome: Outcome;
   readonly uid: string | undefined;

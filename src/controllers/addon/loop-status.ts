@@ -93,7 +93,7 @@ export function errorsOf({ records, versions, applySet, names, pipeline }: SetPa
   return [...new Set([applySet?.problem ?? [], pipeline.stored.error ?? [], decided, others].flat())];
 }
 
-/** The held changes that the engine does not know about. */
+/** The changes that need a confirmation but that the engine does not track: the removal of all overrides. */
 export function heldChangesOf({ pipeline, names }: SetParts): readonly HeldChangeReport[] {
   const held = pipeline.current?.heldOverrides;
   const object = { group: "", kind: "Secret", namespace: SYSTEM_NAMESPACE, name: overridesName(names.set) };

@@ -57,7 +57,7 @@ export interface LoopOptions extends SetOptions, Pick<EngineOptions, "admit"> {
 const SELF_CHECK_MS = 5 * 60_000;
 /** Debounce times, because changes come in bursts. Health checks iterate over all objects, so they wait longer. */
 const TOGETHER_MS = { packages: 20, health: 100 } as const;
-/** The delay before repeating a step that is waiting for a timer. */
+/** The delay before the loop runs again while it waits for a timer to expire. */
 const AGAIN_MS = 500;
 const RETRY_MS = 2_000;
 const RENDER_WITHIN_MS = 4_000;
@@ -78,7 +78,7 @@ export class AddonLoop {
   readonly #startSteps: ReturnType<typeof packageSteps>;
   #term: Term | undefined;
   #imported: Pin | undefined;
-  /** The files, values and requests that were declared last. */
+  /** The files, package inputs, requests and pins at the last check, as JSON. Used to detect a user's change. */
   #input = "";
 
   constructor(ports: SetPorts, options: LoopOptions, signal: AbortSignal) {
@@ -145,7 +145,7 @@ export class AddonLoop {
     const active = stored === undefined ? undefined : activeRevisionsOf(stored ?? undefined);
     await versions.onControl(control, active, wereIgnored(stored ?? undefined) ? [] : active);
     await this.parts.pipeline.onEnvironment(control.environment, this.#signal);
-    // Update the packages, because the new pins may change whether a package follows the source.
+    // Update the packages, because a new or removed pin changes whether a package may be rendered.
     await this.parts.pipeline.update();
     if (isNewImport) {
       const suspended = await suspendedByImport(control, this.#options.former?.store ?? store, this.#signal);
@@ -170,11 +170,11 @@ export class AddonLoop {
     await pipeline.update(term.signal);
     const active = activeRevisionsOf(this.#options.stored);
     await versions.onControl(records.control, active, wereIgnored(this.#options.stored) ? [] : active);
-    // Sync again, because the preview compared the live objects with other versions.
+    // Sync again, because the versions to apply may now differ from those that the preview compared.
     if (dependencies.isUsed || !packages.isEmpty) await engine.sync(term.signal);
   }
 
-  /** Runs the due renders, so that a single pass does not revert drift to versions that it is about to replace. */
+  /** Runs the pending renders, so that a single pass does not revert drift to versions that it is about to replace. */
   async renderNow(term: Term): Promise<void> {
     const { packages, pipeline, engine } = this.parts;
     const verified = packages.advance(term, ["verify"]);
@@ -186,7 +186,7 @@ export class AddonLoop {
     await engine.sync(term.signal);
   }
 
-  /** Waits for steps to end. Gives up if none ends within `RENDER_WITHIN_MS`. */
+  /** Waits for package steps to end. Stops waiting if `RENDER_WITHIN_MS` passes without any step ending. */
   async #whileProgressing(steps: readonly Promise<void>[]): Promise<void> {
     const open = new Set(steps);
     while (open.size > 0) {
@@ -200,7 +200,7 @@ export class AddonLoop {
     }
   }
 
-  /** Begins a term by storing the decisions. The engine may write afterwards. */
+  /** Begins a leadership term by storing the active versions. Call it before the engine writes. */
   async begin(term: Term): Promise<void> {
     this.#term = term;
     await this.#store().catch((error: unknown) => this.#onFailure(error));
@@ -211,7 +211,7 @@ export class AddonLoop {
     ]);
   }
 
-  /** Runs steps until `stopping` aborts, or until `isDone` returns true after a step. */
+  /** Runs the loop until `stopping` aborts, or until `isDone` returns true after an iteration. */
   async run(term: Term, stopping: AbortSignal, isDone?: () => Promise<boolean>): Promise<void> {
     const { revisions, applySet, dependencies, rollback } = this.parts;
     const { clock } = this.#ports;
@@ -304,8 +304,8 @@ export class AddonLoop {
   }
 
   /**
-   * Chooses the active versions, and starts the due steps. Resolves to the delay in milliseconds after which it must run
-   * again even if nothing changes.
+   * One iteration of the loop: chooses the active versions, and starts each package's next step. Resolves to the delay in
+   * milliseconds after which it must run again even if nothing changes.
    */
   async #step(term: Term): Promise<number | undefined> {
     const { versions, records, dependencies, rollback, stuckPods } = this.parts;

@@ -16,18 +16,18 @@ const TOGETHER_MS = 500;
 const RETRY = { baseMs: 1_000, maxMs: 2_000 } as const;
 
 /**
- * A placeholder revision number for pins whose revision was deleted and is not stored again yet. No revision has this
+ * A placeholder revision number for a pin whose revision was deleted and has not been recreated yet. No revision has this
  * number, so a new leader leaves the pinned add-ons unchanged.
  */
 const NO_REVISION = 0;
 
-/** The deleted state that is not stored again yet. */
+/** The state that was deleted from the cluster and still has to be restored. */
 interface Loss {
   readonly newest: RevisionSummary | undefined;
   isStatusLost: boolean;
   /** The deleted control ConfigMap. */
   control?: OwnConfigMap | undefined;
-  /** The stored pins name {@link NO_REVISION}. */
+  /** True while the stored pins refer to {@link NO_REVISION}, and still need a real revision number. */
   awaitsRevision?: boolean;
 }
 
@@ -60,7 +60,7 @@ export class LostState {
     this.watchRenders();
   }
 
-  /** Watches the set's Secrets once it has packages. */
+  /** Starts to watch for deletions of the set's Secrets. Does nothing until the set has packages. */
   watchRenders(): void {
     const [leading, { packages, renders }] = [this.#leading, this.#loop.parts];
     if (leading === undefined || leading.isWatching || packages.isEmpty) return;
@@ -83,7 +83,8 @@ export class LostState {
     const term = this.#leading?.term;
     if (term === undefined || term.signal.aborted) return false;
     const isGone = await isNamespaceGone(term, this.#loop.parts.names.controlConfigMap);
-    // Also treat a lost status as a deleted namespace: any write by this leader may already have recreated the namespace.
+    // If the status ConfigMap was deleted too, assume that the namespace was deleted even though it exists now. Any write
+    // by this leader may already have recreated the namespace.
     if (!isGone && this.#loss?.isStatusLost !== true) return false;
     this.onDeleted("status");
     if (this.#loss !== undefined) this.#loss.control = control;

@@ -41,7 +41,7 @@ import { AddonRecords, type RecordsPorts } from "./versions/records.ts";
 
 const NOTE_WITHIN_MS = 2_000;
 
-/** The parts of one set. */
+/** Constructs the components that manage one set, and gives access to them. */
 export class SetParts {
   readonly names: SetNames;
   readonly store: RevisionStore;
@@ -67,7 +67,7 @@ export class SetParts {
   readonly stuckPods: StuckPods;
   /** Undefined if no revisions are kept. */
   readonly revisions: RevisionRecorder | undefined;
-  /** Runs a read. The daemon repeats it until it succeeds. */
+  /** Runs an API read. In the daemon, the read is retried until it succeeds. */
   readonly read: RecordsPorts["read"];
   readonly #ports: SetPorts;
   readonly #options: SetOptions;
@@ -195,7 +195,7 @@ export class SetParts {
   async #note(decided: Decided | undefined, resolved: DesiredSet, signal: AbortSignal): Promise<void> {
     const { directory, decisions } = decided ?? {};
     if (directory === undefined || decisions === undefined) return;
-    // Also record a directory that waits behind a pin of the set, because a node may go down with it.
+    // Also record the directory while a pin of the whole set keeps it from being applied, because the node may go down.
     const { version, stage } = decisions.of();
     if (version.kind !== "source" && (stage !== "pinned" || this.lag.lag !== undefined)) return;
     const desired = decisions.some(({ version }) => version.kind === "revision") ? undefined : resolved;
@@ -249,8 +249,8 @@ export class SetParts {
         await this.applySet?.declaring(desired);
         const before = this.versions.enforced;
         if (input !== undefined) this.versions.onEnforced(input);
-        // Resume reverting drift only now that the engine has the new objects. Any earlier, it would restore the old
-        // objects.
+        // Resume reverting drift only now that the engine has the new objects. Earlier, it would have restored the old
+        // ones.
         this.pauses.suspend("hooks", suspendedByHooks(before, this.versions.enforced));
       },
       isSearching: true,
@@ -286,7 +286,7 @@ export class SetParts {
         !prune.isOff,
       awaitedBy: (found) => this.dependencies.awaitedBy(found),
       onChange: () => {
-        // Run an engine pass even if the desired set is unchanged, because held objects may be deletable now.
+        // Run an engine pass even if the desired set is unchanged, because a held prune may be allowed now.
         this.pipeline
           .update()
           .then(() => this.engine.pass())

@@ -240,9 +240,9 @@ export class AddonController {
     if (this.#running === undefined) return;
     const { loop, lost } = this.#running;
     this.#clients.begin(term);
-    // `writing` aborts if another instance takes over the set, which ends this term like a loss of leadership. Never unlink
-    // it: after a graceful stop, the term's signal fires only after this function has returned, and must still stop the
-    // writers that were started here.
+    // `writing` aborts if another instance takes over the set, which ends this term like a loss of leadership. Keep it
+    // linked to `term.signal` after this function returns: in a graceful stop, that signal fires only later, and must still
+    // stop the writers that were started here.
     const { controller: writing } = linkedController(term.signal);
     const ours = { ...term, signal: writing.signal, stopping: AbortSignal.any([term.stopping, writing.signal]) };
     try {

@@ -75,7 +75,7 @@ export function engineStatus(parts: Partial<EngineStatus> = {}): EngineStatus {
   };
 }
 
-/** Objects that are all in sync. */
+/** A stub of the engine's objects, in which every object is in sync. */
 export function knownObjects(all: readonly DesiredObject[], records: readonly LiveRecord[] = []): KnownObjects {
   const rows = new Map(
     all.map((object): [string, ObjectRow] => {
@@ -140,7 +140,7 @@ export function live(ref: Partial<ObjectRef>, options: Partial<LiveRecord> = {})
   return { ...kept(full.name).live, key: refKey(full), ref: full, ...options };
 }
 
-/** One object that prune keeps. */
+/** The status of an object that was removed from the source, but whose prune is held. */
 export function kept(name: string, parts: Partial<EngineStatus["kept"][number]> = {}): EngineStatus["kept"][number] {
   const ref = { group: "", kind: "ConfigMap", namespace: "default", name };
   return {

@@ -19,20 +19,21 @@ export interface SetOptions {
   readonly source?: string | undefined;
   /** The name of the set; "" for the default one. */
   readonly set: string;
-  /** `--environment`; default: the one that the cluster remembers. */
+  /** `--environment`. Default: the environment that is stored in the cluster. */
   readonly environment?: readonly string[] | undefined;
   /** The node whose local directory is the source; omitted for a ConfigMap or a checkout. */
   readonly node?: string | undefined;
   /**
-   * True if all nodes pull the same remote source. No node lags behind then, but each node's copy is only as new as its
-   * last poll.
+   * True if all nodes pull the same remote source. Their directories are then not compared with each other, although each
+   * node's copy is only as new as its last poll.
    */
   readonly isRemote?: boolean;
   /** Unique to this process. */
   readonly instance: string;
   readonly prune: PrunePolicy;
   /**
-   * When planning for a daemon: without `--overrides`, use the stored overrides instead of treating them as missing.
+   * Set by a plan that predicts what a daemon will do. If `--overrides` is omitted, the plan then uses the overrides stored
+   * in the cluster instead of treating them as missing.
    */
   readonly usesStoredOverrides?: boolean | undefined;
   /** How Helm and kustomize are run. */
@@ -79,7 +80,7 @@ export interface PartsContext {
   readonly engine: Pick<EngineOptions, "admit" | "selfCheckMs"> & { readonly listener: EngineListener };
   /** Appends to the journal during a term. */
   readonly note: (entry: Entry) => void;
-  /** The running term, if this process leads. */
+  /** The current leadership term; undefined unless this process is the leader. */
   readonly term: () => Term | undefined;
   /** Stores the state that must be saved before new objects are applied. Must not reject. */
   readonly store: () => Promise<void>;

@@ -57,7 +57,8 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
     if (waitedMs < limitMs && isWorthWaiting(parts, options)) return false;
     if (hasReadApis || !options.followsApis || !packages.states.some(readsCluster)) return true;
     hasReadApis = true;
-    // Refresh discovery now. Otherwise only the next `apply` would find the kinds of new CRDs, and render charts again.
+    // Refresh discovery, because this pass may have applied CRDs. Otherwise, charts that check for the new kinds would not
+    // be rendered again until the next `apply`.
     if (options.applied() > 0) term.client.discovery.invalidate();
     await packages.capabilities.read(term);
     await packages.capabilities.poll(term);

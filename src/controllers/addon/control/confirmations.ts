@@ -24,8 +24,8 @@ export class Confirmations {
   readonly #ports: ConfirmationsPorts;
   #control: Control | undefined;
   /**
-   * The last accepted confirmation, so that it is not used twice. An object that returns to the directory and is later held
-   * again needs a new confirmation.
+   * The last accepted confirmation, kept so that it is not used twice. If an object returns to the directory and its prune
+   * is later held again, it needs a new confirmation.
    */
   #accepted: Control["confirmation"];
   readonly #since: number;
@@ -42,8 +42,8 @@ export class Confirmations {
   }
 
   /**
-   * Carries out the confirmation in the control ConfigMap. It applies only to the exact list of objects that its digest
-   * identifies, and only to the hold reasons that were stored with it.
+   * Carries out the confirmation in the control ConfigMap. A confirmation covers only the exact list of objects that its
+   * digest identifies, and overrides only the reasons that the user saw when confirming.
    */
   follow(): void {
     const { engine, clock, log, changeLog, onConfirmed } = this.#ports;

@@ -46,7 +46,7 @@ export class Pauses {
     );
   }
 
-  /** Replaces the pauses with those that users have requested. Expired ones are ignored. */
+  /** Replaces the pauses with those that users have requested. Ignores pauses that have expired. */
   set(said: readonly Pause[]): void {
     const { clock } = this.#ports;
     const now = clock.now();
@@ -82,8 +82,8 @@ export class Pauses {
       engine.setPauses(pausedUntil(stated, ...suspensions));
       return;
     }
-    // Resolve renamed targets inside the callback, once per desired set. The engine calls it while switching to a new set,
-    // so the pause applies before the first write under the new name.
+    // Look up the current names of renamed targets inside the callback, once per desired set. The engine runs the callback
+    // while switching to a new desired set, so a pause applies before the first write under the new name.
     let last: { readonly desired: DesiredSet; readonly until: PausedUntil | undefined } | undefined;
     engine.setPauses((...object) => {
       const { desired } = engine;
@@ -108,7 +108,8 @@ export class Pauses {
 }
 
 /**
- * Looks pauses up by object, file and add-on; the latest end applies. Undefined if nothing is paused. Pure.
+ * Builds a lookup of the time until which an object is paused. If the object, its file and its add-on have separate pauses,
+ * the latest end applies. Undefined if nothing is paused. Pure.
  *
  * @param others further reasons not to write
  */

@@ -46,7 +46,7 @@ const MESSAGES = {
   ],
 } as const;
 
-/** Logs a change. */
+/** Logs that a pin began, ended or could not take effect. */
 export function logPinChange(change: PinChange, log: Logger): void {
   const { addon, revision } = change.pin;
   const message = MESSAGES[change.kind][addon === undefined ? 0 : 1];

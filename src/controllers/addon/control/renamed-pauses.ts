@@ -7,7 +7,10 @@ type Objects = Iterable<{ readonly key: string; readonly manifest: ManifestObjec
 /** Maximum number of object keys in one pause. All entries must fit into the control ConfigMap's 1 MiB. */
 const MAX_OBJECTS = 500;
 
-/** The keys of the plain objects in a folder or file. Undefined for a package, whose name does not depend on its path. */
+/**
+ * The keys of the objects that a folder or file declares outside packages. Undefined for a package, because moving a
+ * package does not change its name.
+ */
 export function objectsOfTarget(target: PauseTarget, objects: Objects): readonly string[] | undefined {
   return keysByName(target, objects).get(targetId(target))?.slice(0, MAX_OBJECTS);
 }

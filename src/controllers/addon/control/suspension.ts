@@ -8,9 +8,9 @@ import type { Decisions } from "../versions/decide.ts";
 import type { Decided } from "../versions/desired.ts";
 
 /**
- * While a rollback that was imported from an older release is active, suspends every write that differs from its revision.
- * The revision itself is never applied, because it comes from a namespace that others can write to. If the revision cannot
- * be read, all writes are suspended.
+ * Handles a rollback that was imported from an older Keelson release: suspends every write that would differ from the
+ * rollback's revision. That revision is never applied, because it was stored in a namespace that other clients can write
+ * to. If the revision cannot be read, all writes are suspended.
  */
 export async function suspendedByImport(
   { suspended }: Control,

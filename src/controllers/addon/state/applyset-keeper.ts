@@ -39,7 +39,7 @@ type Followed = Pick<Engine, "desired" | "objects" | "status" | "isBusy">;
 
 /** The parent's field manager. kubectl uses `kubectl-applyset`. */
 const MANAGER = "keelson-applyset";
-/** How long applying the add-ons may be delayed by a write of the parent. */
+/** The timeout for writing the parent. Applying the add-ons waits for that write. */
 const WRITE_WITHIN_MS = 5_000;
 /** The minimum time between checks of the parent. Each check iterates over all objects. */
 const CHECK_INTERVAL_MS = 1_000;
@@ -65,7 +65,7 @@ export class ApplySetKeeper implements Membership {
   #signal: AbortSignal | undefined;
   /** The desired set last passed to `declaring`. The engine may not be using it yet. */
   #declaring: DesiredSet | undefined;
-  /** The desired set for which the parent lists exactly the right kinds and namespaces, and so needs no further check. */
+  /** The desired set whose kinds and namespaces the parent lists exactly. No check is needed until it changes. */
   #exactFor: DesiredSet | undefined;
   #turn: Promise<void> = Promise.resolve();
 

@@ -22,7 +22,7 @@ const NAMESPACES_ANNOTATION = "applyset.kubernetes.io/additional-namespaces";
 
 /** The kinds and namespaces in which members are found; sorted and without duplicates. */
 export interface ApplySetInventory {
-  /** `Deployment.apps`, `ConfigMap`. */
+  /** Formatted like `Deployment.apps` or `ConfigMap`. */
   readonly groupKinds: readonly string[];
   /** Excludes the parent's own namespace. */
   readonly namespaces: readonly string[];
@@ -33,7 +33,7 @@ export interface ApplySetParent {
   readonly id: string | undefined;
   readonly tooling: string | undefined;
   readonly groupKinds: readonly string[] | undefined;
-  /** `deployments.apps`, `configmaps`. */
+  /** Formatted like `deployments.apps` or `configmaps`. */
   readonly groupResources: readonly string[] | undefined;
   readonly namespaces: readonly string[];
 }

@@ -40,7 +40,7 @@ const AUTOMATIC = "Keelson";
 const REMEMBERED = 60;
 const MAX_COVERED = 1_000;
 
-/** Confirms the held list or change with this digest. */
+/** Writes a user's confirmation of the held prunes or the held change that this digest identifies. */
 export function writeConfirmation(
   client: KubeClient,
   names: SetNames,
@@ -157,7 +157,8 @@ export function writeAutomaticPin(
         by: AUTOMATIC,
         rejected,
       },
-      // Remove the inputs from `barred`. From now on only the pin blocks them, so removing the pin allows them again.
+      // Remove the inputs from `barred`, so that only the pin blocks them. A user who removes the pin then allows them
+      // again.
       [addonKey("rejected", addon)]: {
         addon,
         rejected,

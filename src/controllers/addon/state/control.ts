@@ -24,8 +24,8 @@ export const CONTROL_KEYS = {
 } as const;
 
 /**
- * The prune findings that a user saw when confirming. Each entry pairs finding ids with the objects that had those
- * findings. An object is identified by its uid, or by its kind and add-on if the report showed only a count.
+ * The reasons for held prunes that a user saw when confirming. Each entry pairs the ids of prune findings with the objects
+ * that had those findings. An object is identified by its uid, or by its kind and add-on if the report showed only a count.
  */
 export type ShownList = readonly (readonly [ids: readonly string[], items: readonly string[]])[];
 
@@ -196,7 +196,7 @@ export const EMPTY_CONTROL: Control = {
   invalid: [],
 };
 
-/** The target of the entry with this key and text. Pure. */
+/** Extracts the kind and target from a control entry's key and text. Pure. */
 export function subjectOf(key: string, text: string): EntrySubject {
   const named = v.safeParse(NAMED_TARGET, text);
   const target = named.success ? targetOf(named.output) : undefined;
@@ -323,8 +323,8 @@ function claimOf(name: string): string {
 }
 
 /**
- * How long a confirmation is valid. It must expire because it applies only to the list that the user has just seen: the
- * same objects may be held again months later for another reason.
+ * How long a confirmation is valid. It must expire because it applies only to the list that the user has just seen: months
+ * later, the prune of the same objects may be held again for another reason.
  */
 const CONFIRMED_FOR_MS = 3_600_000;
 

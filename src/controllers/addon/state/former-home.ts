@@ -92,7 +92,7 @@ export async function importFormer(
   });
 }
 
-/** A guard on the ConfigMaps in kube-system, for checking whether an older release is still running. */
+/** Creates an `InstanceGuard` for the old ConfigMaps in kube-system, to check whether an older release is still running. */
 export function formerGuard({ client, clock, names, instance }: MovePorts): InstanceGuard {
   return new InstanceGuard({ client, clock, instance, names: formerNames(names) });
 }

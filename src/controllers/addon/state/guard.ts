@@ -14,8 +14,8 @@ const ANSWER = "keelson.dev/answer";
 /** How long a running owner may take to answer a challenge. */
 const ANSWER_WITHIN_MS = 5_000;
 /**
- * How long an owner from the same leadership term may take to answer. This timeout is shorter, because the wait delays the
- * add-ons and the owner is nearly always this instance's own process from before a restart.
+ * The timeout if the owner claimed the set in the same leadership term as this instance. It is shorter because the wait
+ * delays the add-ons, and that owner is nearly always this instance's own process from before a restart.
  */
 const TWIN_ANSWERS_WITHIN_MS = 1_000;
 const POLL_INTERVAL_MS = 200;
@@ -75,7 +75,7 @@ export class InstanceGuard {
     throw new KeelsonError("AnotherInstance", message);
   }
 
-  /** Becomes the owner without a challenge. */
+  /** Records this instance as the owner, without checking whether another owner is running. */
   async announce(signal: AbortSignal, resourceVersion?: string): Promise<void> {
     const { instance, election } = this.#options;
     const by = { [LEASE]: election?.lease ?? null, [TERM]: election?.term ?? null };

@@ -4,7 +4,7 @@
  * Reads and writes the set's own objects: the control ConfigMap (pauses, pins and confirmations), the saved state and
  * the ApplySet parent. It also claims the set, so that only one process writes to it.
  *
- * It may import no other folder of `controllers/addon`. Outside it, `.dependency-cruiser.cjs` lists the allowed layers.
+ * It may import no other folder of `controllers/addon`. `.dependency-cruiser.cjs` lists the other modules that it may import.
  */
 
 export { addonAt, isAddonFile, matchingAddons } from "./addon.ts";

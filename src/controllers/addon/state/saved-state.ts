@@ -28,7 +28,7 @@ export interface SourceState {
   /** The name of the active source. */
   readonly source: string;
   readonly set: number;
-  /** The last desired set that declared the objects that are not listed in `left`, or -1 if unknown. */
+  /** The default for objects that `left` does not list: the last desired set that declared them, or -1 if unknown. */
   readonly known: number;
   /** For each condition that can make objects look removed, such as a file error: the desired set in which it began. */
   readonly since: Readonly<Record<string, number>>;
@@ -40,13 +40,14 @@ export interface SourceState {
    */
   readonly left: readonly (readonly [file: string, set: number, keys: readonly string[]])[];
   /**
-   * The add-ons whose objects are older than their files, because of a pin or a pending render. Each maps to the last
-   * desired set before that began: any later error may hide an object that has left the add-on. "" stands for all add-ons.
+   * The add-ons whose applied objects are older than their files, because of a pin or a pending render. Each maps to the
+   * last desired set in which it was up to date. If an object later disappears from such an add-on, any source error since
+   * that desired set may be the cause. "" stands for all add-ons.
    */
   readonly behind?: Readonly<Record<string, number>>;
 }
 
-/** The stored state of an add-on that has dependencies or is a dependency. Serializable as JSON. */
+/** The stored state of an add-on that has dependencies, or that other add-ons depend on. Serializable as JSON. */
 export interface OrderedAddon {
   readonly addon: string;
   readonly after: readonly string[];
@@ -94,8 +95,9 @@ export interface StatefulSetState {
 }
 
 /**
- * Encodes the saved state. Equal states produce equal strings. If the list of removed objects is too large, it is dropped
- * and their last declaration is recorded as unknown. Any source error that could hide those objects then holds their prune.
+ * Encodes the saved state. Equal states produce equal strings. If the list of removed objects is too large, it is dropped,
+ * so it is no longer known when they were last declared. Their prune is then held while any source error could explain
+ * their absence.
  */
 export function encodeState(state: SavedState): string {
   const text = pack(state);
@@ -119,10 +121,7 @@ function pack(state: SavedState): string {
   return gzipSync(JSON.stringify(state), { level: 6 }).toString("base64");
 }
 
-/**
- * Decodes the saved state. Returns undefined if it is missing or damaged; missing objects are then held instead of
- * pruned.
- */
+/** Decodes the saved state. Returns undefined if it is missing or damaged; the prune of removed objects is then held. */
 export function decodeState(text: string | undefined): SavedState | undefined {
   if (text === undefined) return undefined;
   try {
@@ -151,7 +150,7 @@ const HEALTHY = v.object({
   previous: v.optional(v.object({ ...VERSION, until: v.number() })),
 });
 
-/** The schema of the saved state. We validate with it but do not parse with it, so unknown fields are kept. */
+/** The schema of the saved state. Use it with `v.is`, not `v.parse`, which would drop unknown fields. */
 const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   kinds: TEXTS,
   confirmed: TEXTS,

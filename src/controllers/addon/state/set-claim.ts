@@ -70,9 +70,9 @@ export class SetClaim {
   }
 
   /**
-   * Claims the set for a single pass, without waiting. Rejects with `AnotherInstance` if a running instance responds,
-   * unless the pass is forced: both then run at the same time. A failure to write the claim is only logged, because the
-   * pass may fix its cause.
+   * Claims the set for a single pass, without waiting. Rejects with `AnotherInstance` if a running instance responds; with
+   * `isForced`, the pass runs alongside that instance instead. A failure to write the claim is only logged, because the
+   * pass may fix the cause of that failure.
    */
   async beginOnce(
     { isForced, onLost }: Pick<SetClaimListener, "onLost"> & { readonly isForced: boolean },
@@ -127,7 +127,8 @@ export class SetClaim {
     for (let isActing = false; ; ) {
       try {
         await moveIn(this.#options, signal);
-        // If this instance is already applying add-ons, it fails instead of waiting for another owner to stop.
+        // If another owner is running, wait for it to stop. Fail instead if there is no election, or if this instance is
+        // already applying add-ons.
         const refuses = election === undefined || isActing;
         await (refuses
           ? this.#guard.challenge(signal)

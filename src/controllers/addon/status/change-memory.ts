@@ -35,7 +35,7 @@ export class ChangeMemory {
     }
   }
 
-  /** Records an executed step, unless it failed or changed nothing. */
+  /** Records a write by the engine, unless it failed or changed nothing. */
   note(change: Change): void {
     const { outcome, step, ref, origin, at, reason } = change;
     if (outcome === "failed" || outcome === "unchanged" || outcome === "skipped") return;

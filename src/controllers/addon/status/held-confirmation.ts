@@ -1,4 +1,4 @@
-// Given a confirmation digest, finds the objects and reasons that it covers in a held report. Pure.
+// Finds the held prunes and held changes in a report that a confirmation digest covers, with their reasons. Pure.
 import type { Kept } from "../../../engine/index.ts";
 import { digestOf, type GroupKind, groupKindKey, refKey } from "../../../object/index.ts";
 import type { ShownList } from "../state/control.ts";
@@ -91,8 +91,8 @@ function countedAs(kind: GroupKind, addon = ""): string {
 }
 
 /**
- * Pairs each item with the ids of its findings. Omits a finding that another listed object causes, because the confirmation
- * deletes that object too.
+ * Pairs each item with the ids of its findings. Omits a finding if its cause is another object in the list, because the
+ * confirmation deletes that object too.
  */
 function reasonsIn({ released, more = [], findings = [] }: Covered): readonly (readonly [HeldItem, string[]])[] {
   const listed = new Set(released.map(({ object }) => refKey(object)));

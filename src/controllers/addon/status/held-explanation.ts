@@ -46,7 +46,7 @@ export const DATA_WARNINGS: ReadonlyMap<string, string> = new Map([
 const PASSWORD_WARNING = ["Secret", "Deleting a generated password may make a remaining volume unreadable."] as const;
 const ORDER: readonly RemovalOutcome[] = ["confirm", "delete", "stays"];
 
-/** Converts a finding to the form that is stored in the status. */
+/** Converts a prune rule's finding to the form that is stored in the status. */
 export function heldFinding(finding: Finding): HeldFinding {
   const { rule, effect, message, until, remedy, isWarning, isLeftOver, doubt, about } = finding;
   const id = reasonIdOf(finding);
@@ -64,7 +64,7 @@ export function heldFinding(finding: Finding): HeldFinding {
   };
 }
 
-/** Explains a list of held objects. The list may be a subset, such as the objects of one add-on or one confirmation. */
+/** Explains why removed objects are not deleted yet. `held` may be a subset, such as the objects of one add-on. */
 export function explainRemovals(held: Pick<HeldReport, "objects" | "more" | "waiting" | "findings">): Explanation {
   const { objects, more = [], waiting = [], findings: table = [] } = held;
   const listed = new Set(objects.filter(({ confirmable }) => confirmable).map(({ object }) => refKey(object)));

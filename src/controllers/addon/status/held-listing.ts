@@ -43,7 +43,7 @@ export function heldListing(kept: readonly Kept[], waits: readonly Waiting[] = [
   return { objects, more, waiting, findings: table.findings, listed };
 }
 
-/** Stores each finding once. */
+/** Stores each distinct finding once, so that objects can refer to findings by index. */
 class FindingTable {
   readonly findings: HeldFinding[] = [];
   readonly #places: Map<string, number> = new Map();

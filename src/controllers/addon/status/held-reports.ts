@@ -29,7 +29,7 @@ export interface HeldObject {
   readonly object: ObjectRef;
   readonly uid: string;
   readonly reason: string;
-  /** Whether `keelson prune --confirm` deletes it. An object with a mistyped document cannot be confirmed. */
+  /** Whether `keelson prune --confirm` deletes the object. False if, for example, its manifest still exists but has a typo. */
   readonly confirmable: boolean;
   /** The object is listed only for information, not as an error. Keelson never deletes it without a confirmation. */
   readonly leftOver?: true;
@@ -47,8 +47,8 @@ export interface HeldObject {
 }
 
 /**
- * Confirmable objects of one add-on and kind that are only counted, because the list is too long. Never CRDs,
- * Namespaces or volumes.
+ * A count of confirmable objects of one add-on and kind, used if there are too many objects to list. CRDs, Namespaces and
+ * volumes are never grouped like this.
  */
 export interface HeldGroup extends Pick<HeldObject, "addon" | "leftOver" | "foreign" | "findings"> {
   readonly group: string;

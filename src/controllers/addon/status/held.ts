@@ -50,8 +50,8 @@ function addonLists(listed: readonly Kept[]): readonly (HeldList & HeldAddon)[] 
 }
 
 /**
- * The digest of the held objects that this set applied. If there are none, the digest of the held objects that it never
- * applied. Undefined if nothing can be confirmed.
+ * The digest that confirms the held prunes of objects that this set applied. If there are none, the digest for the objects
+ * that the set never applied. Undefined if nothing can be confirmed.
  */
 export function heldDigest(kept: readonly Kept[]): Digest | undefined {
   const [own, foreign] = wholeLists(heldListing(kept).listed);
@@ -59,7 +59,7 @@ export function heldDigest(kept: readonly Kept[]): Digest | undefined {
 }
 
 /**
- * The digests in a stored confirmation. There are several if a user confirmed a list before the previous confirmation took
+ * The digests in a stored confirmation. It has several if a user confirmed a second list before the first confirmation took
  * effect.
  */
 export function digestsIn(confirmation: string | undefined): readonly string[] {

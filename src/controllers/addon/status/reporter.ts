@@ -170,7 +170,7 @@ export class AddonReporter implements EngineListener {
     this.#sourceKeys = keys;
   }
 
-  /** Logs the problems that appear only when objects are compared with each other or with the cluster. */
+  /** Logs the problems that are found only by comparing objects with each other or with the cluster, such as duplicates. */
   onDeclared(remarks: readonly SetRemark[]): void {
     for (const { key, code, severity, message, origin } of remarks) {
       const level = severity === "error" ? "error" : "warn";
@@ -184,7 +184,7 @@ export class AddonReporter implements EngineListener {
     }
   }
 
-  /** Logs the objects that are newly held or paused. */
+  /** Logs prunes that are newly held, and writes that a pause newly blocks. */
   onEngineStatus({ kept, paused }: EngineStatus): void {
     this.#holds(kept);
     this.#paused(paused);
@@ -219,7 +219,7 @@ export class AddonReporter implements EngineListener {
     this.#holdKeys = keys;
   }
 
-  /** Logs each step that is skipped because of a pause. A step is logged only once, until it changes or runs. */
+  /** Logs each write that is skipped because of a pause. A write is logged only once, until it changes or is executed. */
   #paused(paused: EngineStatus["paused"]): void {
     const keys = new Set<string>();
     for (const { step, until } of paused) {
@@ -289,7 +289,7 @@ const ACTIONS: Readonly<Record<Change["step"]["kind"], string>> = {
   release: "Release",
 };
 
-/** The Event for a completed step. The first sync produces many similar Events, so those are marked as minor. */
+/** The Event for a completed write. The first sync produces many similar Events, so those are marked as minor. */
 function eventOf({ outcome, step }: Change, note: string): EventText {
   const { reason } = step;
   if (reason.kind === "drifted") {

@@ -5,7 +5,7 @@ import type { RevertedDrift } from "./status-reports.ts";
 const MAX_OBJECTS = 20;
 const MAX_BYTES = 40_000;
 
-/** The record of a step that reverted a changed value; undefined for any other step. */
+/** The record of a write that reverted a changed value; undefined for any other write. */
 export function revertedBy({ step, ref, at }: Change): RevertedDrift | undefined {
   if (step.kind !== "apply" || step.reason.kind !== "drifted") return undefined;
   const { driftPatch: patch } = step.live;

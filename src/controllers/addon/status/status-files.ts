@@ -16,7 +16,7 @@ export interface FilesInput {
 
 /** The number of unready objects that are listed for a file. */
 const SHOWN = 3;
-/** The higher limit for unready workloads. `keelson wait` can ignore Pods on lost nodes only if their workload is listed. */
+/** Like `SHOWN`, for workloads. Higher, because `keelson wait` can ignore Pods on lost nodes only for listed workloads. */
 const SHOWN_WORKLOADS = 30;
 
 interface Tally {
@@ -51,7 +51,7 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     tally.objects += 1;
     if (hasProblem) tally.failed += 1;
     if (isConverged) tally.converged += 1;
-    // If only the metadata is known (an unlabelled EnsureExists object), the object is ready once it exists.
+    // An object without a known readiness counts as ready. For an unlabelled EnsureExists object, only metadata is known.
     const readiness = readinessIn(row) ?? "Current";
     if (readiness === "Current") tally.ready += 1;
     else if (tally.unready.length < limitFor(row))

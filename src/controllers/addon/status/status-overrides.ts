@@ -13,7 +13,7 @@ export interface OverridesReport {
   readonly paths?: readonly string[];
   /** The digest of the override files that are stored in the cluster. Set in a status, but not in a plan. */
   readonly digest?: string;
-  /** The first 50 warnings about overrides that match no target and fields that are overridden twice. */
+  /** The first 50 warnings. Each is about an override that matches no target, or a field that is overridden twice. */
   readonly warnings: readonly { readonly file: string; readonly line: number; readonly message: string }[];
 }
 

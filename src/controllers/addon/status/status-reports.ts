@@ -50,7 +50,7 @@ export interface WaitingReport {
   readonly packages?: readonly string[];
 }
 
-/** One object that waits for the end of a pin. */
+/** An object whose change in the source is not applied until the pin ends. */
 export interface WaitingObject extends Place {
   readonly action: "added" | "changed" | "removed";
   /** The namespace is taken from the manifest, and is "" if the manifest has none. */
@@ -162,7 +162,7 @@ export interface FileStatus {
   readonly unready?: readonly UnreadyReport[];
   /** The last write to one of the file's objects. */
   readonly lastChange?: ChangeNote;
-  /** The last time that drift was reverted. */
+  /** The last write that reverted drift in one of the file's objects. */
   readonly lastDrift?: ChangeNote;
 }
 

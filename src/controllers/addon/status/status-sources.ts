@@ -15,8 +15,8 @@ export interface SourceReport {
 }
 
 /**
- * The ConfigMap that the Deployment in deploy/base mounts. We assume this name if the volume records none: a volume records
- * the name only of a ConfigMap that `keelson configmaps` generated.
+ * The ConfigMap that the Deployment in deploy/base mounts. This name is assumed if the mounted files do not name their
+ * ConfigMap. They do so only if `keelson configmaps` generated it.
  */
 const DEFAULT_CONFIG_MAP = `${SYSTEM_NAMESPACE}/keelson-addons`;
 

@@ -76,10 +76,7 @@ export class StatusWriter {
     this.#burst.begin(term);
   }
 
-  /**
-   * Schedules a write. Set `isAwaited` if a step or a user's `keelson wait` is waiting for the write, so that it happens
-   * soon.
-   */
+  /** Schedules a write. Set `isAwaited` to write sooner, if the loop or a user's `keelson wait` is waiting for the status. */
   changed(isAwaited = false): void {
     this.#isAwaited ||= isAwaited;
     this.#burst.changed(this.#isUnderWay && !isAwaited ? UNDER_WAY_MS : TOGETHER_MS);

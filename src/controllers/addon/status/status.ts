@@ -77,7 +77,7 @@ export interface StatusInput {
   readonly moves?: Moves | undefined;
   /** Errors of the whole set, such as invalid control entries. */
   readonly errors?: readonly string[];
-  /** Changes that are held outside the engine. */
+  /** Changes that need a confirmation but that the engine does not track, such as removing all overrides. */
   readonly heldChanges?: readonly HeldChangeReport[];
   readonly pauses?: readonly PauseReport[];
   /** See `AddonsInput`. */
@@ -183,7 +183,7 @@ export function statusReport(input: StatusInput): StatusReport {
   };
 }
 
-/** Adds `changes` to a held report. */
+/** Returns the report with these held changes appended. */
 export function withHeldChanges(held: HeldReport, changes: readonly HeldChangeReport[] = []): HeldReport {
   return changes.length === 0 ? held : { ...held, changes: [...(held.changes ?? []), ...changes] };
 }
@@ -321,8 +321,8 @@ export function problemReports(
 }
 
 /**
- * The content that decides whether a status must be written. It omits timestamps and the process id, but keeps the
- * host, so that a failover is written.
+ * The part of a status that is compared to decide whether to write it. It omits timestamps and the process id, but keeps
+ * the host, so that a failover causes a write.
  */
 export function statusContent(report: StatusReport): string {
   const objects = report.objects.map(({ since: _, ...object }) => object);

@@ -6,7 +6,7 @@ import type { StatusReport } from "./status-reports.ts";
 
 /** Observes a running controller, for the dashboard. Called synchronously; must not throw. */
 export interface AddonObserver {
-  /** Called after each executed step, including failed ones. */
+  /** Called after each write that the engine attempts, including failed writes. */
   onChange(change: Change): void;
   /** Called when the data in an {@link AddonView} may have changed. */
   onStatus(): void;
