@@ -14,7 +14,7 @@ export interface ConditionText {
   readonly observedGeneration?: number;
 }
 
-/** The identity of an operator object, and its current condition. */
+/** The identity of one of the operator's custom resources, such as a policy, and its current status condition. */
 export interface ConditionedRef {
   readonly name: string;
   readonly uid: string;
@@ -32,11 +32,15 @@ export interface ConditionWriterOptions {
   readonly fieldManager: string;
 }
 
-/** The wait after a refused write. The CRD or the permissions may be upgraded while the operator runs. */
+/**
+ * How long to stop writing conditions after the API server rejects a write. Writing then resumes, because the CRD or the
+ * RBAC permissions may have been upgraded meanwhile.
+ */
 const RETRY_MS = 10 * 60_000;
 
 /**
- * Writes one condition on the objects of a kind. With upstream's 1.6 CRDs, which have no conditions, it writes nothing.
+ * Writes one type of status condition on objects of one kind. Writes nothing with upstream's 1.6 CRDs, which have no
+ * conditions.
  */
 export class ConditionWriter {
   readonly #options: ConditionWriterOptions;

@@ -32,7 +32,10 @@ export interface OperatorConfig {
   readonly status: JsonObject;
   /** A value that changes whenever any part of the config except its status changes. A new value triggers a reconcile. */
   readonly trigger: string;
-  /** The tokens of the operand changes that a user has confirmed with `keelson sriov confirm`. */
+  /**
+   * Tokens that identify the changes to operands (the objects that the operator deploys) that a user has approved with
+   * `keelson sriov confirm`.
+   */
   readonly confirmed?: readonly string[];
   /** The config's field managers. They include the upstream operator if it has ever reconciled this config. */
   readonly managers?: readonly string[];

@@ -18,7 +18,10 @@ export function imageAge(image: string): "older" | "1.6" | "newer" | "unknown" {
   return order < 0 ? "older" : "newer";
 }
 
-/** Whether this config daemon image is known to lack the subcommand that the device plugin's init container runs. Pure. */
+/**
+ * Whether this config daemon image is known to be too old for {@link BLOCK_GATE}. Old images lack the subcommand that the
+ * device plugin's init container runs. Pure.
+ */
 export function lacksBlockGate(image: string): boolean {
   return ["older", "1.6"].includes(imageAge(image));
 }

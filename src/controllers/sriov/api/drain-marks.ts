@@ -4,7 +4,7 @@ import { SRIOV_GROUP } from "./resources.ts";
 
 /** On a Node: the config daemon's drain request. On a MachineConfigPool: whether the operator has paused the pool. */
 export const REQUEST_ANNOTATION: string = `${SRIOV_GROUP}/state`;
-/** On a node state: a copy of the request on the Node. */
+/** On a node state: the config daemon's drain request, duplicated from the Node's {@link REQUEST_ANNOTATION}. */
 export const DESIRED_ANNOTATION: string = `${SRIOV_GROUP}/desired-state`;
 /**
  * On a node state: the drain state (Idle, Draining or DrainComplete). The operator sets it in response to a drain request,
@@ -14,14 +14,14 @@ export const CURRENT_ANNOTATION: string = `${SRIOV_GROUP}/current-state`;
 /** On a node state: `true` if another controller drains the node. */
 export const EXTERNAL_DRAINER_ANNOTATION: string = `${SRIOV_GROUP}/use-external-drainer`;
 /**
- * Set on a node state when the spec that caused a drain request is replaced by a spec that needs no work. The config daemon
- * does not withdraw its request in that case. A node state with both this annotation and `DrainComplete` had its drain
- * skipped. The annotation is removed when the daemon finishes the current sync.
+ * On a node state: the spec that caused a drain request has been replaced by a spec that needs no work, so the drain can be
+ * skipped. Needed because the config daemon does not withdraw its request. Together with `DrainComplete`, it means that the
+ * drain was skipped. Removed when the daemon finishes its current sync.
  */
 export const RESTORED_ANNOTATION = "keelson.dev/spec-restored";
 /**
- * Set on a node state if an earlier spec may still require a reboot, so that the next drain is not skipped. Removed when
- * that drain ends.
+ * On a node state: an earlier spec may still require a reboot, so the next drain must not be skipped. Removed when that
+ * drain ends.
  */
 export const MAY_REBOOT_ANNOTATION = "keelson.dev/may-reboot";
 

@@ -13,7 +13,7 @@ export interface OperatorVariable {
 
 const CERTIFICATES = "ADMISSION_CONTROLLERS_CERTIFICATES";
 
-/** Keelson's own variable, which opts in to the behaviour of upstream's builds after 1.6. */
+/** The name of Keelson's own environment variable that opts in to the behaviour of upstream versions after 1.6. */
 export const COMPATIBILITY = "SRIOV_COMPATIBILITY";
 /** The value of {@link COMPATIBILITY} that opts in. */
 export const POST_16 = "post-1.6";
@@ -83,10 +83,10 @@ export const OPERATOR_VARIABLES: readonly OperatorVariable[] = [
   ...POST_16_VARIABLES,
 ];
 
-/** The parsed environment. An image or Secret that is not set is "". */
+/** The parsed environment variables. The name of an image or Secret is "" if its variable is not set. */
 export interface OperatorEnvironment {
   readonly namespace: string;
-  /** Behave as upstream's builds after 1.6. */
+  /** Whether to behave like upstream versions after 1.6. */
   readonly isPost16: boolean;
   readonly clusterType: string;
   readonly resourcePrefix: string;

@@ -12,7 +12,7 @@ export function numberOf(value: unknown, field: string): number {
   return typeof number === "number" ? number : 0;
 }
 
-/** The objects in a list field; none if it is not a list. */
+/** The JSON objects in a list field. Empty if the field is not a list. */
 export function itemsOf(value: unknown, field: string): readonly JsonObject[] {
   const list = fieldOf(value, field);
   return Array.isArray(list) ? list.filter(isJsonObject) : [];

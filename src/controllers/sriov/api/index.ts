@@ -2,7 +2,7 @@
  * # controllers/sriov/api: types and rules that the SR-IOV controllers share
  *
  * The operator's resources and names, its environment variables, the platform, feature gates, and the parsers of
- * policies, pools and supported NICs. It writes only conditions and field ownership.
+ * policies, pools and supported NICs. This module writes only status conditions and managedFields.
  */
 
 export {

@@ -2,7 +2,10 @@ import type { KubeObject } from "../../../object/index.ts";
 import { numberOf, textOf } from "./fields.ts";
 import { SRIOV_NETWORKS } from "./resources.ts";
 
-/** Why upstream's builds after 1.6 reject a network; undefined if they accept it. Pure. */
+/**
+ * Validates a network by the rules of upstream versions after 1.6. Returns an error message, or undefined if it is valid.
+ * Pure.
+ */
 export function errorOfPost16Network(
   { kind, metadata, spec }: Pick<KubeObject, "kind" | "metadata"> & { readonly spec?: unknown },
   operatorNamespace: string,

@@ -12,9 +12,9 @@ export interface SpecAndStatus {
 /** One difference between a node's reported state and its spec. */
 export interface NicDifference {
   /**
-   * `unconfigured`: the NIC has no VFs yet. `changed`: existing VFs or settings have to change. `unrequested`: the spec does
-   * not name a NIC that has VFs; the daemon removes them only if it created them, which the status does not show.
-   * `missing`: the spec names a NIC that is not reported.
+   * `unconfigured`: the NIC has no VFs yet. `changed`: existing VFs or settings have to change. `unrequested`: the NIC has
+   * VFs but is not in the spec. The daemon removes such VFs only if it created them, and the status does not show who did.
+   * `missing`: the NIC is in the spec but not in the status.
    */
   readonly kind: "unconfigured" | "changed" | "unrequested" | "missing";
   readonly text: string;

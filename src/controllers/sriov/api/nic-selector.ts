@@ -5,7 +5,7 @@ import type { NodePolicy } from "./node-policy.ts";
 /** The identity of a NIC in a node state's `status.interfaces`. Absent fields are "". */
 export interface NodeInterface {
   readonly name: string;
-  /** Reported by config daemons newer than 1.6. */
+  /** Alternative interface names. Only config daemons newer than 1.6 report them. */
   readonly altNames?: readonly string[];
   readonly pciAddress: string;
   readonly vendor: string;
@@ -35,13 +35,16 @@ export function interfacesOf({ status }: KubeObject): readonly JsonObject[] {
 /** The parts of a policy's `nicSelector`. */
 export type NicSelector = Pick<NodePolicy, "vendor" | "deviceID" | "pfNames" | "rootDevices" | "netFilter">;
 
-/** Whether a policy selects a NIC: the selector is not empty, and every part that it sets matches. Pure. */
+/**
+ * Whether a policy's NIC selector matches a NIC: at least one selector field is set, and all fields that are set match.
+ * Pure.
+ */
 export function selectsInterface(selector: NicSelector, nic: NodeInterface): boolean {
   if (isEmptySelector(selector) || !matchesIdentity(selector, nic)) return false;
   return selector.netFilter === "" || matchesNetFilter(selector.netFilter, nic.netFilter);
 }
 
-/** An empty selector selects nothing. */
+/** Whether the NIC selector sets no field. Unlike an empty label selector, an empty NIC selector matches nothing. */
 export function isEmptySelector({ vendor, deviceID, pfNames, rootDevices, netFilter }: NicSelector): boolean {
   return vendor === "" && deviceID === "" && netFilter === "" && pfNames.length + rootDevices.length === 0;
 }

@@ -22,7 +22,7 @@ export interface PolicyBridge {
 /** The condition that reports whether a policy takes effect. */
 export const ACCEPTED = "Accepted";
 
-/** A parsed SriovNetworkNodePolicy with its condition. Absent fields are "", 0, false or empty. */
+/** A parsed SriovNetworkNodePolicy with its `Accepted` condition. Absent fields are "", 0, false or empty. */
 export interface NodePolicy extends ConditionedRef {
   readonly namespace: string;
   /**
@@ -125,7 +125,7 @@ export function operatorNodeSelector({ nodeSelector }: ConfigSpec): Readonly<Rec
   return Object.keys(nodeSelector).length === 0 ? WORKERS : nodeSelector;
 }
 
-/** As in later versions of the upstream operator, dashes are allowed inside the name. */
+/** Matches a valid `resourceName`. As in later versions of the upstream operator, dashes are allowed inside the name. */
 const RESOURCE_NAME = /^[a-zA-Z0-9_](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9_])?$/;
 
 /** Returns an error message if the resource name is invalid. The device plugin would exit on reading an invalid name. */

@@ -39,7 +39,7 @@ export class OperatorFixture {
     return fixture;
   }
 
-  /** Creates an object as another field manager. */
+  /** Creates an object under a field manager other than the operator's. */
   async create(
     resource: ApiResource,
     name: string,
@@ -60,7 +60,7 @@ export class OperatorFixture {
     return created.object;
   }
 
-  /** Sends a merge patch as another field manager. */
+  /** Sends a merge patch under a field manager other than the operator's. */
   async edit(resource: ApiResource, name: string, patch: object, namespace: string = NAMESPACE): Promise<void> {
     const target = { namespace: resource.namespaced ? namespace : "", name };
     const body = JSON.stringify(patch);

@@ -4,9 +4,9 @@ import { matchLabelSelector, type Selected } from "./label-selector.ts";
 
 /** The fields of a SriovNetworkPoolConfig that affect nodes. */
 export interface NodePool {
-  /** "" for the pool of all nodes that no SriovNetworkPoolConfig selects. */
+  /** The name of the SriovNetworkPoolConfig; "" for the default pool, which contains the nodes that no other pool selects. */
   readonly name: string;
-  /** The pool's label selector. Undefined selects every node. */
+  /** The pool's label selector. If undefined, the pool selects every node. */
   readonly nodeSelector: unknown;
   /** The raw value, for {@link parseMaxUnavailable}. */
   readonly maxUnavailable: unknown;
@@ -22,7 +22,10 @@ export interface NodePool {
 /** Which pool a node is in. */
 export type PoolMembership =
   | { readonly kind: "member"; readonly pool: NodePool }
-  /** Two pools select the node, or a pool with a malformed selector may select it. Callers must not guess. */
+  /**
+   * The pool cannot be determined: several pools select the node, or a pool with a malformed selector may select it.
+   * Callers must not guess.
+   */
   | { readonly kind: "unclear"; readonly reason: string };
 
 /** How many nodes of a pool may be drained at once. */
@@ -34,7 +37,7 @@ export type MaxUnavailable =
 
 type Labels = Readonly<Record<string, string>>;
 
-/** The pool of the nodes that no other pool selects: one drain at a time, and no RDMA mode. */
+/** The default pool, for nodes that no other pool selects. It allows one drain at a time and sets no RDMA mode. */
 const UNSELECTED: NodePool = { name: "", nodeSelector: undefined, maxUnavailable: 1, rdmaMode: "" };
 
 /** Parses a SriovNetworkPoolConfig. Returns undefined if it only configures OVS hardware offload. Never throws. */

@@ -1,5 +1,5 @@
-// After DrainComplete, a config daemon may do any pending work, including a reboot. These rules predict whether any work is
-// pending. When in doubt, they assume that work is pending.
+// Predicts whether a config daemon has pending work, and assumes that it does when in doubt. A wrong "no" is dangerous:
+// after DrainComplete, the daemon may do any pending work, including a reboot.
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import { itemsOf, numberOf, textOf } from "./fields.ts";
 import { nicDifferences, nicNameOf, type SpecAndStatus } from "./nic-differences.ts";
@@ -32,8 +32,8 @@ export function mayLeaveReboot(
   { spec, hasVfio }: { readonly spec: JsonObject; readonly hasVfio: boolean },
   next: JsonObject,
 ): boolean {
-  // Assume a reboot if the RDMA mode changes. The mode is a kernel argument, and the status cannot rule out a reboot: it
-  // reports `shared` both for that mode and for a missing argument.
+  // Assume a reboot if the RDMA mode changes, because the mode is a kernel argument. The status cannot show whether the
+  // argument is already right: it reports `shared` both if that mode is set and if the argument is missing.
   if (rdmaModeOf(spec) !== rdmaModeOf(next)) return true;
   // Assume a reboot if the old spec uses vfio-pci and no VF is bound to that driver yet. A config daemon that has read such
   // a spec keeps requiring the IOMMU kernel arguments, even if later specs do not need them.

@@ -21,7 +21,7 @@ export type Claim = "ours" | "upstream" | "other";
 /** A path in `fieldsV1`, such as `["f:spec", "f:config"]`. */
 export type ManagedPath = readonly string[];
 
-/** A write that a controller would make. */
+/** A write that a controller would make to one object, as `keelson sriov plan` shows it. */
 export interface ObjectChange {
   /** The object's kind and name, such as `NetworkAttachmentDefinition app1/net`. */
   readonly object: string;
@@ -36,7 +36,7 @@ export interface ObjectChange {
 export interface Preview {
   readonly changes: readonly ObjectChange[];
   readonly problems: readonly { readonly object: string; readonly message: string }[];
-  /** Confirms the object's change, if its action is `confirm`. The operator does not have to be running. */
+  /** Confirms the change to `object` if that change waits for confirmation. Works even if the operator is not running. */
   confirm(object: string): Promise<void>;
 }
 
@@ -63,7 +63,7 @@ export interface Adoption {
   readonly target: Target;
   readonly fieldManager: string;
   readonly fields: readonly ManagedPath[];
-  /** The verb to write with. The operator's RBAC permissions must allow it for this kind. */
+  /** The API verb to write with. The operator's RBAC permissions must allow this verb for the resource. */
   readonly verb: "patch" | "update";
   /** Whether the live object still has the content that the caller saw when it decided to adopt the object. */
   readonly isUnchanged: (live: KubeObject) => boolean;
@@ -72,7 +72,7 @@ export interface Adoption {
 const ATTEMPTS = 4;
 
 /**
- * Becomes a co-owner of fields without changing a value or the generation.
+ * Adds our field manager as a co-owner of the fields, without changing their values or the object's generation.
  *
  * @throws KeelsonError Conflict if the object has changed since it was compared
  */

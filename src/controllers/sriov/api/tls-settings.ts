@@ -1,4 +1,4 @@
-// Parses the TLS settings of the webhooks and the metrics exporter, by the same rules as upstream's builds after 1.6.
+// Parses the TLS settings of the webhooks and the metrics exporter, by the same rules as upstream versions after 1.6.
 
 /** A cipher suite or key exchange group, with its name in Go's command-line flags and its name in OpenSSL. */
 interface Algorithm {

@@ -26,7 +26,7 @@ export interface Component {
   readonly name: ComponentName;
   /** The component's template folder, relative to the root of the templates. */
   readonly folder: string;
-  /** Whether the component exists on this platform. If not, its objects are not looked up. */
+  /** Whether the component applies to this platform. If not, the controller does not look for the component's objects. */
   readonly isKnown: (context: RenderContext) => boolean;
   readonly isEnabled: (context: RenderContext) => boolean;
   /** Why the component cannot be deployed even though the config enables it. Undefined if it can be deployed. */
@@ -62,8 +62,8 @@ function metricsSelector(context: RenderContext): Readonly<Record<string, string
 }
 
 /**
- * The template variables of a webhook. Both webhooks' templates read the name of their webhook configuration from the same
- * variable, so the caller passes `name`.
+ * The template variables of the injector or the operator webhook. The caller passes `name`, because both sets of templates
+ * use the same variable for the name of their webhook configuration.
  */
 function webhookData(name: string, { environment, platform, gates }: RenderContext): Variables {
   const { text } = environment;
@@ -104,7 +104,7 @@ function daemonData({ environment, config, gates }: RenderContext): Variables {
     ParallelNicConfig: gates.isEnabled("parallelNicConfig"),
     ManageSoftwareBridges: gates.isEnabled("manageSoftwareBridges"),
     CNIBinPath: environment.cniBinPath,
-    // Omit the key if the list is empty, because templates test whether it exists.
+    // Omit `DisablePlugins` if the list is empty, because the templates test whether that variable exists.
     ...(disablePlugins.length === 0 ? {} : { DisablePlugins: disablePlugins.join(",") }),
   };
 }

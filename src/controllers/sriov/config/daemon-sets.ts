@@ -21,7 +21,8 @@ function problemOf({ metadata, spec, status }: KubeObject): string | undefined {
   const desired = numberOf(status, "desiredNumberScheduled");
   const ready = Math.min(numberOf(status, "numberAvailable"), numberOf(status, "updatedNumberScheduled"));
   if (ready < desired) return `${ready} of ${desired} Pods are updated and available`;
-  // Accept a device plugin DaemonSet without Pods: no node runs the plugin until a policy gives that node resources.
+  // Report no problem if the device plugin's DaemonSet has no Pods. A node runs the plugin only after a policy has given
+  // the node resources.
   if (desired > 0 || metadata.name === "sriov-device-plugin") return undefined;
   const pod = fieldOf(fieldOf(spec, "template"), "spec");
   const affinity = fieldOf(fieldOf(pod, "affinity"), "nodeAffinity") === undefined ? "" : " and its node affinity";

@@ -9,11 +9,14 @@ import { COMPONENTS, type Component, type ComponentName, type RenderContext } fr
 import { inputsDigest, mistypedSwitch, readTemplates, templateData } from "./inputs.ts";
 import { runsOnNodes, toOperand } from "./operand.ts";
 
-/** The result of rendering one component. */
+/** The result of rendering one component (a group of operands, such as the injector). */
 export interface RenderedComponent {
   readonly name: ComponentName;
   readonly isEnabled: boolean;
-  /** The keys of the component's objects. The objects must exist if it is enabled, and must be absent if it is disabled. */
+  /**
+   * The keys of the component's objects. These objects must exist if the component is enabled, and must be absent
+   * otherwise.
+   */
   readonly keys: readonly string[];
   /** The ServiceAccounts that the component's Pods use but its templates do not define. The installation must provide them. */
   readonly accounts: readonly string[];
@@ -51,7 +54,7 @@ export function desiredOperands(templates: Templates, context: RenderContext): D
   return { input, components };
 }
 
-/** The engine's input while the config is missing or being deleted. It declares no operands. */
+/** An empty desired state, passed to the reconciliation engine while the config is missing or being deleted. */
 export const NO_OPERANDS: DesiredInput = {
   declared: [],
   mentioned: [],
@@ -90,8 +93,8 @@ function renderComponent(templates: Templates, component: Component, context: Re
 }
 
 /**
- * Reports an empty template file or folder as an error. It indicates a failed copy or a lost mount, not a request to delete
- * the operands.
+ * Returns an error for each empty template file or folder. Empty templates indicate a failed copy or a lost mount, and must
+ * not cause the operands to be deleted.
  */
 function missingTemplates(
   { name, folder }: Component,
@@ -120,7 +123,7 @@ function problemError(component: Component, { code, file, line, message }: Probl
   return new KeelsonError(code, `${place}: ${message}`, { object: component.name });
 }
 
-/** The key of an operand in the engine. */
+/** The key (group, kind, namespace and name) by which the reconciliation engine identifies an operand. */
 export function keyOf(manifest: ManifestObject): string {
   const { group, kind } = groupVersionKindOf(manifest);
   return refKey({ group, kind, namespace: manifest.namespace ?? "", name: manifest.name });

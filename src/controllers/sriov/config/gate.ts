@@ -11,22 +11,26 @@ import { bundlesToKeep } from "./webhooks.ts";
 export type Hold = Pick<Inspection, "change" | "error">;
 
 /**
- * Decides which operands the engine may write during one leadership term. Every decision is based on the cluster state. The
- * gate only remembers which operands have already passed, to avoid reading them again.
+ * The gate: blocks writes to operands whose changes need a user's confirmation. One instance lasts for one leadership term.
+ * Every decision is based on the cluster state. The gate only remembers which operands it has already allowed, to avoid
+ * reading them again.
  */
 export class OperandGate {
-  /** For each operand's key: the result of {@link inputsOf} when the operand last passed the gate. */
+  /** The operands that the gate has allowed, by key. Each value is the operand's {@link inputsOf} digest at that time. */
   readonly #passed: Map<string, string> = new Map();
 
-  /** Returns the operands to leave unchanged, by key. Operands for which `isSafe` is true pass without an API request. */
+  /**
+   * Returns the operands that must not be written, by key. If `isSafe` is true for an operand, the operand is allowed
+   * without an API request.
+   */
   async holds(
     declared: readonly Declared[],
     options: InspectOptions,
     isSafe: (manifest: ManifestObject) => boolean,
   ): Promise<ReadonlyMap<string, Hold>> {
     const open = declared.filter(({ manifest }) => this.#passed.get(keyOf(manifest)) !== inputsOf(manifest));
-    // If a MachineConfig needs checking, inspect all operands, because the decision to hold the MachineConfig depends on
-    // the config daemon's DaemonSet.
+    // If a MachineConfig needs checking, inspect all operands. Whether the MachineConfig needs confirmation depends on the
+    // config daemon's DaemonSet.
     const hasMachineConfig = open.some(({ manifest }) => manifest.kind === "MachineConfig");
     const unknown = hasMachineConfig ? declared : open.filter(({ manifest }) => !isSafe(manifest));
     const holds = new Map<string, Hold>();
@@ -44,15 +48,15 @@ export class OperandGate {
   }
 }
 
-/** A digest of the operand's inputs. An operand that has passed the gate is inspected again when this digest changes. */
+/** A digest of what the operand was rendered from. When this digest changes, the gate inspects the operand again. */
 function inputsOf({ kind, digest, annotations }: ManifestObject): string {
   return kind.endsWith("WebhookConfiguration") ? digest : (annotations[INPUTS_ANNOTATION] ?? "");
 }
 
 /**
- * Applies the live caBundles under a second field manager, so that Keelson's main apply, which omits them, does not remove
- * them. Copying the bundles into the desired object instead would revert every certificate rotation by cert-manager.
- * Returns an error message on failure.
+ * Preserves the live caBundles of a webhook configuration by applying them under a second field manager. Keelson's main
+ * apply omits the bundles, and would otherwise remove them. The bundles are not copied into the desired object, because
+ * that would revert every certificate rotation by cert-manager. Returns an error message on failure.
  */
 async function keepBundles(
   { desired, live, resource, change }: Inspection,

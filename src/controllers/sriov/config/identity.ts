@@ -15,7 +15,7 @@ export const INPUTS_ANNOTATION = "keelson.dev/inputs";
 export const CONFIG_DAEMON = "sriov-network-config-daemon";
 const SET_LABEL = "keelson.dev/set";
 const SET_NAME = "sriov-operator-config";
-/** Label of every operand. */
+/** The labels that every operand carries. */
 export const SET_LABELS: Readonly<Record<string, string>> = { [SET_LABEL]: SET_NAME };
 
 const ALL_VERBS = ["get", "list", "watch", "create", "update", "patch", "delete"] as const;
@@ -96,7 +96,8 @@ export function sriovIdentity(namespace: string): SetIdentity {
     releasedLabels: OF_THE_SET,
     namespace,
     controller: CONFIGS,
-    // Take over the upstream operator's fields. Otherwise a field that only it has set would never be removed.
+    // Take over the upstream operator's fields. Otherwise a field that only the upstream operator owns would never be
+    // removed.
     predecessors: [UPSTREAM_MANAGER],
     modeLabel: undefined,
   };

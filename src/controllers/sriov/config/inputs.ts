@@ -15,14 +15,15 @@ import {
 import type { Component, ComponentName, RenderContext } from "./components.ts";
 import { blocksDevicePlugin, errorOfTls, post16Data } from "./post-16.ts";
 
-/** The known feature gates, with the component whose objects depend on each. */
+/** Maps each known feature gate to the component that it affects, if any. */
 const GATES: ReadonlyMap<string, ComponentName | undefined> = new Map([
   ["parallelNicConfig", "config-daemon"],
   ["manageSoftwareBridges", "config-daemon"],
   ["resourceInjectorMatchCondition", "injector"],
   ["metricsExporter", "metrics-exporter"],
   ["mellanoxFirmwareReset", undefined],
-  // No component is listed: this gate is on by default, so a misspelled name cannot disable a component.
+  // Map this feature gate to no component, which skips the typo check. The gate is on by default, so a misspelled name
+  // cannot disable anything.
   [BLOCK_GATE, undefined],
 ]);
 

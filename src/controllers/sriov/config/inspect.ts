@@ -27,13 +27,13 @@ export interface OperandChange {
   readonly action: "create" | "configure" | "delete" | "adopt";
   readonly diff: readonly FieldChange[];
   /**
-   * Set if the change is held for confirmation. The token identifies exactly this change, so that confirming it cannot
-   * approve a different change.
+   * Present if the change waits for `keelson sriov confirm`: a token that identifies exactly this change, so that the
+   * confirmation cannot approve a different change.
    */
   readonly confirmation?: string;
 }
 
-/** A rendered operand compared with the cluster. */
+/** The result of comparing a rendered operand with the live object. */
 export interface Inspection {
   readonly key: string;
   readonly desired: KubeObject;
@@ -139,8 +139,9 @@ async function compare(pair: Pair, options: InspectOptions): Promise<OperandChan
 }
 
 /**
- * Predicts the result of writing an operand. For an object that will be adopted, it uses a dry-run replace: adoption drops
- * the fields that only the upstream operator set, and a dry-run apply would keep them.
+ * Predicts the result of writing an operand, using a dry run. If Keelson has yet to adopt the object, the dry run is a
+ * replace instead of an apply. Adoption removes the fields that only the upstream operator set, and a dry-run apply would
+ * keep them.
  */
 async function dryRun({ desired, resource, live }: Pair, { client, signal }: InspectOptions): Promise<KubeObject> {
   const object = withLiveBundles(desired, live);
@@ -154,8 +155,8 @@ async function dryRun({ desired, resource, live }: Pair, { client, signal }: Ins
 }
 
 /**
- * Whether the change only removes the annotation of `kubectl rollout restart`. The dry-run replace drops that annotation,
- * but the real apply keeps it, because kubectl owns it.
+ * Whether the change only removes the annotation that `kubectl rollout restart` sets. Such a change is an artefact of the
+ * dry-run replace: the real apply keeps the annotation, because kubectl owns it.
  */
 function dropsRestartMark({ path, before, after }: FieldChange): boolean {
   const mark = "kubectl.kubernetes.io/restartedAt";
@@ -195,9 +196,9 @@ function held(change: OperandChange, live: KubeObject | undefined, config: Opera
 }
 
 /**
- * During a migration, holds the creation of a MachineConfig that the upstream operator failed to create, because creating
- * it would reboot the pool's nodes. Also holds the adoption of the config daemon's DaemonSet until the user confirms: after
- * a restart, the unadopted DaemonSet shows that the migration is unfinished.
+ * During a migration, requires confirmation before Keelson creates a MachineConfig that the upstream operator failed to
+ * create, because creating it reboots the pool's nodes. Adopting the config daemon's DaemonSet waits for the same
+ * confirmation: if Keelson restarts, the unadopted DaemonSet is how it detects that the migration is unfinished.
  */
 function holdFirstMachineConfig(found: readonly Inspection[], config: OperatorConfig): readonly Inspection[] {
   const daemon = found.find(({ desired }) => desired.kind === "DaemonSet" && desired.metadata.name === CONFIG_DAEMON);

@@ -31,7 +31,7 @@ export interface OperandSetOptions {
 export interface ActiveOperands {
   readonly components: readonly RenderedComponent[];
   readonly generation: number;
-  /** The operands that the gate does not allow to be written, by key. */
+  /** The operands that must not be written, by key: their change needs confirmation, or they could not be compared. */
   readonly holds: ReadonlyMap<string, Hold>;
 }
 
@@ -54,7 +54,7 @@ export class OperandSet {
   readonly engine: Engine;
   readonly #templates: Templates;
   #gate: OperandGate = new OperandGate();
-  /** Whether the ConfigMap with the published plan may exist in the cluster. */
+  /** Whether the ConfigMap `keelson-sriov-plan` may exist. If false, an empty plan needs no API request. */
   #mayHavePlan = true;
   #isPaused = false;
   #active: ActiveOperands | undefined;
@@ -88,8 +88,8 @@ export class OperandSet {
   }
 
   /**
-   * Starts the engine with pruning off. The engine watches nothing until operands are declared, and deletes nothing until
-   * the operands have passed the gate.
+   * Starts the reconciliation engine with pruning off. The engine watches nothing until it receives the desired operands,
+   * and deletes nothing until {@link OperandGate} has allowed them.
    */
   start(signal: AbortSignal): void {
     this.engine.setPrune(false);
@@ -97,9 +97,9 @@ export class OperandSet {
   }
 
   /**
-   * Declares the operands to the engine with writes paused. Call this before the engine's first list and before the gate's
-   * requests: the engine can skip the apply of an unchanged object only if it already knows the desired state when it lists
-   * that object.
+   * Passes the desired operands to the engine, with writes paused. The engine can skip applying an unchanged object only if
+   * it knows the desired state by the time it lists that object. So call this before the engine's first list, and before
+   * {@link OperandGate} makes its requests.
    */
   async preload(context: RenderContext): Promise<void> {
     await this.#declarePaused(desiredOperands(this.#templates, context).input);
@@ -112,8 +112,8 @@ export class OperandSet {
   }
 
   /**
-   * Renders the operands and reconciles those that pass the gate. Set `isFresh` for a new installation, which has no
-   * existing operands to protect.
+   * Renders the operands and reconciles those that {@link OperandGate} allows. Pass `isFresh` for a new installation, which
+   * has no existing operands to protect.
    */
   async declare(context: RenderContext, { client, signal }: Term, isFresh: boolean): Promise<void> {
     const { config } = context;
@@ -127,19 +127,24 @@ export class OperandSet {
     this.#componentOf = new Map(components.flatMap(({ name, keys }) => keys.map((key) => [key, name])));
     for (const key of this.#componentOf.keys()) this.#rendered.add(key);
     const declared = input.declared.filter(({ manifest }) => !holds.has(keyOf(manifest)));
-    // Disable pruning while a component is held or fails to render: it may still use objects that are no longer rendered.
+    // Disable pruning while an operand is blocked by the gate or a component fails to render. The running component may
+    // still use objects that are no longer rendered.
     const isComplete = holds.size === 0 && input.broken.length === 0;
     if (!isComplete) this.engine.setPrune(false);
     await this.engine.declare({ ...input, declared });
     if (this.#isPaused) this.engine.setPauses(undefined);
     this.#isPaused = false;
     this.#active = { components, generation: config.generation, holds };
-    // Enable pruning only after the operands are declared. Before that, the engine would treat every operand as removed.
+    // Enable pruning only now that the engine knows the desired operands. Before that, it would treat every operand as
+    // removed.
     this.engine.setPrune(isComplete);
     await this.engine.pass();
   }
 
-  /** Publishes the held changes and errors for `keelson sriov plan`. Makes no request while there are none. */
+  /**
+   * Writes the errors and the changes that need confirmation to a ConfigMap, for `keelson sriov plan`. Makes no API request
+   * while there is nothing to publish or clean up.
+   */
   async publish({ config }: RenderContext, { client, signal }: Term): Promise<void> {
     if (this.#active === undefined) return;
     const plan = operandPlan(this.#active.components, [...this.#active.holds.values()]);

@@ -63,7 +63,10 @@ export function runsOnNodes({ kind }: ManifestObject): boolean {
   return kind === "DaemonSet" || kind === "MachineConfig";
 }
 
-/** Appends variables to the Pod's containers, sorted by name. They replace the template's variables of the same names. */
+/**
+ * Appends environment variables to the Pod's containers, sorted by name. They replace any variables with the same names in
+ * the template.
+ */
 function withVariables(object: JsonObject, variables: Readonly<Record<string, string>> = {}): JsonObject {
   const added = Object.keys(variables)
     .sort()

@@ -16,7 +16,10 @@ export function blocksDevicePlugin({ environment, config }: RenderContext): bool
   );
 }
 
-/** The template variables that a component gets in addition to the 1.6 variables. `Post16` exists only in Keelson. */
+/**
+ * The template variables that a component gets in addition to upstream's 1.6 variables. The variable `Post16` is Keelson's
+ * own.
+ */
 export function post16Data(component: ComponentName, context: RenderContext): Variables {
   return context.environment.isPost16 ? { Post16: true, ...upstreamData(component, context) } : {};
 }
@@ -29,7 +32,8 @@ function upstreamData(component: ComponentName, context: RenderContext): Variabl
       BlockDevicePluginUntilConfigured: blocksDevicePlugin(context),
       SRIOVNetworkConfigDaemonImage: text(DAEMON_IMAGE),
     };
-  // Leave ConfigDaemonEnvVars empty: Keelson appends those variables after rendering, which works with any templates.
+  // Leave ConfigDaemonEnvVars empty. Keelson appends those environment variables after rendering, so they also work with
+  // templates that do not use this variable.
   if (component === "config-daemon")
     return { UseExternalDrainer: text("USE_EXTERNAL_DRAINER").toLowerCase() === "true", ConfigDaemonEnvVars: {} };
   if (!SERVES_TLS.includes(component)) return {};

@@ -51,7 +51,7 @@ export interface SriovPorts {
   readonly log: Logger;
   readonly recorder: EventRecorder;
   readonly templates: Templates;
-  /** The operator's variables, read again at each reconcile. */
+  /** The operator's environment variables, read again at each reconcile. */
   readonly environment: () => Environment;
   /** Receives the engine's metrics. Optional. */
   readonly meter?: EngineMeter | undefined;
@@ -110,7 +110,8 @@ export class SriovOperatorConfigController implements Runnable {
     this.#rollouts = new Informer({ resource: DAEMON_SETS, namespace: this.#namespace, project: rolloutOf });
     this.#rollouts.follow(({ before, after }) => {
       this.#writer.burst.changed();
-      // The engine does not watch a held DaemonSet, so trigger a reconcile here when a DaemonSet's spec changes.
+      // If a DaemonSet's spec changes while the gate blocks any operand, trigger a reconcile. The engine does not watch
+      // blocked DaemonSets, so it would miss the change.
       if (before?.generation !== after?.generation && (this.#operands.active?.holds.size ?? 0) > 0) this.rescan();
     });
     const changeLog = new ChangeLog(log);
@@ -171,7 +172,8 @@ export class SriovOperatorConfigController implements Runnable {
   }
 
   async lead(term: ManagedTerm): Promise<void> {
-    // The upstream operator may have run since our last term, so make every operand pass the gate again.
+    // Reset the operands, so that the gate checks each of them again. The upstream operator may have run since this
+    // instance was last the leader.
     if (this.#operands.active !== undefined) await this.#operands.declareNothing();
     this.#wasWithoutConfig = false;
     this.#isLeading = true;

@@ -9,7 +9,7 @@ import type { Condition, ConfigStatus } from "./status.ts";
 
 export interface OperandReporterOptions {
   readonly log: Logger;
-  /** Suppresses a message until it changes. */
+  /** Deduplicates log messages: a message is logged again only if its text changes. */
   readonly changeLog: ChangeLog;
   readonly recorder: EventRecorder;
   /** The config that Events are recorded on; undefined if there is no config. */
@@ -81,8 +81,8 @@ export class OperandReporter implements EngineListener {
   }
 
   /**
-   * Ignores a kind that the cluster does not serve, because the monitoring CRDs are optional. An operand that needs a
-   * missing CRD is reported separately.
+   * Called if the cluster does not serve a kind. Does nothing, because the monitoring CRDs are optional. An operand that
+   * needs a missing CRD is reported separately.
    */
   onUnserved(): void {}
 

@@ -12,7 +12,7 @@ export interface ConfigStatusWriterOptions {
   readonly config: () => OperatorConfig | undefined;
   /** The current status; undefined before the first reconcile. */
   readonly status: () => ConfigStatus | undefined;
-  /** Whether the initial lists are complete. */
+  /** Whether the informers have finished their initial lists. */
   readonly isSynced: () => boolean;
   /** Whether operand writes are still in progress, so that the status would soon be outdated. */
   readonly isBusy: () => boolean;
@@ -20,11 +20,11 @@ export interface ConfigStatusWriterOptions {
   readonly onError: (error: KeelsonError) => void;
 }
 
-/** Changes within this time share one status write. */
+/** Changes within this interval are batched into one status write. */
 const BATCH_MS = 150;
 /** While operands keep changing, a status write is delayed by at most this time. */
 const MAX_DELAY_MS = 3_000;
-/** Maximum time that a status write waits for the initial list requests, one of which may hang. */
+/** Maximum time that a status write waits for the informers' initial lists. The limit is needed because a list may hang. */
 const MAX_SYNC_WAIT_MS = 30_000;
 const RETRY = { baseMs: 2_000, maxMs: 60_000 } as const;
 
@@ -42,7 +42,10 @@ const SCHEMAS: readonly (readonly (keyof ConfigStatus)[])[] = [
 export class ConfigStatusWriter {
   readonly burst: Burst;
   readonly #options: ConfigStatusWriterOptions;
-  /** Why the next write is delayed, and since when (monotonic milliseconds). */
+  /**
+   * Present while a write is delayed. If `isSynced` is false, the write waits for the initial lists, and otherwise for
+   * operand writes. `since` is the start of the wait, in monotonic milliseconds.
+   */
   #waiting: { readonly isSynced: boolean; readonly since: number } | undefined;
   /** Index in {@link SCHEMAS} of the first field list that the API server has not rejected. */
   #schema = 0;

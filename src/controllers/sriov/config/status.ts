@@ -41,7 +41,7 @@ export interface ConfigStatusInput {
   readonly engine: Pick<EngineStatus, "unavailable">;
   /** The status of one object, by its key. */
   readonly statusOfObject: (key: string) => ObjectStatus;
-  /** The operands that the gate does not allow to be written, by key. */
+  /** The operands that must not be written, by key: their change needs confirmation, or they could not be compared. */
   readonly holds?: ReadonlyMap<string, Hold>;
   /** Returns why the Pods of the operand with this key are not running. */
   readonly podProblemOf?: (key: string) => string | undefined;
@@ -49,7 +49,7 @@ export interface ConfigStatusInput {
   readonly accounts: ReadonlySet<string> | undefined;
   /** Errors outside the components, such as a failed list of policies. */
   readonly errors: readonly KeelsonError[];
-  /** The live `status`. A condition that has not changed keeps its `lastTransitionTime` from there. */
+  /** The config's live `status`. Unchanged conditions keep the `lastTransitionTime` that they have in this status. */
   readonly previous: JsonObject;
   /** The current wall-clock time in milliseconds. */
   readonly now: number;
@@ -63,7 +63,7 @@ interface Problem {
   readonly message: string;
 }
 
-/** Used as a condition's reason only if every object is in sync. Any other reason takes precedence. */
+/** The condition reason with the lowest precedence: it is used only if every object is in sync and no other reason applies. */
 const PODS_NOT_READY = "PodsNotReady";
 const MAX_MESSAGE = 2_000;
 

@@ -6,15 +6,15 @@ import type { Hold } from "./gate.ts";
 import { MANAGER } from "./identity.ts";
 import { findObject, type InspectOptions, type OperandChange } from "./inspect.ts";
 
-/** Pending changes to operands, and the errors that may hide further changes. */
+/** Pending changes to operands, and errors. If there are errors, the list of changes may be incomplete. */
 export interface OperandPlan {
   readonly changes: readonly OperandChange[];
   readonly errors: readonly string[];
 }
 
 /**
- * The ConfigMap in which the controller publishes held changes for the CLI. The CLI cannot compute them, because only the
- * controller has the templates and variables.
+ * The ConfigMap in which the controller publishes the changes that need confirmation. The CLI cannot compute these changes,
+ * because only the controller has the templates and variables.
  */
 const NAME = "keelson-sriov-plan";
 
@@ -64,7 +64,7 @@ export async function readStoredPlan(options: InspectOptions): Promise<OperandPl
  */
 const MAX_CONFIRMATIONS = 64;
 
-/** Confirms held changes by adding their tokens to an annotation on the config. That write also triggers a reconcile. */
+/** Confirms changes by adding their tokens to an annotation on the config. That write also triggers a reconcile. */
 export async function confirmOperands(
   changes: readonly OperandChange[],
   { client, config, signal }: InspectOptions,

@@ -12,9 +12,10 @@ export interface TeardownOptions {
 }
 
 /**
- * Deletes the cluster-scoped operands, which the garbage collector cannot delete. The webhook configurations go first,
- * because without their Pods they would reject every write. Each deletion is attempted even if another fails. The
- * MachineConfig stays, because deleting it reboots nodes. A missing object counts as deleted.
+ * Deletes the cluster-scoped operands, which the garbage collector cannot delete. The webhook configurations are deleted
+ * first, because once the webhooks' Pods are gone, every write that they intercept would be rejected. Each deletion is
+ * attempted even if another fails. The MachineConfig stays, because deleting it reboots nodes. A missing object counts as
+ * deleted.
  *
  * @throws KeelsonError with every failure in its message
  */
@@ -45,7 +46,7 @@ async function attempt(failures: string[], ref: ObjectRef, work: () => Promise<u
   }
 }
 
-/** The cluster-scoped objects among these keys. Pure. */
+/** Returns the cluster-scoped objects among these keys, except the MachineConfig. Pure. */
 export function clusterRefs(keys: readonly string[]): readonly ObjectRef[] {
   const refs = [...new Set(keys)].map(parseRefKey);
   return refs.filter((ref) => CLUSTER_KINDS.has(groupKindKey(ref)) && ref.kind !== MACHINE_CONFIG.kind);

@@ -12,7 +12,7 @@ export class Verbosity {
     this.#log = log;
   }
 
-  /** Sets the level, and logs a change with upstream's message. */
+  /** Sets the log level. If the level changes, logs the same message as the upstream operator. */
   set(level: number): void {
     if (level === this.#level) return;
     const values = `{"new-level": ${level}, "current-level": ${this.#level}}`;

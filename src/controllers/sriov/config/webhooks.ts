@@ -36,8 +36,8 @@ export function withConfigFailingOpen<T extends JsonObject>(object: T): T {
 }
 
 /**
- * Finds the webhooks whose live caBundle would be lost because the desired object has none. Returns a minimal valid webhook
- * entry with the live caBundle for each.
+ * Finds the webhooks whose live caBundle would be lost because the desired object has no caBundle. For each, returns a
+ * minimal valid `webhooks` entry that contains the live caBundle.
  */
 export function bundlesToKeep(desired: KubeObject, live: KubeObject): readonly JsonObject[] {
   const present = webhooksOf(withConfigFailingOpen(live));

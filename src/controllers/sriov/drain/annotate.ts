@@ -12,7 +12,7 @@ export interface Annotation {
   readonly value: string | null;
   /** Other annotations to set in the same patch. */
   readonly along?: Readonly<Record<string, string | null>>;
-  /** Fail if the object has changed since it was read. */
+  /** If true, the write fails if the object has changed since it was read. */
   readonly isGuarded?: boolean;
   /** Default: {@link DRAIN_MANAGER}. */
   readonly manager?: string;

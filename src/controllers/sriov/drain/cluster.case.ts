@@ -155,7 +155,7 @@ export class Cluster {
     }
   }
 
-  /** Writes a config daemon's request. */
+  /** Writes a drain request to the Node, as its config daemon would. */
   async ask(name: string, request: string): Promise<void> {
     const body = JSON.stringify({ metadata: { annotations: { [REQUEST_ANNOTATION]: request } } });
     await this.client.patch(NODES, { namespace: "", name }, { type: "merge", body }, { fieldManager: "daemon" });

@@ -39,7 +39,7 @@ export class DrainingCondition {
   }
 }
 
-/** Reads a node state with its condition `Draining`. */
+/** Reads a node state's identity and its `Draining` condition. */
 export function stateRefOf(object: KubeObject): ConditionedRef {
   return conditionedRefOf(object, TYPE);
 }

@@ -94,7 +94,8 @@ describe("the drain controller", () => {
 });
 
 /**
- * Numbers are issues and pull requests of k8snetworkplumbingwg/sriov-network-operator, unless another project is named.
+ * The numbers in the test names refer to issues and pull requests of k8snetworkplumbingwg/sriov-network-operator, unless
+ * another project is named.
  */
 describe("bug reports about drains", () => {
   it("#306, #537: a blocked drain names its Pods and PodDisruptionBudgets", async () => {

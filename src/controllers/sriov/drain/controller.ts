@@ -20,7 +20,7 @@ import { type DrainNode, type DrainNodeState, DrainView } from "./view.ts";
 /** The drain controller's informers. Other controllers may share them. */
 export interface DrainInformers {
   readonly nodes: Informer<DrainNode>;
-  /** This informer and the following ones watch the operator's namespace. */
+  /** `nodeStates`, `pools` and `configs` watch only the operator's namespace. */
   readonly nodeStates: Informer<DrainNodeState>;
   readonly pools: Informer<NodePool | undefined>;
   readonly configs: Informer<OperatorConfig>;
@@ -106,7 +106,7 @@ function viewOf({ informers, namespace }: DrainControllerOptions): DrainView {
   });
 }
 
-/** The nodes that wait for a slot. */
+/** The names of the nodes that have requested a drain and are waiting for a free drain slot. */
 function namesOfWaiting({ nodes, nodeStates }: DrainInformers): readonly string[] {
   const current = new Map([...nodeStates.values()].map((state) => [state.name, state.current]));
   return [...nodes.values()]

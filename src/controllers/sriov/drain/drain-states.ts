@@ -4,7 +4,7 @@ import type { KubeObject } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { NODE_STATES, slotAnswerOf } from "../api/index.ts";
 
-/** A node state's drain state at one resourceVersion. */
+/** A node's drain state, and the resourceVersion of the node state from which it was read. */
 interface DrainState {
   readonly slotState: string | undefined;
   readonly resourceVersion: string;

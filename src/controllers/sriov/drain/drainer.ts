@@ -54,8 +54,8 @@ interface Running {
 }
 
 /**
- * The slot check's result for a node that we have already cordoned. Such a node keeps its drain slot, even if its node
- * state was recreated.
+ * Used in place of the drain slot check for a node that we have already cordoned. Such a node keeps its slot, even if its
+ * node state was recreated.
  */
 const FREE: Slot = { kind: "free" };
 const UNMARKED = { [RESTORED_ANNOTATION]: null };
@@ -107,7 +107,7 @@ export class Drainer {
     if (step.kind === "claim") {
       const slot = record.isCordoned || this.#slots.holders.has(name) ? FREE : this.#slots.estimate(name);
       if (slot.kind !== "free") {
-        // Do not poll: a change to another node triggers the next reconcile.
+        // Report the wait, but do not requeue. The node is reconciled again when another node changes.
         await reporter.waits(record, slot);
         return undefined;
       }
@@ -148,7 +148,8 @@ export class Drainer {
   async #take(step: DrainStep, subject: Subject): Promise<Requeue | undefined> {
     switch (step.kind) {
       case "rest":
-        // Free the slot of a node that is Idle again because its node state was recreated before the cordon.
+        // If the node has a drain slot but is Idle again, free the slot. This happens if its node state was recreated
+        // before the node was cordoned.
         if (marksOf(subject).current === IDLE && this.#slots.holders.delete(subject.name)) await this.#resumePools();
         return undefined;
       case "initialise":
@@ -243,9 +244,11 @@ export class Drainer {
   }
 
   async #complete({ name, state }: Subject): Promise<undefined> {
-    // Write as the field manager that began the drain. When the drain ends, that name identifies whose cordon to remove.
+    // Write as the field manager that began the drain, which may be a previous operator. When the drain ends, this
+    // annotation's field manager shows whose cordon to remove.
     const manager = writerOf(state, CURRENT_ANNOTATION);
-    // Fail if the object changed: the daemon may have requested a reboot since the Pods to evict were chosen.
+    // Make the write fail if the node state has changed. The daemon may have requested a reboot since the Pods to evict
+    // were chosen.
     await this.#slots.answer(state, DRAIN_COMPLETE, { manager, along: UNMARKED, isGuarded: true });
     this.#running.delete(name);
     await this.#options.reporter.drained(stateRefOf(state));
@@ -254,7 +257,7 @@ export class Drainer {
   async #skip(subject: Subject): Promise<undefined> {
     const { name, state } = subject;
     const manager = marksOf(subject).current === IDLE ? DRAIN_MANAGER : writerOf(state, CURRENT_ANNOTATION);
-    // Fail if the object changed: skipping the drain is valid only for the spec that was read.
+    // Make the write fail if the node state has changed. Skipping the drain is valid only for the spec that was read.
     await this.#slots.answer(state, DRAIN_COMPLETE, { manager, isGuarded: true });
     this.#running.delete(name);
     await this.#options.reporter.skipped(stateRefOf(state));
@@ -279,7 +282,8 @@ export class Drainer {
     this.#slots.holders.delete(name);
     await lowerFlag(node, CORDON, { ...this.#options, raisedBy: writerOf(state, CURRENT_ANNOTATION) });
     await this.#resumePools();
-    // Remove only the annotations that were present when the node state was read. Any added since belong to the next sync.
+    // Remove only the annotations that were present when the node state was read. An annotation that was added later
+    // belongs to the config daemon's next sync.
     const present = ended.filter((key) => state.metadata.annotations?.[key]);
     await this.#slots.answer(state, IDLE, { along: Object.fromEntries(present.map((key) => [key, null])) });
     await reporter.restored(stateRefOf(state));

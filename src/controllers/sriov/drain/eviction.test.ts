@@ -13,7 +13,7 @@ afterAll(() => cluster.stop());
 beforeEach(() => cluster.addNode("n1"));
 afterEach(() => cluster.removeNode("n1"));
 
-/** A term whose client calls `onListed` after its first complete list of Pods. */
+/** A leadership term whose client calls `onListed` after its first complete list of Pods. */
 function watching(onListed: () => Promise<void>): Term {
   const client = fencedClient(cluster.client, () => {});
   let isFirst = true;
@@ -38,7 +38,8 @@ describe("the eviction of a node's Pods while it is being cordoned", () => {
       finish = resolve;
     });
     const term = watching(async () => {
-      // Make an extra request, so that an eviction that fails to wait for the cordon has time to happen.
+      // Delay the cordon with an extra request. If the code under test wrongly evicts before the cordon, it then has time
+      // to do so.
       await cluster.snapshot();
       before = await cluster.countPods("n1");
       finish();

@@ -20,7 +20,7 @@ export interface RemainingPod {
 
 /**
  * Drains one node over several reconciles. Evicts only the Pods that exist when the node is cordoned. A Pod that is
- * scheduled later tolerates the cordon, so after every eviction it would come back to the node.
+ * scheduled later must tolerate the cordon, so evicting it is futile: it would come back to the node.
  */
 export class Eviction {
   readonly #options: EvictionOptions;
@@ -28,7 +28,7 @@ export class Eviction {
   readonly #verdicts: Map<string, boolean> = new Map();
   /** True once the Pods have been listed after the node was cordoned. */
   #isComplete = false;
-  /** The uids of the Pods whose eviction has already failed with a conflict. */
+  /** The uids of the Pods for which an eviction has already failed with 409 Conflict. */
   readonly #conflicts: Set<string | undefined> = new Set();
   readonly #staying: string[] = [];
 
@@ -57,7 +57,8 @@ export class Eviction {
     const asked = await this.#ask(pods, { isCordoned: cordoning === undefined, term });
     if (asked.some(({ heldBy }) => heldBy !== undefined)) return asked;
     if (asked.length === 0 && cordoning === undefined) return asked;
-    // List again: Pods without a grace period are gone by now, and new Pods may have been scheduled before the cordon.
+    // List the Pods again: those without a grace period are gone by now, and new Pods may have been scheduled just before
+    // the node was cordoned.
     return this.#ask(await this.#podsInScope(term), { isCordoned: true, term });
   }
 
@@ -161,8 +162,8 @@ async function evict(
 }
 
 /**
- * Why an eviction was rejected. Prefers the response's causes to its message, because only the causes name the
- * PodDisruptionBudget and count its Pods.
+ * Why an eviction was rejected. Uses the error's `causes` if present, because only they name the PodDisruptionBudget and
+ * give its Pod counts. Falls back to the error's message.
  */
 function reasonOf({ causes, message }: KeelsonError): string {
   return causes.map((cause) => cause.message).find((text) => text !== undefined && text !== "") ?? message;

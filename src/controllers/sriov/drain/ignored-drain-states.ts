@@ -1,6 +1,6 @@
-// Works around a bug in the 1.6 config daemon. The daemon ignores a node state whose generation it has already applied, but
-// a recreated node state starts again at generation 1. If the new node state reaches that same generation while a drain is
-// requested, the daemon never sees DrainComplete. Any further change of the generation unblocks the daemon.
+// Works around a bug in the 1.6 config daemon. The daemon remembers the last generation that it applied, and ignores a node
+// state with that generation. A recreated node state starts again at generation 1, and may reach the remembered generation
+// while a drain is requested. The daemon then never sees DrainComplete. Any further change of the generation unblocks it.
 import type { Clock } from "../../../async/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, stringifyJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
@@ -38,7 +38,10 @@ export class IgnoredDrainStates {
     this.#options = options;
   }
 
-  /** Returns the milliseconds until the next check; undefined if none is needed. */
+  /**
+   * Bumps the node state's generation if the daemon has not reacted in time. Returns the milliseconds until the next check,
+   * or undefined if no further check is needed.
+   */
   async check({ name, uid, settledGeneration }: DrainRecord): Promise<number | undefined> {
     if (settledGeneration === undefined) return void this.forget(name);
     const now = this.#options.clock.monotonic();

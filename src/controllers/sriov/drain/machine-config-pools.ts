@@ -18,9 +18,9 @@ const DESIRED_CONFIG_ANNOTATION = "machineconfiguration.openshift.io/desiredConf
 const PAUSED = "Paused";
 
 /**
- * Pauses the node's MachineConfigPool, so that the Machine Config Operator does not drain or reboot its nodes
- * meanwhile. Returns false if the pool is being updated. Calls must not run concurrently with each other or with
- * {@link resumePools}.
+ * Pauses the node's MachineConfigPool, so that the Machine Config Operator does not drain or reboot the pool's
+ * nodes during our drain. Returns false if the pool is being updated. Calls must not run concurrently with each other or
+ * with {@link resumePools}.
  *
  * @throws KeelsonError NotFound if the node is in no pool
  */
@@ -41,8 +41,8 @@ export async function pausePoolOf(node: KubeObject, term: Term): Promise<boolean
 }
 
 /**
- * Unpauses every pool in which no node requests a drain any more, even if the pool's nodes are gone. Ignores the request of
- * a node for which `isAbandoned` is true, because that node will never be drained.
+ * Unpauses each MachineConfigPool that was paused for a drain, once none of its nodes requests a drain or its nodes are
+ * gone. Ignores the request of a node for which `isAbandoned` is true, because that node will never be drained.
  */
 export async function resumePools(term: Term, isAbandoned: (node: string) => boolean = () => false): Promise<void> {
   const pools = await listObjects(term.client, MACHINE_CONFIG_POOLS, { signal: term.signal });

@@ -33,7 +33,7 @@ const NOT_RESTORED: EventText = { type: "Warning", note: "node complete drain wa
 
 const LOG_LINE = "Node {node}: {progress}";
 
-/** How many Pods a message names. The others are only counted. */
+/** Maximum number of Pods to name in a message. The rest appear as "and N more". */
 const MAX_NAMED = 5;
 
 /** Reports drains in log lines, in Events on the node state and the Node, and in the condition `Draining`. */

@@ -12,11 +12,14 @@ interface Options extends Term {
   readonly namespace: string;
 }
 
-/** Tracks which nodes have a drain slot during one leadership term. Stays correct even if the informer caches lag. */
+/**
+ * Tracks which nodes occupy a drain slot, that is, count toward their pool's `maxUnavailable`. One instance lasts for one
+ * leadership term. Stays correct even if the informer caches lag.
+ */
 export class SlotLedger {
   /**
-   * Nodes that have taken a slot in this term. This set keeps a node counted if its node state is deleted before the
-   * informer shows our cordon.
+   * The nodes that have taken a slot in this leadership term. A node in this set still counts as unavailable if its node
+   * state is deleted before the informer cache shows our cordon.
    */
   readonly holders: Set<string> = new Set();
   readonly #options: Options;
@@ -33,8 +36,8 @@ export class SlotLedger {
   }
 
   /**
-   * Call with a node's record from the informer cache. Forgets our own write of the drain state once the cache includes
-   * that write.
+   * Call with a node's record from the informer cache. Once the cache reflects our last write of the drain state, the local
+   * copy of that write is dropped.
    */
   confirm(record: DrainRecord): void {
     this.#answers.confirm(record);
@@ -63,7 +66,7 @@ export class SlotLedger {
     );
   }
 
-  /** Whether the node has neither a config daemon nor a slot. */
+  /** Whether the node will never be drained, because it has no config daemon and occupies no drain slot. */
   isAbandoned(name: string): boolean {
     const { view } = this.#options;
     const [node, state] = [view.nodeOf(name), view.stateOf(name)];

@@ -1,6 +1,6 @@
 import { DRAIN_COMPLETE, DRAIN_REQUIRED, type DrainScope, IDLE, REBOOT_REQUIRED } from "../api/index.ts";
 
-/** The state of a drain, from a Node and its node state. */
+/** The state of one node's drain, read from the Node and its node state. */
 export interface DrainMarks {
   /** The config daemon's drain request. The daemon withdraws a request only by writing `Idle`. */
   readonly request: string | undefined;
@@ -17,18 +17,18 @@ export interface DrainMarks {
   /** Another controller drains the node. */
   readonly isExternal?: boolean;
   /**
-   * Whether the spec that caused the request is replaced by a spec that needs no work. `due`: the replacement is about to
-   * be written. `done`: it has been written. `outdated`: the node state has the `spec-restored` annotation, but the sync is
-   * over or work remains.
+   * Present if the spec that caused the drain request is being replaced by a spec that needs no work. `due`: the new spec
+   * is about to be written. `done`: it has been written. `outdated`: the `spec-restored` annotation is present but no
+   * longer valid, because the daemon's sync is over or work remains.
    */
   readonly restoration?: "due" | "done" | "outdated" | undefined;
 }
 
-/** The cluster-wide inputs of the next step. */
+/** The cluster-wide settings that {@link nextStep} takes into account. */
 export interface DrainSettings {
   /** `disableDrain` of the config: config daemons configure their nodes without waiting for a drain. */
   readonly isDisabled: boolean;
-  /** In systemd mode a config daemon reboots for every change. */
+  /** True in systemd mode, in which a config daemon reboots its node for every change. */
   readonly usesSystemd?: boolean;
   /** The cluster has exactly one Node, so its Pods have nowhere to go during a reboot. */
   readonly isOnlyNode: boolean;
@@ -39,12 +39,12 @@ export type DrainStep =
   | { readonly kind: "rest" }
   /** Set the missing annotations to Idle. */
   | { readonly kind: "initialise" }
-  /** Take a slot, then drain. */
+  /** Take one of the pool's drain slots (`maxUnavailable`), then drain. */
   | { readonly kind: "claim" }
   | { readonly kind: "drain"; readonly scope: DrainScope }
   /** Set DrainComplete without further evictions. */
   | { readonly kind: "complete" }
-  /** Set DrainComplete without taking a slot, because the config daemon will find nothing to do. */
+  /** Skip the drain: set DrainComplete without taking a drain slot, because the config daemon will find nothing to do. */
   | { readonly kind: "skip" }
   /** Reset a skipped drain to Idle, because the config daemon may have work after all. */
   | { readonly kind: "withdraw" }

@@ -21,7 +21,7 @@ export interface Subject {
   readonly state: KubeObject;
 }
 
-/** Reads a Node and its node state from the API server. Undefined if one of them does not exist. */
+/** Reads a Node and its node state from the API server. Returns undefined if the Node or the node state does not exist. */
 export async function readSubject(
   name: string,
   { client, signal, namespace }: Term & { readonly namespace: string },
@@ -44,7 +44,7 @@ export function marksOf({ node, state }: Pick<Subject, "node" | "state">): Drain
 }
 
 /**
- * Adds the drain annotations that are missing from the Node and its node state. The config daemon waits until all three
+ * Adds any missing drain annotations: one on the Node and two on its node state. The config daemon waits until all three
  * exist.
  */
 export async function initialise(subject: Subject, term: Term): Promise<void> {
@@ -55,8 +55,8 @@ export async function initialise(subject: Subject, term: Term): Promise<void> {
   if (request === undefined) await annotate(node, { key: REQUEST_ANNOTATION, value: IDLE }, onNode);
   if (desired === undefined) {
     const inherited = current === undefined ? await inheritedRequest(subject, term) : IDLE;
-    // If a drain request is copied from the Node, mark the drain so that it is not skipped. The specs that caused the
-    // request were lost with the old node state, and may have required a reboot.
+    // If a drain request is copied from the Node, also add the `may-reboot` annotation, so that the drain is not skipped.
+    // The specs that caused the request were lost with the old node state, and may have required a reboot.
     const along = inherited === IDLE ? {} : { [MAY_REBOOT_ANNOTATION]: "true" };
     await annotate(state, { key: DESIRED_ANNOTATION, value: inherited, along, isGuarded: true }, onState);
   }
@@ -64,11 +64,12 @@ export async function initialise(subject: Subject, term: Term): Promise<void> {
 }
 
 /**
- * The drain request that a recreated node state copies from its Node. Config daemons after 1.6 read their own request
- * from the node state. Without the copy, they would wait forever for the drain to end.
+ * The drain request to copy from a Node to its recreated node state. Config daemons after 1.6 read their own request from
+ * the node state. Without the copy, they would wait forever for the drain to end.
  */
 async function inheritedRequest({ name, node, state }: Subject, { client, signal }: Term): Promise<string> {
   if (!projectNodeState(state).isOwned || (projectNode(node).request ?? IDLE) === IDLE) return IDLE;
-  // Read the Node again now that the node state exists. The daemon writes any later request to the node state itself.
+  // Read the Node again, to get any request that the daemon made before the node state existed. The daemon itself writes
+  // later requests to the node state.
   return projectNode(await client.get(NODES, { namespace: "", name }, { signal })).request ?? IDLE;
 }

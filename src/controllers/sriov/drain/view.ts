@@ -116,14 +116,14 @@ export class DrainView {
     this.#groups = undefined;
   }
 
-  /** Undefined if the Node or its node state does not exist. */
+  /** Combines the cached Node and its node state. Returns undefined if the Node or the node state does not exist. */
   recordOf(name: string): DrainRecord | undefined {
     const { node, state } = this.#sources;
     const [known, answer] = [node(name), state(name)];
     return known === undefined || answer === undefined ? undefined : this.join(known, answer);
   }
 
-  /** The record of a Node and its node state. */
+  /** Combines a Node and its node state into one record. */
   join(node: DrainNode, state: DrainNodeState): DrainRecord {
     const { request, isCordoned, isDown } = node;
     return { ...state, request, isCordoned, isDown, hasLeft: state.isOwned && !this.hasDaemon(node) };
