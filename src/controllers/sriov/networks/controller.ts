@@ -22,7 +22,7 @@ export interface NetworkControllerOptions extends RenderSettings {
 /** A special queue key for reporting the networks outside the operator's namespace. It cannot be a network's name. */
 const ELSEWHERE = "";
 const AT_ONCE = 16;
-/** Watched because a network's target namespace may be created later. */
+/** Namespaces are watched because a network's target namespace may be created after the network. */
 export const NAMESPACES: ApiResource = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
 
 /**
@@ -166,8 +166,8 @@ class NetworkKeeper {
   }
 
   /**
-   * Removes the finalizers at shutdown, so that SriovNetworks can be deleted without the operator. The next start
-   * restores them.
+   * Removes the finalizers from SriovNetworks at shutdown, so that they can be deleted while the operator is not running.
+   * The finalizers are added again at the next start.
    */
   async releaseAll({ client }: Term): Promise<void> {
     const writer = { client, fieldManager: managerOf(this.#options.namespace) };

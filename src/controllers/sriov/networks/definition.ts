@@ -32,11 +32,11 @@ export interface Definition {
   /** The value of {@link OWNER_REF}, or "". */
   readonly owner: string;
   readonly claim: Claim;
-  /** True if Keelson has created or adopted the object. Overwriting its content alone does not count. */
+  /** True if Keelson has created or adopted the object. False if Keelson has only overwritten its content. */
   readonly isAdopted: boolean;
   /**
-   * The time (RFC 3339) at which another program wrote the current `config`. Undefined if Keelson wrote it, or if the other
-   * program's write is drift on an object that Keelson manages.
+   * The time (RFC 3339) at which another program wrote the current `config`. Undefined if Keelson wrote the config. Also
+   * undefined if Keelson manages the object, in which case another program's write is just drift.
    */
   readonly inheritedAt: string | undefined;
 }

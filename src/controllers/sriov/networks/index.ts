@@ -6,7 +6,7 @@
  * means a NetworkAttachmentDefinition.
  *
  * Invariants: the user's JSON is passed on as written; a definition that is in sync is not written; fields that others
- * add stay; a definition is deleted only if its network was deleted or has moved.
+ * add stay; a definition is deleted only if its network was deleted or has a new target namespace.
  */
 export { createNetworkController, type NetworkControllerOptions } from "./controller.ts";
 export { previewNetworks } from "./preview.ts";

@@ -18,7 +18,7 @@ export interface PlanOptions {
   readonly onlyNamespace?: string | undefined;
 }
 
-/** One write. */
+/** One write to a network or a NetworkAttachmentDefinition. `hold` adds the network's finalizer, and `release` removes it. */
 export type NetworkStep =
   | { readonly kind: "hold" | "release"; readonly network: Network }
   | { readonly kind: "delete"; readonly definition: Definition }
@@ -34,7 +34,7 @@ export type NetworkStep =
   /** Annotates the network with the namespace of its NetworkAttachmentDefinition. */
   | { readonly kind: "note"; readonly network: Network };
 
-/** A step that changes or deletes an existing NetworkAttachmentDefinition. */
+/** A write that changes or deletes an existing NetworkAttachmentDefinition. */
 export type Overwrite = Extract<NetworkStep, { kind: "correct" | "delete" }>;
 
 export type Content = Extract<Rendering, { kind: "rendered" }>;
@@ -47,7 +47,7 @@ export interface Complaint {
 }
 
 export interface NetworkPlan {
-  /** The steps must run in this order, one at a time. */
+  /** The writes to make. They must run in this order, one at a time. */
   readonly steps: readonly NetworkStep[];
   readonly complaints: readonly Complaint[];
   /** Changes to objects that another program wrote. They wait for `keelson sriov confirm`. */
@@ -65,8 +65,8 @@ export function planNetworks(same: Namesakes, options: PlanOptions): NetworkPlan
   ]).filter((definition) => !isOfUnknownNetwork(definition, same, options));
   const steps = plans.flatMap((plan) => plan.steps);
   return {
-    // A failed step stops the remaining steps. With this order, the old NetworkAttachmentDefinition is deleted only after
-    // the new one exists, and the annotation that records the old namespace is overwritten last.
+    // The order matters, because a failed write stops the remaining writes. The old NetworkAttachmentDefinition is deleted
+    // only after the new one exists. The annotation that records the old namespace is overwritten after that.
     steps: [
       ...live
         .filter((network) => !isHeld(network) && !network.isOutside)
@@ -112,8 +112,8 @@ function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): 
     (network.isDeleting ? left : wanted).add(network.target);
     (isBlocked ? wanted : left).add(network.lastNamespace);
   }
-  // While any network is blocked, keep the NetworkAttachmentDefinitions that no network refers to. One of them may belong
-  // to the blocked network, which may lack the annotation that records the namespace.
+  // If any network's spec cannot be applied, keep the NetworkAttachmentDefinitions that no network refers to. One of them
+  // may belong to that network, whose last-namespace annotation may be missing.
   const isCertain = all.every(({ isBlocked }) => !isBlocked);
   return definitions.filter(
     ({ namespace, claim }) => !wanted.has(namespace) && (left.has(namespace) || (claim === "ours" && isCertain)),
@@ -127,8 +127,8 @@ interface NetworkDecision {
 }
 
 /**
- * Holds all steps of a network for confirmation if any step would change or delete a NetworkAttachmentDefinition that the
- * previous operator wrote.
+ * Makes all writes for a network wait for `keelson sriov confirm` if any of them would change or delete a
+ * NetworkAttachmentDefinition that the previous operator wrote.
  */
 function gate(network: Network, decision: NetworkDecision, same: Namesakes): NetworkDecision {
   if (decision.complaint !== undefined) return decision;
@@ -211,7 +211,8 @@ function correction({ network, definition, content }: Comparison): readonly Netw
   if (definition.claim !== "ours") return [{ kind: "adopt", definition }];
   if (content.owner !== undefined && definition.owner !== ownerRefOf(network))
     return [{ kind: "correct", definition, content, keeps: true }];
-  // Add a missing annotation: the process may have stopped after creating the object but before annotating the network.
+  // Annotate the network with the target namespace if that is still missing. The operator may have stopped after creating
+  // the NetworkAttachmentDefinition but before annotating the network.
   return !isNoted && (definition.isAdopted || network.lastNamespace !== "") ? [{ kind: "note", network }] : [];
 }
 

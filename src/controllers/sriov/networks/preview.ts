@@ -15,7 +15,7 @@ import { type Content, type NetworkStep, type PlanOptions, planNetworks, unsuppo
 import { type RenderSettings, renderNetwork } from "./render.ts";
 import { adoptDefinition } from "./write.ts";
 
-/** The NetworkAttachmentDefinitions that the controller would write now. */
+/** Computes the changes to NetworkAttachmentDefinitions that the controller would make now. */
 export async function previewNetworks(
   base: KubeClient,
   { signal, ...settings }: RequestOptions & RenderSettings,

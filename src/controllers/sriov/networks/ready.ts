@@ -19,7 +19,7 @@ const REASONS: Partial<Record<Complaint["reason"], string>> = {
   AwaitsConfirmation: "AwaitsConfirmation",
 };
 
-/** The condition `Ready` of networks, which upstream introduced after 1.6. */
+/** Writes the `Ready` condition of networks. Upstream introduced this condition after 1.6. */
 export class ReadyCondition {
   readonly #writers: ReadonlyMap<string, ConditionWriter>;
 
@@ -30,7 +30,7 @@ export class ReadyCondition {
     );
   }
 
-  /** Writes the condition if it differs. If there is no `Complaint`, the network is ready. */
+  /** Writes the network's condition if it has changed. If `complaint` is undefined, the network is reported as ready. */
   async set(network: Network, complaint: Omit<Complaint, "network"> | undefined, term: Term): Promise<void> {
     const text: ConditionText =
       complaint === undefined

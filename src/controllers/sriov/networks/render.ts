@@ -35,7 +35,7 @@ const trunk: Form = (value) => {
   return JSON.stringify(items);
 };
 
-/** A CNI plugin's type and config keys, in output order. Each entry is: config key, field of the network's spec, formatter. */
+/** A CNI plugin's type, and its config keys in output order. Each entry of `keys` is `[config key, spec field, formatter]`. */
 type Plugin = { readonly type: string; readonly keys: readonly (readonly [string, string, Form])[] };
 
 const PLUGINS: Readonly<Record<string, Plugin>> = {
@@ -102,7 +102,7 @@ export interface RenderSettings {
   readonly namespace: string;
   /** The prefix of the device plugin's resources. */
   readonly resourcePrefix: string;
-  /** Behave as upstream's builds after 1.6, which also reconcile networks in other namespaces. */
+  /** Whether to behave like upstream versions after 1.6, which also reconcile networks in other namespaces. */
   readonly isPost16?: boolean | undefined;
 }
 
@@ -120,8 +120,8 @@ export function renderNetwork(network: Network, { namespace, resourcePrefix, isP
 
 const NAMESPACE_NAME = /^(?:[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?)?$/;
 /**
- * The valid resource names of a network. Less strict than for a policy, because the resource may belong to another device
- * plugin.
+ * Matches a valid `resourceName` in a network. Less strict than the rule for policies, because a network may use another
+ * device plugin's resource.
  */
 const RESOURCE = /^[-\w.]{1,63}$/;
 

@@ -36,7 +36,7 @@ export class NetworkReporter {
     }
   }
 
-  /** Reports one problem, and returns its key in the change log. */
+  /** Reports one problem, and returns the key under which the message is deduplicated. */
   #warn({ network, reason, note }: Complaint): string {
     const { resource, namespace, name, uid } = network;
     const key = `${resource.kind} ${network.isOutside ? `${namespace}/` : ""}${name}`;

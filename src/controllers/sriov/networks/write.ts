@@ -13,7 +13,7 @@ export interface NetworkWriter {
   readonly fieldManager: string;
 }
 
-/** Runs one step. Deleting an object that is already gone succeeds. */
+/** Makes one planned write. Deleting an object that is already gone succeeds. */
 export async function writeStep(step: NetworkStep, writer: NetworkWriter): Promise<void> {
   switch (step.kind) {
     case "hold":
@@ -78,7 +78,10 @@ async function createDefinition({ network, content }: StepOf<"create">, writer: 
   await writer.client.create(DEFINITIONS, target, body, { fieldManager: writer.fieldManager });
 }
 
-/** Uses get and update, because the operator has no RBAC permission to patch NetworkAttachmentDefinitions. */
+/**
+ * Updates a NetworkAttachmentDefinition with get and update requests, because the operator has no RBAC permission to patch
+ * this kind.
+ */
 async function correctDefinition(step: StepOf<"correct">, { client, fieldManager }: NetworkWriter): Promise<void> {
   const { definition, content, keeps } = step;
   const target = { namespace: definition.namespace, name: definition.name };

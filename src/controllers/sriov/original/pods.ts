@@ -6,7 +6,7 @@ import { PODS, textOf } from "../api/index.ts";
 export interface OriginalPod {
   readonly name: string;
   readonly isRunning: boolean;
-  /** The template folders that a volume mount hides in this Pod. The upstream operator renders nothing from them. */
+  /** The template folders that are hidden by a volume mount in this Pod. The upstream operator renders nothing from them. */
   readonly covered: readonly string[];
 }
 

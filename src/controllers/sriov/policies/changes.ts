@@ -2,11 +2,14 @@ import type { Clock } from "../../../async/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import { type Informer, type Watch, watch } from "../../../runtime/index.ts";
 
-/** Changes within this time are batched, because every write of a node state's spec makes the config daemon check its NICs. */
+/**
+ * Changes within this interval are batched, because each write to a node state's spec makes the config daemon check its
+ * NICs.
+ */
 const BATCH_MS = 60;
 const MAX_BATCH_WAITS = 15;
 
-/** Counts changes of the policy controller's inputs, so that a burst causes one reconcile. */
+/** Debounces changes to the policy controller's inputs, so that a burst of changes causes only one reconcile. */
 export class Changes {
   readonly #clock: Clock;
   #count = 0;

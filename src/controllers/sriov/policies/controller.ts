@@ -30,7 +30,7 @@ export interface PolicyInformers {
   readonly nodeStates: Informer<PolicyNodeState>;
   readonly policies: Informer<NodePolicy>;
   readonly pools: Informer<NodePool | undefined>;
-  /** Watches only `data` of the ConfigMap `supported-nic-ids`. */
+  /** Watches only the ConfigMap `supported-nic-ids`, and caches its `data`. */
   readonly supportedNics: Informer<JsonObject>;
   /** Watches only the ConfigMap `device-plugin-config`. */
   readonly pluginMaps: Informer<PluginMap>;
@@ -44,11 +44,14 @@ export interface PolicyControllerOptions {
   readonly namespace: string;
   /** How long a node state is kept after its node is no longer selected. */
   readonly staleStateMinutes: number;
-  /** Behave as upstream's builds after 1.6. */
+  /** Whether to behave like upstream versions after 1.6. */
   readonly isPost16?: boolean;
 }
 
-/** The queue key for all nodes. One key is enough, because the nodes share a ConfigMap and planning needs no API requests. */
+/**
+ * The single work queue key under which all nodes are reconciled together. One key is enough, because the nodes share a
+ * ConfigMap and planning needs no API requests.
+ */
 const NODES = "nodes";
 const PLUGINS = "plugins";
 
@@ -75,7 +78,7 @@ export function createPolicyController(options: PolicyControllerOptions): Contro
 /** Lets the drain controller predict which node state specs the policy controller is about to write. */
 export interface PlannedSpecs {
   readonly informers: readonly Informer<unknown>[];
-  /** Whether the policy controller is about to write a spec for which this node state needs no drain. */
+  /** Whether the policy controller is about to replace this node state's spec with a spec that makes the drain unnecessary. */
   readonly isRestoreDue: (state: KubeObject) => boolean;
 }
 

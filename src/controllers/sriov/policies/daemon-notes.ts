@@ -60,7 +60,8 @@ export class DaemonNotes {
   }
 
   #ofPlugin({ metadata, spec }: KubeObject): string | undefined {
-    // Report a blocked device plugin only if the spec has no NIC. Otherwise the daemon unblocks the plugin after its sync.
+    // Report a blocked device plugin only if the spec lists no NIC. If it lists any, the daemon unblocks the plugin after
+    // its sync.
     if (!this.#blockedPlugins.has(metadata.name) || itemsOf(spec, "interfaces").length > 0) return undefined;
     return `its device plugin waits for the config daemon, which never unblocks it on a node without VFs to configure: exclude the node from the policies' nodeSelector, or set the feature gate ${BLOCK_GATE} to false`;
   }
@@ -132,9 +133,9 @@ export class DaemonNotes {
   }
 
   /**
-   * Reports the entries of `supported-nic-ids` that a config daemon may not have read. managedFields has one timestamp per
-   * field manager, not per entry, so the report includes every entry of a manager that has written since the daemon
-   * started.
+   * Reports the entries of `supported-nic-ids` that a config daemon may not have read, because they were written after it
+   * started. managedFields has only one timestamp per field manager. So if a manager has written since the daemon started,
+   * all ConfigMap entries that the manager owns are reported.
    */
   #unreadEntries(): readonly string[] {
     const edits = (this.#survey.nicList?.metadata.managedFields ?? []).flatMap(({ time = "", fieldsV1 }) => {

@@ -33,10 +33,11 @@ interface OfferedVf extends PlannedVf {
 export function deviceRemarks(
   nics: SupportedNics,
 ): (policy: NodePolicy, nodes: readonly NodePlan[]) => ConditionText | undefined {
-  // Cache the result by spec object, which nodes with the same policies and NICs share.
+  // Cache the offered VFs by spec. Nodes with the same policies and NICs share one spec object.
   const offers = new Map<JsonObject, readonly OfferedVf[]>();
   return (policy, nodes) => {
-    // Skip policies that create no VFs, including those for virtual machines, where the plugin advertises the NIC itself.
+    // Skip policies that create no VFs. That includes policies for virtual machines (`netFilter`), where the plugin
+    // advertises the NIC itself.
     if (policy.numVfs === 0 || policy.netFilter !== "") return undefined;
     const judged = new Set<JsonObject>();
     for (const plan of nodes) {

@@ -40,8 +40,8 @@ export function computeInterfaces(
   const planned = new Map<string, PlannedInterface>();
   let previous = NO_PRIORITY;
   for (const policy of policies) {
-    // Compare priorities with the previous policy in the list, even if that policy selects other NICs. Upstream does the
-    // same, and any other rule would reconfigure nodes during a migration.
+    // Compare this policy's priority with that of the previous policy in the list, even if that policy selects other NICs.
+    // Upstream does the same, and any other rule would reconfigure nodes during a migration.
     const isEqual = policy.priority === previous;
     previous = policy.priority;
     if (policy.numVfs === 0) continue;
@@ -88,8 +88,8 @@ function isBeside(one: Partition, other: Partition): boolean {
 }
 
 /**
- * Whether the first range contains an end of `other`. A reversed range (first > last) contains nothing, but its ends can
- * lie in another range.
+ * Whether the first range contains the first or last VF of `other`. A reversed range (first > last) contains nothing, but
+ * its endpoints can still lie in another range.
  */
 function holdsEndOf({ first, last }: VfRange, other: VfRange): boolean {
   return [other.first, other.last].some((end) => first <= end && end <= last);

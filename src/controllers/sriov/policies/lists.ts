@@ -1,6 +1,6 @@
 import { isJsonObject, type JsonObject } from "../../../object/index.ts";
 
-/** The objects of a JSON list; none if the value is not a list. */
+/** The JSON objects in a list. Empty if the value is not a list. */
 export function objectsOf(value: unknown): readonly JsonObject[] {
   return Array.isArray(value) ? value.filter(isJsonObject) : [];
 }

@@ -2,7 +2,9 @@ import { SRIOV_GROUP } from "../api/index.ts";
 
 /** The field manager of the policy controller. */
 export const MANAGER = "keelson-sriov-policies";
-/** On a Node: `Enabled` if the device plugin has resources to offer. Its DaemonSet selects nodes by this label. */
+/**
+ * On a Node: `Enabled` if the device plugin has resources to advertise. The plugin's DaemonSet selects nodes by this label.
+ */
 export const PLUGIN_LABEL: string = `${SRIOV_GROUP}/device-plugin`;
 /** On a node state whose node is no longer selected: the time after which the node state is deleted. */
 export const KEEP_ANNOTATION: string = `${SRIOV_GROUP}/keep-state-until`;

@@ -38,7 +38,8 @@ function includesNic(nics: readonly JsonObject[], { pciAddress }: JsonObject): b
 }
 
 function isMissing(nic: JsonObject, { nodeNics, policies }: Input): boolean {
-  // A NIC that is reported under the same name at another PCI address was moved, and is not missing.
+  // If a NIC with this PCI address or this name is reported, the NIC is not missing. The same name at another address means
+  // that the NIC was moved.
   if (nodeNics.some(({ pciAddress, name }) => pciAddress === nic.pciAddress || name === nic.name)) return false;
   const authors = objectsOf(nic.vfGroups).map(({ policyName }) => policyName);
   return policies.some((policy) => authors.includes(policy.name) && maySelect(policy, nic));

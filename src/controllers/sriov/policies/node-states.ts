@@ -6,10 +6,10 @@ import { isDifferent, type NodePlan } from "./plan.ts";
 import type { PolicyNodeState } from "./records.ts";
 import { restorationPatch } from "./restored-spec.ts";
 
-/** Every part of a node state's spec. */
+/** The top-level fields of a node state's spec. */
 const PARTS = ["interfaces", "bridges", "system"] as const;
 
-/** Creates the node state of a node that has none. */
+/** Creates a node state for a node that does not have one yet. */
 export async function createNodeState({ client }: Term, plan: NodePlan, config: OperatorConfig): Promise<void> {
   const target = { namespace: config.namespace, name: plan.node.name };
   const metadata = { ...target, ownerReferences: [ownerReferenceOf(config)] };
@@ -18,8 +18,8 @@ export async function createNodeState({ client }: Term, plan: NodePlan, config: 
 }
 
 /**
- * The merge patch for a selected node's node state; undefined if it is in sync. An unchanged spec is left out, because
- * a new generation makes the config daemon check its NICs. Pure.
+ * The merge patch that brings a node state in sync with its plan; undefined if it is already in sync. An unchanged spec is
+ * left out of the patch, because a new generation makes the config daemon check its NICs. Pure.
  */
 export function nodeStatePatch(plan: NodePlan, config: OperatorConfig, isHeld: boolean): JsonObject | undefined {
   const { state, spec } = plan;
@@ -33,8 +33,8 @@ export function nodeStatePatch(plan: NodePlan, config: OperatorConfig, isHeld: b
   const metadata = { ...owner, ...(Object.keys(annotations).length > 0 && { annotations }) };
   if (Object.keys(metadata).length === 0 && !isSpecDue) return undefined;
   const parts = Object.fromEntries(PARTS.map((part) => [part, spec[part] ?? null]));
-  // Make a spec change conditional on the resourceVersion: the spec and its annotations are computed from the cached node
-  // state, which may not show a skipped drain yet.
+  // If the spec changes, add the resourceVersion as a precondition. The spec and its annotations were computed from the
+  // cached node state, which may not yet show that a drain was skipped.
   const guard = isSpecDue ? { resourceVersion: state.resourceVersion } : {};
   return { metadata: { uid: state.uid, ...guard, ...metadata }, ...(isSpecDue ? { spec: parts } : {}) };
 }

@@ -134,8 +134,8 @@ function isTransient(error: unknown): boolean {
 }
 
 /**
- * Whether the desired spec is known, so that it can be compared with the live one. That requires the node to have reported
- * its NICs, unless the spec is empty.
+ * Whether the desired spec is known, so that it can be compared with the live spec. It is known once the node has reported
+ * its NICs, or if it is empty.
  */
 function isCompared({ state, spec }: NodePlan): boolean {
   return state?.nodeNics !== undefined || Object.keys(spec).length === 0;

@@ -28,7 +28,7 @@ import { errorOfPolicy } from "./validate.ts";
 export interface PolicyCluster {
   readonly config: OperatorConfig;
   readonly nodes: readonly PolicyNode[];
-  /** By node name. */
+  /** The node states, by node name. */
   readonly states: ReadonlyMap<string, PolicyNodeState>;
   readonly policies: readonly NodePolicy[];
   readonly pools: readonly NodePool[];
@@ -47,7 +47,7 @@ export interface NodePlan {
   readonly spec: JsonObject;
   /** The desired device plugin configuration. Undefined if it depends on NICs that the node has not reported yet. */
   readonly plugin: PluginConfig | undefined;
-  /** Why a part of the spec cannot be computed. That part keeps its live value. */
+  /** Why a part of the spec cannot be computed; undefined if there is no problem. The affected part keeps its live value. */
   readonly problem: string | undefined;
   /** Whether the config selects the node. If not, the device plugin is removed from the node. */
   readonly isSelected: boolean;
@@ -68,7 +68,7 @@ export interface PolicyPlan {
   readonly nodes: readonly NodePlan[];
   /** Unselected nodes that still have a device plugin label or configuration. */
   readonly departing: readonly NodePlan[];
-  /** Settings of the config that are not applied, and why. */
+  /** A message about invalid settings in the config, which are not applied. Undefined if there are none. */
   readonly configError: string | undefined;
   /** Valid policies whose VF device ID cannot be looked up, because the NIC list is missing or malformed. */
   readonly unresolved: readonly NodePolicy[];
@@ -131,7 +131,7 @@ export function planPolicies(cluster: PolicyCluster): PolicyPlan {
   return { nodes, departing, faults, policies, unresolved, configError, nics };
 }
 
-/** The cluster, with only the valid policies in `policies`. */
+/** The planning inputs after validation: `policies` contains only the valid policies. */
 interface Inputs extends PolicyCluster, Pick<PolicyPlan, "unresolved"> {
   readonly invalid: readonly NodePolicy[];
   readonly managesBridges: boolean;
@@ -200,8 +200,9 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
     plugin = retainResources(plugin, { live: live.livePlugin, groups: groupsOf(live.spec), invalid, unresolved });
   }
   if (plugin?.hasResources === false) {
-    // If the node has no resources, add those of the policies with an invalid resource name, so that the ConfigMap entry
-    // matches what upstream writes. This is harmless, because the device plugin does not run on this node.
+    // The node has no valid resources. Write the resources of policies with an invalid resource name into its ConfigMap
+    // entry, so that the entry matches what upstream writes. This is harmless, because the device plugin does not run on
+    // this node.
     const misnamed = inputs.invalid.filter(
       (each) => selects(each) && errorOfResourceName(each.resourceName) !== undefined,
     );
@@ -243,7 +244,7 @@ export function isDifferent({ state, spec }: NodePlan): boolean {
   return state !== undefined && !equalJson(state.spec, spec);
 }
 
-/** The parts of a spec that differ: `interfaces 0000:86:00.0`, `bridges`, `system`. */
+/** The parts of the live spec that differ from the desired spec, such as `interfaces 0000:86:00.0`, `bridges` or `system`. */
 export function changedParts({ state, spec }: NodePlan): readonly string[] {
   const live = state?.spec ?? {};
   const parts = [...new Set([...Object.keys(live), ...Object.keys(spec)])].filter(

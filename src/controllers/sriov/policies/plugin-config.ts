@@ -25,7 +25,7 @@ export interface PluginConfig {
   readonly hasResources: boolean;
 }
 
-/** One resource of the device plugin. Each list selects VFs, and an empty list selects all. */
+/** One resource of the device plugin. Each list in `lists` narrows the selected VFs, and an empty list matches every VF. */
 interface PluginResource {
   readonly resourceName: string;
   readonly excludeTopology: boolean;
@@ -111,7 +111,10 @@ function renderResource({ resourceName, excludeTopology, ...rest }: PluginResour
   return { ...withoutEmpty({ resourceName, excludeTopology }), selectors, SelectorObj: null };
 }
 
-/** Escapes as Go's JSON encoder does. A different text would restart every device plugin during a migration. */
+/**
+ * Escapes `<`, `>`, `&` and Unicode line separators as Go's JSON encoder does. If the text differed from upstream's, a
+ * migration would restart every device plugin.
+ */
 function escapeHtml(text: string): string {
   return text.replace(/[<>&\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

@@ -29,7 +29,7 @@ export interface PluginMap {
   readonly resourceVersion: string;
 }
 
-/** By node: the new text, or null to remove the entry. */
+/** Changes to the ConfigMap, by node name: the new configuration text, or null to remove the node's entry. */
 export type PluginChanges = ReadonlyMap<string, string | null>;
 
 export function projectPluginMap(object: KubeObject): PluginMap {
@@ -101,11 +101,14 @@ function sizeOf(texts: ReadonlyMap<string, string>): number {
 interface PluginWrite {
   readonly map: PluginMap | undefined;
   readonly changes: PluginChanges;
-  /** Nodes whose device plugin has to restart. Recorded in the same write as the changes, so that a crash cannot lose them. */
+  /**
+   * The nodes whose device plugin must restart. They are recorded in the same write as the changes, so that a crash cannot
+   * lose a restart.
+   */
   readonly restarting: readonly string[];
 }
 
-/** Writes the changes and the owner reference. */
+/** Creates or patches the device plugin's ConfigMap with the changes, and makes the config its owner. */
 export async function writePluginMap(
   { client }: Term,
   config: OperatorConfig,
@@ -124,7 +127,8 @@ export async function writePluginMap(
   const { uid, resourceVersion } = map;
   const restarts = restartsOf(map);
   for (const node of restarting) restarts.set(node, resourceVersion);
-  // Make the patch conditional on the resourceVersion: retained resources are copied from the cache, which may be stale.
+  // Add the resourceVersion as a precondition. The resources that are kept for invalid policies were copied from the cached
+  // ConfigMap, which may be stale.
   const guard = restarting.length === 0 ? { resourceVersion } : restartsPatch(map, restarts);
   const metadata = { uid, ...guard, ...(isOwned ? {} : { ownerReferences }) };
   const body = stringifyJson({ metadata, ...(changes.size === 0 ? {} : { data }) });

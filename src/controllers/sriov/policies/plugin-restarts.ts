@@ -9,11 +9,12 @@ import { PLUGIN_MAP, type PluginMap, restartsOf, restartsPatch } from "./plugin-
 /** The label of the device plugin's Pods. */
 const PLUGIN_PODS = "app=sriov-device-plugin";
 /**
- * At most one in this many nodes restarts its device plugin at a time, because a node advertises no VFs during the restart.
+ * Restart at most 1/SHARE of the device plugins at a time (but at least one), because a node advertises no VFs during the
+ * restart.
  */
 const SHARE = 3;
 const POLL_MS = 1_000;
-/** After this time, a Pod that has not come back no longer delays the other restarts. */
+/** How long to wait for a restarted device plugin's Pod to come back. After that, it no longer delays the other restarts. */
 const GIVE_UP_MS = 120_000;
 
 interface Restart {
@@ -43,7 +44,7 @@ export class PluginRestarts {
     this.#options = options;
   }
 
-  /** Restarts as many plugins as the limit allows. */
+  /** Starts pending device plugin restarts, up to the limit on concurrent restarts. */
   async reconcile(map: PluginMap | undefined, term: Term): Promise<Result | undefined> {
     const pending = restartsOf(map);
     if (map === undefined || pending.size === 0) return undefined;

@@ -45,7 +45,7 @@ export interface PolicyNodeState {
   readonly spec: JsonObject;
   /** The node's NICs. Undefined until the config daemon has reported them. */
   readonly nodeNics: readonly NodeInterface[] | undefined;
-  /** The config's uid if the config is the only owner; otherwise "". */
+  /** The config's uid if the config is the node state's only owner; otherwise "". */
   readonly owner: string;
   /** The time after which the node state is deleted, as unparsed text. Undefined if the node is selected. */
   readonly keepUntil: string | undefined;
@@ -55,8 +55,8 @@ export interface PolicyNodeState {
   /** The node reports a VF that is bound to vfio-pci. */
   readonly hasVfio?: boolean;
   /**
-   * The config daemon's sync in progress. Omitted between syncs, and if an external drainer is used, to avoid caching the
-   * large lists of VFs.
+   * The state of the config daemon's current sync. Omitted between syncs and if an external drainer is used, because it
+   * includes the full status with its large lists of VFs.
    */
   readonly sync?: RunningSync;
 }
@@ -111,7 +111,7 @@ export function relevantOfState(state: PolicyNodeState): JsonObject {
   return { uid, isDeleting, spec, nodeNics, owner, keepUntil, claim };
 }
 
-/** The node's label for the device plugin's DaemonSet. */
+/** The value of the Node label that enables or disables the device plugin on this node. */
 export function pluginLabelOf({ labels }: PolicyNode): string | undefined {
   return labels[PLUGIN_LABEL];
 }

@@ -26,7 +26,7 @@ export interface PolicyReporterOptions {
   readonly namespace: string;
 }
 
-/** The subject of an Event, in the operator's namespace. */
+/** The object that an Event is about. It is always in the operator's namespace. */
 interface Regarding {
   readonly resource: ApiResource;
   readonly name: string;
@@ -45,7 +45,7 @@ export class PolicyReporter {
   readonly #changeLog: ChangeLog;
   readonly #condition: ConditionWriter;
   readonly #accepted: ConditionWriter;
-  /** The keys of the previous pass's warnings. */
+  /** The keys of the warnings from the previous reconcile. */
   #wrong: ReadonlySet<string> = new Set();
 
   constructor(options: PolicyReporterOptions) {
@@ -98,7 +98,10 @@ export class PolicyReporter {
     this.#options.log.info("{object} configured by its policies: {changed}", fields);
   }
 
-  /** Returns the warning's key. */
+  /**
+   * Logs a warning and records an Event, unless the same warning was already reported. Returns the warning's deduplication
+   * key.
+   */
   #warn(reason: string, { resource, name, uid }: Regarding, note: string): string {
     const { recorder, namespace } = this.#options;
     const object = `${resource.kind} ${name}`;

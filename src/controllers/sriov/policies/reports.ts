@@ -112,7 +112,7 @@ function problemsOf(plan: PolicyPlan): readonly SriovProblem[] {
   ];
 }
 
-/** The status of policies and nodes, with the cause and the next step for each node that is stuck. Pure. */
+/** The status of policies and nodes. For each node that is stuck, it includes the cause and what the user should do. Pure. */
 export function statusReport(survey: PolicySurvey, workloads: Workloads): SriovStatusReport {
   const plan = planPolicies(survey.cluster);
   const notes = { drains: new DrainNotes(survey, workloads), daemons: new DaemonNotes(survey, workloads) };

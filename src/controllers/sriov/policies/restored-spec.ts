@@ -1,6 +1,6 @@
-// A config daemon requests a drain for the spec that it has read, even if that spec is replaced a moment later. If the new
-// spec needs no work, the same write also adds the `spec-restored` annotation. The drain controller then sets DrainComplete
-// without evicting Pods.
+// Lets the drain controller skip a drain that has become unnecessary. A config daemon requests a drain for the spec that it
+// has read, even if that spec is replaced a moment later. If the new spec needs no work, it is written together with the
+// `spec-restored` annotation. The drain controller then sets DrainComplete without evicting Pods.
 import type { JsonObject } from "../../../object/index.ts";
 import {
   CURRENT_ANNOTATION,
@@ -13,7 +13,10 @@ import {
 } from "../api/index.ts";
 import type { NodePlan } from "./plan.ts";
 
-/** Whether the planned spec makes a drain unnecessary that the config daemon has requested or is about to request. Pure. */
+/**
+ * Whether the live spec needs work but the planned spec does not. If so, any drain that the config daemon has requested, or
+ * is about to request, is unnecessary. Pure.
+ */
 export function restoresSpec(plan: NodePlan): boolean {
   const { state } = plan;
   if (state?.sync === undefined || state.sync.isDrained) return false;
@@ -26,7 +29,10 @@ export function restorationPatch(plan: NodePlan): JsonObject {
   return { ...(leavesReboot(plan) && { [MAY_REBOOT_ANNOTATION]: "true" }), ...withdrawal(plan) };
 }
 
-/** The annotation changes that revoke DrainComplete if the completed or skipped drain is not valid for the planned spec. */
+/**
+ * The annotation changes that revoke DrainComplete. They are needed if the planned spec cannot rely on the drain that was
+ * completed or skipped for the previous spec.
+ */
 function withdrawal(plan: NodePlan): JsonObject {
   const sync = plan.state?.sync;
   if (sync?.isRestored === true) {

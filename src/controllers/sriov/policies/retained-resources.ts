@@ -17,7 +17,7 @@ export interface ResourceRetention {
   readonly unresolved: readonly NodePolicy[];
 }
 
-/** Adds the retained resources to the configuration that the valid policies ask for. Pure. */
+/** Returns `desired` plus the live resources of the invalid and unresolved policies, which must be kept. Pure. */
 export function retainResources(desired: PluginConfig, retention: ResourceRetention): PluginConfig {
   const { groups, invalid, unresolved } = retention;
   const live = resourcesOf(retention.live);
@@ -28,8 +28,8 @@ export function retainResources(desired: PluginConfig, retention: ResourceRetent
   const kept = invalid.flatMap(({ name, resourceName }) => {
     const own = groups.filter(({ policyName }) => policyName === name).map(nameOf);
     if (own.length > 0) return own;
-    // The policy has no VF groups, but still has a resource: keep the live resource with that name. If there is none, the
-    // invalid edit may have renamed it, so keep every live resource that belongs to no valid policy or VF group.
+    // No VF group names this policy, so find its resource by `resourceName`. If no live resource has that name, the invalid
+    // edit may have changed the name. In that case keep every live resource that belongs to no valid policy or VF group.
     return live.has(resourceName) ? [resourceName] : unattributed;
   });
   for (const { resourceName } of unresolved) {
@@ -58,8 +58,8 @@ export function resourcesOf(text: string | undefined): ReadonlyMap<string, JsonO
 }
 
 /**
- * Extends a retained resource's selector lists with the entries of valid policies for the same resource. It adds no new
- * lists, because an additional selector would narrow the selection.
+ * Adds the entries of valid policies to the selector lists of a kept resource with the same name. Only existing lists are
+ * extended, because a new list would narrow the selection.
  */
 function widen(kept: JsonObject, desired: JsonObject | undefined): JsonObject {
   if (desired === undefined || !isJsonObject(kept.selectors)) return kept;

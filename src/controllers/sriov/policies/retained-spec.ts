@@ -1,6 +1,6 @@
-// Keeps the configuration that a policy has applied to a node if the policy becomes invalid. Each VF group in the live node
-// state names its policy. No in-memory state is therefore needed, and node states that the upstream operator wrote work
-// too.
+// If a policy becomes invalid, keeps the configuration that it has already applied to a node. That configuration is found
+// in the live node state, where each VF group names its policy. This needs no in-memory state, and also works for node
+// states that the upstream operator wrote.
 import { equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
 import {
   type NodePolicy,
@@ -27,7 +27,10 @@ export function groupsOf(spec: JsonObject): readonly JsonObject[] {
   );
 }
 
-/** Adds the VF groups and bridges of invalid policies to the spec that the valid ones ask for. Pure. */
+/**
+ * Returns `desired`, the spec computed from the valid policies, plus the live VF groups and bridges of invalid policies.
+ * Pure.
+ */
 export function retainSpec(desired: JsonObject, retention: SpecRetention): JsonObject {
   const live = objectsOf(retention.live.interfaces);
   const nics = new Map(objectsOf(desired.interfaces).map((nic) => [nic.pciAddress, nic]));
@@ -47,8 +50,8 @@ function retainInterface(
 ): JsonObject | undefined {
   const kept = keptGroups(live, invalid);
   if (kept.length === 0) {
-    // Do not lower numVfs or mtu. Policies of equal priority share the highest values, so the invalid policy may have
-    // raised them even though it has no VF group on this NIC.
+    // If the VF groups are unchanged, do not lower numVfs or mtu. Among policies of equal priority the highest values win,
+    // so the invalid policy may have raised them even though it has no VF group on this NIC.
     return desired !== undefined && equalJson(live.vfGroups, desired.vfGroups) ? atLeast(desired, [live]) : desired;
   }
   const beside = objectsOf(desired?.vfGroups).filter((group) => kept.every((other) => isBeside(group, other)));
@@ -72,8 +75,8 @@ function isBeside(one: JsonObject, other: JsonObject): boolean {
 }
 
 /**
- * Keeps a live bridge unless all policies that configure its uplink NIC are valid. The check uses the uplink because a
- * bridge does not name its policy.
+ * Keeps each live bridge that may belong to an invalid policy. A bridge does not name its policy, so it is kept unless its
+ * uplink NIC is configured only by valid policies.
  */
 function retainBridges(
   desired: JsonObject,

@@ -1,5 +1,5 @@
-// Decides which nodes need `keelson sriov confirm` before Keelson changes them. The node state, the device plugin
-// configuration and the label of a node are held or adopted together.
+// Decides which nodes need `keelson sriov confirm` before Keelson changes them. A node's node state, device plugin
+// configuration and label are treated as a unit: they all wait for confirmation, or are all adopted.
 import { KeelsonError } from "../../../errors/index.ts";
 import { fencedClient, type KubeClient, type RequestOptions } from "../../../kube/index.ts";
 import { equalJson, fieldOf } from "../../../object/index.ts";
@@ -21,8 +21,8 @@ export function isForeign(claim: Claim | undefined): boolean {
  */
 export function isHeldBack(plan: NodePlan): boolean {
   const claims = [plan.state?.claim, plan.pluginClaim];
-  // Do not hold the node if Keelson manages its node state or its device plugin entry, unless the upstream operator manages
-  // the other of the two. An edit by any other client is treated as drift.
+  // Require no confirmation if Keelson already manages the node state or the device plugin entry, and the upstream operator
+  // manages neither. An edit by any other client is treated as drift.
   if (claims.includes("ours") && !claims.includes("upstream")) return false;
   if (!claims.some(isForeign)) return plan.isSelected && plan.state !== undefined && losesPlugin(plan);
   return isDifferent(plan) || isPluginDifferent(plan) || losesPlugin(plan);
@@ -33,7 +33,7 @@ export function heldNodes({ nodes, departing }: PolicyPlan): readonly NodePlan[]
   return [...nodes, ...departing].filter(isHeldBack);
 }
 
-/** Adopts the spec of a node state as it is. */
+/** Adopts the spec of a node state without changing it. */
 export function adoptNodeState(client: KubeClient, namespace: string, { name, spec }: PolicyNodeState): Promise<void> {
   return adopt(client, {
     resource: NODE_STATES,
@@ -45,7 +45,7 @@ export function adoptNodeState(client: KubeClient, namespace: string, { name, sp
   });
 }
 
-/** Adopts the entries of these nodes in the device plugin's ConfigMap as they are, in one write. */
+/** Adopts these nodes' entries in the device plugin's ConfigMap in one write, without changing them. */
 export async function adoptPluginEntries(
   client: KubeClient,
   namespace: string,
@@ -63,10 +63,10 @@ export async function adoptPluginEntries(
 }
 
 /**
- * Confirms the held changes of `nodes`, or of all nodes if the list is empty. This function only adopts the objects. The
+ * Confirms the pending changes of `nodes`, or of all nodes if the list is empty. This function only adopts the objects. The
  * controller then makes the changes.
  *
- * @throws KeelsonError NotFound, before any write, if a named node is not held
+ * @throws KeelsonError NotFound, before any write, if a node in `nodes` is not waiting for confirmation
  */
 export async function confirmNodes(
   client: KubeClient,
@@ -83,7 +83,8 @@ export async function confirmNodes(
   const confirmed = held.filter(({ node }) => nodes.length === 0 || nodes.includes(node.name));
   const writer = fencedClient(client, () => {}, signal);
   const { namespace } = cluster.config;
-  // Adopt only the objects needed to lift the hold, because a running controller starts to write as soon as it is lifted.
+  // Adopt only the objects that block each node's change. A running controller starts to write to the node's other objects
+  // as soon as the change is unblocked.
   const entries = confirmed.filter(({ state, pluginClaim }) => pluginClaim === "upstream" || state === undefined);
   await adoptPluginEntries(writer, namespace, entries);
   for (const plan of confirmed) {

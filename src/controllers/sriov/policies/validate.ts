@@ -21,8 +21,8 @@ export function errorOfPolicy(policy: NodePolicy, gates: { readonly managesBridg
     errorOfResourceName(policy.resourceName) ??
     errorOfLabels("nodeSelector", policy.nodeSelector) ??
     (gates.managesBridges ? errorOfBridge(policy) : undefined) ??
-    // Check the NIC selector only if the policy has been edited. In a new policy, a bad selector removes no configuration,
-    // and upstream accepts it.
+    // Check the NIC selector only if the policy has been edited. In a new policy, a bad selector is harmless, because the
+    // policy has configured nothing that could be removed. Upstream accepts such a selector too.
     (policy.isEdited ? errorOfNicSelector(policy) : undefined)
   );
 }

@@ -15,7 +15,10 @@ function verdicts(...policies: readonly NodePolicy[]): readonly string[] {
   );
 }
 
-/** `interfaces`: the NICs that the config daemon has reported; undefined before its first report. */
+/**
+ * Checks the policies against a cluster with one node. `interfaces` are the NICs that the node's config daemon has
+ * reported; undefined before its first report.
+ */
 function remarks(policies: readonly NodePolicy[], interfaces?: readonly JsonObject[]): readonly PolicyVerdict[] {
   const config = parseConfig({ apiVersion: "v1", kind: "SriovOperatorConfig", metadata: {}, spec: {} as JsonObject });
   const nodes = [{ name: "n1", labels: WORKER }];

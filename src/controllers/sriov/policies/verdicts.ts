@@ -17,7 +17,7 @@ import { contradictionsOf } from "./plugin-config.ts";
  */
 export const IDLE_REASONS: ReadonlySet<string> = new Set(["NoNodeSelected", "NoCardSelected"]);
 
-/** How many NICs a message names. The others are only counted. */
+/** Maximum number of NICs to name in a message. The rest are only counted. */
 const MAX_NAMED = 4;
 
 /** The result of checking one policy. */
@@ -52,8 +52,8 @@ export function verdictsOf(plan: PolicyPlan): readonly PolicyVerdict[] {
 }
 
 /**
- * Warns about a VF range that is reversed or exceeds numVfs. The webhook rejects these ranges, but without the webhook
- * upstream applies the policy as written, so this is not an error.
+ * Warns about a VF range that is reversed or exceeds numVfs. This is only a warning, because upstream applies such a policy
+ * as written if its webhook is disabled. If the webhook is enabled, it rejects these ranges.
  */
 function remarkOnRanges({ pfNames, numVfs }: NodePolicy): ConditionText | undefined {
   for (const text of pfNames) {

@@ -1,7 +1,7 @@
 import { equalJson, fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../../object/index.ts";
 import { MACHINE_CONFIG_GROUP, MACHINE_CONFIGS } from "../api/index.ts";
 
-/** The field manager of MachineConfigs. */
+/** The field manager with which this controller writes MachineConfigs. */
 export const MANAGER = "keelson-sriov-pools";
 
 const ROLE_LABEL = `${MACHINE_CONFIG_GROUP}/role`;

@@ -26,7 +26,9 @@ const CONFIG_FIELDS: readonly ManagedPath[] = [
   ["f:spec", "f:config", "f:ignition", "f:version"],
   ["f:spec", "f:config", "f:systemd", "f:units"],
 ];
-/** Offload is never enabled for this pool, because the operator must not reboot the control plane. */
+/**
+ * The control plane's MachineConfigPool. Offload is never enabled for it, because the operator must not reboot those nodes.
+ */
 const MASTERS = "master";
 
 /** The hardware offload fields of a SriovNetworkPoolConfig. */
@@ -51,9 +53,9 @@ export type OffloadStep =
 export interface OffloadWrite {
   readonly kind: "write";
   readonly live: KubeObject | undefined;
-  /** Undefined to delete the MachineConfig. */
+  /** The MachineConfig to write; undefined to delete it. */
   readonly desired: KubeObject | undefined;
-  /** True if the previous operator left this write undone. The write then waits for `keelson sriov confirm`. */
+  /** True if the write waits for `keelson sriov confirm`, because it is a write that the previous operator had not made. */
   readonly isHeld: boolean;
 }
 
@@ -80,7 +82,7 @@ export function parseOffloadPool(object: KubeObject): OffloadPool {
   };
 }
 
-/** Reads the MachineConfig of one pool config, and decides the next step. Writes nothing. */
+/** Reads the MachineConfig of one pool config, and decides whether to create, update or delete it. Writes nothing. */
 export async function planOffload(
   client: KubeClient,
   pool: OffloadPool,
@@ -105,7 +107,7 @@ export async function planOffload(
   return { kind: "write", live, desired: withOffload(name, live), isHeld };
 }
 
-/** Adopts a pool config and its MachineConfig as they are: later changes need no confirmation. */
+/** Adopts a pool config and its MachineConfig without changing them. Later changes then need no confirmation. */
 export async function adoptOffload(
   client: KubeClient,
   { inherited }: OffloadPool,
@@ -124,8 +126,8 @@ export async function adoptOffload(
       verb: "patch",
     });
   } catch (error) {
-    // Ignore a conflict or deletion: adopting the MachineConfig lifted the hold, so a running controller may already have
-    // changed the pool config.
+    // Ignore Conflict and NotFound if there is a MachineConfig. Adopting it has already unblocked the write, so a running
+    // controller may have changed the pool config or let its deletion finish.
     if (live === undefined || !isKeelsonError(error, "Conflict", "NotFound")) throw error;
   }
 }

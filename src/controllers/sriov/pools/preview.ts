@@ -12,7 +12,7 @@ import {
   planOffload,
 } from "./plan.ts";
 
-/** The MachineConfigs that the controller would write now. */
+/** Computes the changes to MachineConfigs that the controller would make now. */
 export async function previewOffload(
   base: KubeClient,
   {

@@ -22,7 +22,7 @@ export type Disruption = "virtual-functions" | "reboot";
  */
 export type SyncOutcome = "retry" | "reboot" | undefined;
 
-/** The writes and reads of a simulated config daemon. */
+/** The operations through which a simulated config daemon reads and changes the cluster. */
 export interface DaemonPorts {
   /** Merges fields into the node state's status. */
   report(status: JsonObject): Promise<void>;
@@ -32,17 +32,20 @@ export interface DaemonPorts {
   restartPlugin(): Promise<void>;
   /** The node state as it is now. */
   read(): Promise<KubeObject | undefined>;
-  /** Called before VFs that exist are changed, and before a reboot. */
+  /** Called before the daemon changes existing VFs or reboots the node. */
   beforeDisruption(kind: Disruption): Promise<void>;
 }
 
-/** How a simulated daemon differs from the default. */
+/** Version-specific behaviours of upstream's config daemon that a simulation can enable. All are off by default. */
 export interface DaemonTraits {
   /** As in 1.6, the daemon treats a spec that was written during a sync as already applied. */
   readonly losesEdits?: boolean;
   /** As in 1.6, the daemon compares only generations, so it can treat a recreated node state as already applied. */
   readonly ignoresUid?: boolean;
-  /** As in versions after 1.6, the daemon ends a partial drain before it requests a reboot. */
+  /**
+   * As in versions after 1.6: if a reboot becomes necessary during a drain of only the VF Pods, the daemon ends that drain
+   * before it requests the reboot.
+   */
   readonly escalates?: boolean;
 }
 
@@ -62,7 +65,7 @@ export class SimulatedDaemon {
   /** In systemd mode: the spec that the host last booted with. */
   #booted: unknown = [];
   #hasFailed = false;
-  /** Set once this process has read a spec that uses vfio-pci. Never cleared. */
+  /** True once this process has read a spec that uses vfio-pci. Never reset. */
   #wantsIommu = false;
 
   constructor(host: SimulatedHost, traits: DaemonTraits = {}) {
@@ -70,7 +73,7 @@ export class SimulatedDaemon {
     this.#traits = traits;
   }
 
-  /** One reconcile. */
+  /** Reconciles the node state once: requests a drain if one is needed, and otherwise applies the spec to the host. */
   async sync(state: KubeObject, settings: Settings, ports: DaemonPorts): Promise<SyncOutcome> {
     const { [DESIRED_ANNOTATION]: desired, [CURRENT_ANNOTATION]: current } = state.metadata.annotations ?? {};
     if (desired === undefined || current === undefined) return undefined;

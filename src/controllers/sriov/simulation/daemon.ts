@@ -31,7 +31,7 @@ export interface SimulationOptions {
   /** Creates the simulated hardware of a node. Called once per node. Default: a two-port NIC. */
   readonly hostOf?: (node: string) => SimulatedHost;
   readonly traits?: DaemonTraits;
-  /** Called before a daemon changes VFs that exist, or reboots its node. */
+  /** Called before a daemon changes existing VFs or reboots its node. */
   readonly beforeDisruption?: (node: string) => Promise<void>;
 }
 

@@ -39,8 +39,8 @@ export interface KernelArguments {
 }
 
 /**
- * The NICs and the kernel of one simulated node. Their state is kept if the node state is recreated or the config daemon
- * restarts.
+ * The NICs and the kernel of one simulated node. They are unaffected if the SriovNetworkNodeState is recreated or the
+ * config daemon restarts.
  */
 export class SimulatedHost {
   #blank: readonly Nic[];
@@ -96,7 +96,7 @@ export class SimulatedHost {
     return this.#nics.some((nic) => entryFor(nic, spec) !== undefined && differs(nic, entryFor(nic, spec)));
   }
 
-  /** Configures the NICs that differ, and returns the error, if any. A NIC that fails loses the VFs that it had. */
+  /** Configures the NICs that differ from the spec, and returns the error, if any. A NIC that fails loses its existing VFs. */
   apply(spec: unknown): string | undefined {
     const errors: string[] = [];
     if (!this.#isKernelFixed) this.#kernel = { ...this.#kernel, rdmaMode: rdmaModeOf(spec) };

@@ -8,7 +8,7 @@ import {
 
 const MAX_NAMED = 3;
 const EMPTY: NicSelector = { vendor: "", deviceID: "", pfNames: [], rootDevices: [], netFilter: "" };
-/** Each part of a selector, and the field of a NIC that it is compared with. */
+/** Pairs of a `nicSelector` field and the NIC field that it is compared with. */
 const PARTS = [
   ["vendor", "vendor"],
   ["deviceID", "deviceID"],

@@ -85,8 +85,8 @@ function errorOnNic(policy: NodePolicy, nodeNic: JsonObject): string | undefined
 }
 
 /**
- * Returns an error message if the policy would need to change an externally managed NIC. A policy may only use such a NIC's
- * VFs.
+ * Returns an error message if the policy would need to change an externally managed NIC. Policies may use the VFs of such a
+ * NIC, but must not reconfigure it.
  */
 function errorOfExternal(policy: NodePolicy, nodeNic: JsonObject, name: string): string | undefined {
   const { numVfs, mtu, linkType } = policy;

@@ -17,7 +17,8 @@ export function mutatePolicy({ metadata, spec }: KubeObject): readonly MutationO
   const operations: MutationOperation[] = [];
   if (fieldOf(spec, "priority") === undefined) operations.push(add("priority", LOWEST_PRIORITY));
   if (fieldOf(spec, "isRdma") === undefined) operations.push(add("isRdma", false));
-  // InfiniBand implies RDMA, except with vfio-pci, where the host has no RDMA device (sriov-network-operator#1030).
+  // Set `isRdma` for InfiniBand, which implies RDMA. The exception is vfio-pci, with which the host has no RDMA device
+  // (sriov-network-operator#1030).
   const isInfiniBand = String(fieldOf(spec, "linkType") ?? "").toLowerCase() === "ib";
   if (isInfiniBand && fieldOf(spec, "deviceType") !== "vfio-pci") operations.push(add("isRdma", true));
   return operations;

@@ -25,7 +25,7 @@ export type AdmissionVerdict =
   /** The object cannot be read. */
   | { readonly kind: "undecodable"; readonly message: string };
 
-/** Reviews one request. */
+/** Validates or mutates the object of one admission request. */
 export type Reviewer = (request: AdmissionRequest) => Promise<AdmissionVerdict>;
 
 /** Allows a write without a patch or warnings. */
@@ -46,7 +46,7 @@ export async function respondToReview(body: string, review: Reviewer): Promise<J
 async function judge(request: JsonObject, uid: string, review: Reviewer): Promise<AdmissionVerdict> {
   const operation = String(request.operation ?? "");
   const kind = String(fieldOf(request.kind, "kind") ?? "");
-  // For a DELETE, review the old object, because the request has no new one (sriov-network-operator, openshift#403).
+  // For a DELETE, review `oldObject`, because the request has no `object` (sriov-network-operator, openshift#403).
   const object = operation === "DELETE" ? request.oldObject : request.object;
   if (!isJsonObject(object) || !isJsonObject(object.metadata)) {
     return {

@@ -15,7 +15,7 @@ export interface AdmissionContext extends Omit<PolicyRules, "nics"> {
   readonly cluster: AdmissionCluster;
 }
 
-/** The reviewers by URL path, as the webhook configurations refer to them. */
+/** Maps each URL path that the webhook configurations call to its request handler. */
 export function reviewers(context: AdmissionContext): Readonly<Record<string, Reviewer>> {
   return {
     "/mutating-custom-resource": async ({ kind, operation, object }) =>

@@ -30,7 +30,7 @@ interface Pair {
 
 /** How often the certificate's files are polled. File notifications are unreliable on Kubernetes volumes. */
 const POLL_MS = 1_000;
-/** Well above the API server's own request size limit of 3 MiB. */
+/** Maximum size of a request body. Well above the API server's own request size limit of 3 MiB. */
 const MAX_BODY_BYTES = 8 * 1024 * 1024;
 const TIMEOUT_MS = 30_000;
 
@@ -77,8 +77,8 @@ async function watchPair(
     try {
       const pair = readPair(options);
       if (pair.cert === current.cert) continue;
-      // Wait until the private key matches the new certificate. The key file may stay the same, or be replaced a moment
-      // later.
+      // Skip this poll if the private key does not match the new certificate yet. A renewal may keep the old key, or
+      // replace the key file a moment after the certificate.
       if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key))) continue;
       createSecureContext(pair);
       server.setSecureContext({ ...pair, ...tlsOptions(options.tls) });
