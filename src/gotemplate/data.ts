@@ -34,9 +34,9 @@ export function toGo(data: TemplateData): Value {
 function numberToGo(value: number): Value {
   if (Number.isSafeInteger(value)) return intOf(value);
   if (!Number.isInteger(value) || Math.abs(value) > INT64_LIMIT) return floatOf(value);
-  // Beyond the safe integer range, use the digits that JSON would print instead of the exact binary value, because the
-  // author wrote those digits. The printed digits of the smallest int64 are outside the int64 range, so that number becomes
-  // a float.
+  // Convert the digits that JSON would print, because the author wrote those digits. Beyond the safe integer range, they
+  // differ from the exact binary value. For the smallest int64, they fall outside the int64 range, so that number becomes a
+  // float.
   const shown = BigInt(String(value));
   return shown === BigInt.asIntN(64, shown) ? intOf(shown) : floatOf(value);
 }

@@ -12,7 +12,10 @@ import { parseTemplate, type TemplateData } from "./index.ts";
 
 /** The number of random templates. Set KEELSON_TEMPLATES to run more, and KEELSON_SEED to generate different ones. */
 const RUNS: number = Number(process.env.KEELSON_TEMPLATES ?? 4000);
-/** Go's results for the listed templates, for machines without Go. KEELSON_RECORD=1 regenerates the file. */
+/**
+ * The file with Go's recorded results for the fixed templates, used on machines without Go. KEELSON_RECORD=1 regenerates
+ * it.
+ */
 const RECORDED: string = join(import.meta.dirname, "testdata/recorded.golden.json");
 
 /** Renders a template, and returns the output or error text in the same format as the Go reference program. */

@@ -20,14 +20,14 @@ export interface ExtraFunction {
   readonly params: readonly GoType[];
   /** The element type of a variadic last parameter. */
   readonly rest?: GoType;
-  /** An exception becomes `error calling NAME: MESSAGE`. */
+  /** The function's implementation. If it throws, the template fails with `error calling NAME: MESSAGE`. */
   readonly call: (...args: readonly TemplateData[]) => TemplateData;
 }
 
 export interface ParseOptions {
   /** `builtin` (the default): only Go's functions. `sprig`: also sprig's functions and the manifest functions. */
   readonly functions?: "builtin" | "sprig";
-  /** The result of a missing map key: `<no value>`, the element's zero value, or an error. Default `default`. */
+  /** What a missing map key gives: `<no value>` (`default`, the default), the element's zero value (`zero`), or an error. */
   readonly missingKey?: MissingKey;
   /** Additional functions. They replace existing ones of the same name. */
   readonly extra?: Readonly<Record<string, ExtraFunction>>;
@@ -55,7 +55,7 @@ export class Template {
     return [...this.#source.trees.keys()];
   }
 
-  /** The template that `{{define}}` or `{{block}}` gave this name. */
+  /** Returns the template that `{{define}}` or `{{block}}` defined under this name. */
   lookup(name: string): Template | undefined {
     const tree = this.#source.trees.get(name);
     return tree === undefined ? undefined : new Template(tree, this.#source, this.#functions);
@@ -64,7 +64,7 @@ export class Template {
   /**
    * Renders the template with `data` as dot.
    *
-   * @throws KeelsonError InvalidTemplate with Go's text; its object is NAME:LINE
+   * @throws KeelsonError InvalidTemplate with Go's error message; the error's `object` is NAME:LINE
    */
   execute(data: TemplateData): string {
     const session = this.#session();
@@ -111,7 +111,7 @@ interface FunctionTable {
  * Parses a template with Go's text/template syntax.
  *
  * @param name The template's name in error messages, usually a file path.
- * @throws KeelsonError InvalidTemplate `template: NAME:LINE: …`, Go's text; its object is NAME:LINE
+ * @throws KeelsonError InvalidTemplate with Go's message, `template: NAME:LINE: …`; the error's `object` is NAME:LINE
  */
 export function parseTemplate(name: string, text: string, options: ParseOptions = {}): Template {
   const table = functionTable(options);
@@ -147,7 +147,7 @@ function found(spec: GoFunction, isBuiltin: boolean): FoundFunction {
 const BUILTIN_TABLE: ReadonlyMap<string, FoundFunction> = new Map(
   [...BUILTINS].map(([name, spec]) => [name, found(spec, true)]),
 );
-/** sprig's `slice` replaces Go's. */
+/** Go's builtin functions plus sprig's. Both define `slice`, and sprig's version wins. */
 const SPRIG_TABLE: ReadonlyMap<string, FoundFunction> = new Map([
   ...BUILTIN_TABLE,
   ...[...SPRIG].map(([name, spec]) => [name, found(spec, false)] as const),

@@ -59,7 +59,10 @@ export const BUILTINS: ReadonlyMap<string, GoFunction> = new Map(
   } satisfies Record<string, GoFunction>),
 );
 
-/** Defines a function that takes one or more arguments of any type. The arguments are unboxed before `call` receives them. */
+/**
+ * Defines a function that takes one or more arguments of any type. `call` receives the arguments without their `interface
+ * {}` wrappers.
+ */
 function reflected(call: (args: readonly Value[]) => Value): GoFunction {
   return {
     params: [REFLECT_VALUE],
@@ -123,8 +126,8 @@ function byteAt(item: StringValue, at: number): number {
 }
 
 /**
- * Throws the panic message of Go's reflect package. Go's `index` causes this panic for an index that equals the length,
- * which its own bounds check wrongly accepts.
+ * Throws the panic message of Go's reflect package. In Go, `index` panics like this if the index equals the length, because
+ * its own bounds check wrongly accepts that index.
  */
 function outOfRange(kind: "slice" | "string"): never {
   throw failure(`reflect: ${kind} index out of range`);
@@ -144,8 +147,8 @@ function indexWithin(index: Ref, limit: number): number {
 }
 
 /**
- * The builtin `slice`. As in Go, indexes are not unboxed: an index read from a list or map has the type `interface {}` and
- * is rejected.
+ * The builtin `slice`. As in Go, it rejects an index that was read from a list or map, because that index still has the
+ * static type `interface {}`.
  */
 function sliced(item: Value, indexes: readonly Ref[]): Value {
   if (item.kind === "nil") throw failure("slice of untyped nil");

@@ -32,7 +32,8 @@ function hasSameContent(left: Value, right: Value): boolean {
 }
 
 /**
- * Compares non-basic values. Nil equals only nil, objects compare by identity, and two non-nil maps or slices are an error.
+ * Compares values that are not booleans, numbers or strings. Nil equals only nil, and objects compare by identity.
+ * Comparing two non-nil maps or slices is an error.
  */
 function isSameReference(left: Value, right: Value): boolean {
   const canCompare = left.kind === right.kind || left.kind === "nil" || right.kind === "nil";

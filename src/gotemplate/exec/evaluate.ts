@@ -43,18 +43,18 @@ interface Call {
   readonly spec: GoFunction;
   readonly isBuiltin: boolean;
   readonly name: string;
-  /** The node at which the function's errors are reported. */
+  /** The syntax node whose position is reported if the function fails. */
   readonly node: Node;
   readonly args: Words;
   readonly final: Final;
 }
 
-/** The value of a pipeline; variables that it declares stay until the enclosing scope ends. */
+/** Evaluates a pipeline. Variables that the pipeline declares remain defined until the enclosing scope ends. */
 export function evaluatePipeline(state: State, dot: Ref, pipe: PipeNode): Value {
   state.at(pipe);
   let value: Final;
   for (const command of pipe.commands) {
-    // Unbox after each command, so that `$x := .y` has the dynamic type of .y.
+    // Unwrap `interface {}` after each command, so that `$x := .y` has the dynamic type of .y.
     value = unbox(evaluateCommand(state, dot, { command, final: value }));
   }
   const result = value === undefined ? NIL : unbox(value);
@@ -118,7 +118,7 @@ function rejectArguments(state: State, args: Words, final: Final): void {
 /** The context for evaluating an operand that may be a call: dot, the command's operands, and the piped value. */
 interface Application {
   readonly dot: Ref;
-  /** Empty if the operand is itself an argument of another call. */
+  /** The command's operands. Empty if the operand being evaluated is itself an argument of another call. */
   readonly args: Words;
   readonly final: Final;
 }
@@ -239,8 +239,8 @@ function invoke(state: State, plan: Call, values: readonly Ref[]): Value {
 }
 
 /**
- * The name that error messages of the builtin `call` use for the function: the source text of the first argument, or else
- * the piped value as Go's reflect package prints it.
+ * The function name to show in error messages of the builtin `call`: the source text of the first argument. If there is no
+ * argument, it is the piped value, printed as by Go's reflect package.
  */
 function calleeName(plan: Call): string {
   const [first] = plan.args;
@@ -274,7 +274,7 @@ function shortCircuit(state: State, plan: Call, dot: Ref): Ref {
   return plan.final ?? value;
 }
 
-/** Evaluates an argument for its parameter's type; an undefined type accepts anything. */
+/** Evaluates an argument for a parameter of the Go type `wanted.type`. If that type is undefined, any value is accepted. */
 function argument(
   state: State,
   dot: Ref,
@@ -322,7 +322,10 @@ function constant(state: State, node: OperandNode, type: GoType | undefined): Re
   }
 }
 
-/** Checks that a value can be passed to a parameter of this type. Unboxes an interface value whose content has that type. */
+/**
+ * Checks that a value can be passed to a parameter of this type. If the value is an `interface {}` that contains the right
+ * type, returns its content.
+ */
 function assignable(state: State, value: Ref, type: GoType | undefined): Ref {
   if (type === undefined || type === REFLECT_VALUE) return value;
   if (value.kind === "nil") return canBeNil(type) ? zeroOf(type) : state.fail(`invalid value; expected ${type}`);

@@ -5,7 +5,10 @@ import type { CallScope, GoFunction, Ref } from "../go/values.ts";
 import { nodeText } from "../parse/node-text.ts";
 import type { Node, ParsedText, TemplateNode, Tree } from "../parse/nodes.ts";
 
-/** The result of a missing map key: no value, the element type's zero value, or an error. */
+/**
+ * What happens if a map key is missing (Go's `missingkey` option). `default` gives no value, `zero` gives the element
+ * type's zero value, and `error` fails.
+ */
 export type MissingKey = "default" | "zero" | "error";
 
 /**
@@ -25,7 +28,7 @@ export interface Session {
   readonly scope: CallScope;
   /** The output so far. `include` swaps in its own buffer while it runs. */
   out: string[];
-  /** The most recent template call. A stack overflow is reported at this position. */
+  /** The most recent `{{template}}` call. A stack overflow is reported at the position of that call. */
   deepest: { readonly state: State; readonly node: TemplateNode } | undefined;
 }
 

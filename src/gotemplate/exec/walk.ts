@@ -81,7 +81,8 @@ function walkRange(state: State, dot: Ref, node: BranchNode): Flow {
   let flow: Flow = "next";
   if (isEmpty && node.elseList !== undefined) flow = walkList(state, dot, node.elseList);
   state.pop(outer);
-  // As in Go, a `break` in the else branch ends only this range, although syntactically it belongs to the enclosing range.
+  // Do not pass a `break` in the else branch on to the enclosing range, although syntactically it belongs there. Go does
+  // the same.
   return flow === "break" ? "next" : flow;
 }
 
@@ -129,6 +130,6 @@ function walkTemplate(state: State, dot: Ref, node: TemplateNode): void {
   const tree = state.session.source.trees.get(node.name) ?? state.fail(`template ${quote(node.name)} not defined`);
   state.session.deepest = { state, node };
   const value = node.pipe === undefined ? NIL : evaluatePipeline(state, dot, node.pipe);
-  // No dynamic scoping: the called template sees none of the caller's variables.
+  // Run the called template with a new state, so that it sees none of the caller's variables.
   walkList(new State(state.session, tree, value), value, tree.root);
 }

@@ -25,7 +25,7 @@ export const NO_FLAGS: Flags = {
   precision: undefined,
 };
 
-/** Pads text to the width in characters. Zeros are added only on the left, even for strings. */
+/** Pads text to the width, counted in characters. The zero flag also applies to strings, but never pads on the right. */
 export function pad(text: string, flags: Flags): string {
   if (flags.width === undefined || flags.width === 0) return text;
   const missing = flags.width - [...text].length;

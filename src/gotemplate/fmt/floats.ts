@@ -42,7 +42,7 @@ function padNumber(number: string, sign: string, flags: Flags): string {
   return pad(sign + number, flags);
 }
 
-/** The `#` flag keeps the decimal point and, for %g, the trailing zeros. */
+/** Applies the `#` flag to a formatted number: always adds a decimal point, and for %g also trailing zeros. */
 function withPoint(number: string, form: { readonly format: FloatFormat; readonly precision: number }): string {
   const isHexadecimal = form.format === "x" || form.format === "X";
   const tailAt = number.search(isHexadecimal ? /[pP]/ : /[eE]/);

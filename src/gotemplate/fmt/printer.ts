@@ -61,7 +61,10 @@ function formatScalar(value: Value, verb: string, flags: Flags): string | undefi
   }
 }
 
-/** String verbs format the result of the object's String method. All other verbs print the struct. */
+/**
+ * Formats an object. Verbs that apply to strings format the result of its String method. All other verbs print its struct
+ * fields.
+ */
 function formatObject(value: ObjectValue, verb: string, flags: Flags): string {
   return formatString(value.text, verb, flags) ?? formatStruct(value, verb, flags);
 }

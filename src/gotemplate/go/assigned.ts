@@ -51,7 +51,7 @@ function turnsOf(ranges: readonly string[]): readonly number[] {
   });
 }
 
-/** Whether the character is assigned in the Unicode version that Go uses. */
+/** Whether the code point is defined ("assigned") in the Unicode version that Go uses. */
 export function isAssigned(character: string): boolean {
   const code = character.codePointAt(0) ?? 0;
   if (code < 0x370) return true;

@@ -58,7 +58,7 @@ function fromBrokenBytes(bytes: Uint8Array): string {
   return text;
 }
 
-/** Decodes one character as Go does: overlong forms, surrogates and truncated sequences are one bad byte each. */
+/** Decodes one character as Go does. For an overlong form, a surrogate or a truncated sequence, returns one invalid byte. */
 export function decodeRune(bytes: Uint8Array, index: number): Rune {
   const first = bytes[index] ?? 0;
   if (first < 0x80) return { code: first, size: 1 };
@@ -100,7 +100,7 @@ export function repairText(text: string): string {
   return STRAY_BYTE.test(text) ? wellFormed(fromBytes(toBytes(text))) : text;
 }
 
-/** The text with U+FFFD for each lone surrogate. */
+/** Replaces each lone surrogate with U+FFFD. */
 export function wellFormed(text: string): string {
   return text.replace(/[\ud800-\udfff]/gu, "\ufffd");
 }

@@ -16,7 +16,7 @@ const PUNCTUATION = /^\p{P}$/u;
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
 const SPACES = /^[\t\n\v\f\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]$/u;
 
-/** The upper, title and lower case forms of digraphs. */
+/** Digraph letters such as ǅ. Each string contains one letter's upper, title and lower case forms. */
 const DIGRAPHS: readonly string[] = [
   "\u01c4\u01c5\u01c6",
   "\u01c7\u01c8\u01c9",

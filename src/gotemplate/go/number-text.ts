@@ -12,7 +12,10 @@ const DIGITS: Readonly<Record<number, RegExp>> = {
 };
 const PREFIX: Readonly<Record<number, string>> = { 2: "0b", 8: "0o", 10: "", 16: "0x" };
 
-/** ParseInt(text, base, 64); base 0 reads Go's prefixes and underscores. Undefined where Go returns an error. */
+/**
+ * Go's ParseInt(text, base, 64). Base 0 accepts base prefixes and underscores. Returns undefined if Go would return an
+ * error.
+ */
 export function parseInteger(text: string, base: 0 | 2 | 8 | 10 = 0): bigint | undefined {
   const sign = text[0] === "-" || text[0] === "+" ? text[0] : "";
   const magnitude = parseUnsigned(text.slice(sign.length), base);
@@ -21,7 +24,7 @@ export function parseInteger(text: string, base: 0 | 2 | 8 | 10 = 0): bigint | u
   return value < MIN_INT64 || value > MAX_INT64 ? undefined : value;
 }
 
-/** ParseUint(text, base, 64): no sign. Undefined where Go returns an error. */
+/** Go's ParseUint(text, base, 64), which accepts no sign. Returns undefined if Go would return an error. */
 export function parseUnsigned(text: string, base: 0 | 2 | 8 | 10 = 0): bigint | undefined {
   const literal = base === 0 ? splitPrefix(text) : { radix: base, digits: text };
   let digits = literal.digits;
@@ -73,7 +76,7 @@ const SPECIAL: ReadonlyMap<string, number> = new Map([
   ["nan", Number.NaN],
 ]);
 
-/** ParseFloat(text, 64). Undefined where Go returns an error, which includes numbers beyond the range. */
+/** Go's ParseFloat(text, 64). Returns undefined if Go would return an error, for example for a number that is out of range. */
 export function parseFloat64(text: string): number | undefined {
   const special = SPECIAL.get(text.toLowerCase());
   if (special !== undefined) return special;

@@ -23,7 +23,7 @@ const ESCAPED: ReadonlyMap<string, number> = new Map([
   ["\\", 92],
 ]);
 
-/** Go's strconv.Quote: a double-quoted Go literal, everything that is not printable escaped. */
+/** Go's strconv.Quote: returns a double-quoted Go literal in which all non-printable characters are escaped. */
 export function quote(text: string, asciiOnly = false): string {
   let quoted = "";
   for (const character of text) {

@@ -3,7 +3,7 @@
  *
  * Go's text/template works on reflect.Value, which has a static type as well as a dynamic one: an element of a
  * `map[string]interface {}` is an `interface {}` that contains a string. Error texts depend on that difference (`can't
- * evaluate field foo in type interface {}`), so a {@link Ref} may be boxed.
+ * evaluate field foo in type interface {}`), so a {@link Ref} may be wrapped in an interface ("boxed").
  */
 
 /** A type as Go prints it: `int`, `[]interface {}`, `map[string]string`. Two types are the same if their texts are. */
@@ -19,7 +19,7 @@ export interface BoolValue {
 
 export interface StringValue {
   readonly kind: "string";
-  /** An invalid UTF-8 byte is the lone surrogate U+DC00 + byte (see bytes.ts). */
+  /** The text. An invalid UTF-8 byte is stored as the lone surrogate U+DC00 + byte (see bytes.ts). */
   readonly value: string;
 }
 
@@ -54,7 +54,10 @@ export interface SliceValue {
   readonly isNil: boolean;
 }
 
-/** A map with string keys. As in Go, `set` and `merge` modify it in place. It is a copy, never the caller's data. */
+/**
+ * A Go map with string keys. As in Go, `set` and `merge` modify the map in place. That is safe, because the map is a copy
+ * of the caller's data.
+ */
 export interface MapValue {
   readonly kind: "map";
   readonly element: GoType;
@@ -111,9 +114,9 @@ export interface GoFunction {
   readonly rest?: GoType;
   readonly result: GoType;
   /**
-   * Called with arguments that match the signature. A thrown KeelsonError becomes the Go function's error. Only parameters
-   * of type reflect.Value receive boxed values. This reproduces Go, where `slice .x .n` fails because the index is still
-   * boxed.
+   * The function's implementation, called with arguments that match the signature. A thrown KeelsonError becomes the Go
+   * function's error. Arguments keep their `interface {}` wrapper ({@link Boxed}) only if the parameter's type is
+   * reflect.Value. This reproduces Go, where `slice .x .n` fails because the index still has that wrapper.
    */
   readonly call: (args: readonly Ref[], scope: CallScope) => Value;
 }
@@ -153,7 +156,7 @@ export function mapOf(entries: Map<string, Value>, element: GoType = ANY): MapVa
   return { kind: "map", element, entries, isNil: false };
 }
 
-/** The elements within a slice's length. */
+/** The slice's elements, without the rest of its backing array. */
 export function itemsOf(slice: SliceValue): readonly Value[] {
   return slice.start === 0 && slice.length === slice.backing.length
     ? slice.backing
@@ -177,7 +180,10 @@ export function unbox(ref: Ref): Value {
   return ref.kind === "interface" ? ref.content : ref;
 }
 
-/** An element as reflect returns it: boxed if the container's element type is an interface. */
+/**
+ * Returns a slice or map element as Go's reflect package does: wrapped in `interface {}` if that is the container's element
+ * type.
+ */
 export function elementRef(value: Value, element: GoType): Ref {
   return element === ANY ? box(value) : value;
 }
@@ -219,7 +225,10 @@ export function kindOf(value: Value): string {
   }
 }
 
-/** Whether a Go type can be nil. This decides whether a nil argument is a zero value or an error. */
+/**
+ * Whether a Go type can be nil. A nil argument becomes the zero value for a parameter of such a type, and is an error
+ * otherwise.
+ */
 export function canBeNil(type: GoType): boolean {
   return type === ANY || type === REFLECT_VALUE || type.startsWith("[]") || type.startsWith("map[") || type[0] === "*";
 }

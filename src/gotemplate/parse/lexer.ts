@@ -72,7 +72,7 @@ export class Lexer {
     return character;
   }
 
-  /** Text up to the next action, without the white space that the action's trim marker removes. */
+  /** Reads the text up to the next action. If the action has a trim marker (`{{- `), trailing white space is dropped. */
   #text(): Token {
     const found = this.#input.indexOf(LEFT, this.#position);
     if (found < 0) {
@@ -161,7 +161,7 @@ export class Lexer {
     return this.#literal(character) ?? this.#punctuation(character);
   }
 
-  /** Reads a run of white space. Its last character may belong to the closing delimiter's trim marker. */
+  /** Reads a run of white space. If ` -}}` follows, the last space is left for that trim marker. */
   #blanks(): Token {
     const from = this.#position;
     this.#skipBlanks();

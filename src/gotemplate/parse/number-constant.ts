@@ -22,7 +22,7 @@ const LIMIT_UINT64 = 2 ** 64;
 /**
  * Parses a number or character constant.
  *
- * @throws KeelsonError InvalidTemplate with Go's text, without a position
+ * @throws KeelsonError InvalidTemplate with Go's error message, without a position
  */
 export function parseConstant(text: string, type: "number" | "charConstant" | "complex"): NumberConstant {
   if (type === "charConstant") return characterConstant(text);
@@ -46,7 +46,7 @@ function complexConstant(text: string): NumberConstant {
   return simplified(real, imaginary);
 }
 
-/** A complex constant. If its imaginary part is zero, it is also usable as a real number. */
+/** Builds a complex constant. If the imaginary part is zero, the constant is also usable as a real number. */
 function simplified(real: number, imaginary: number): NumberConstant {
   const float = imaginary === 0 ? real : undefined;
   return {

@@ -33,7 +33,7 @@ interface ParseContext {
  * Parses a template's text. A non-empty definition replaces an empty one of the same name. Two non-empty definitions of
  * one name are an error.
  *
- * @throws KeelsonError InvalidTemplate `template: NAME:LINE: …`, Go's text
+ * @throws KeelsonError InvalidTemplate with Go's message, `template: NAME:LINE: …`
  */
 export function parseText(name: string, text: string, hasFunction: (name: string) => boolean): ParsedText {
   const lexer = new Lexer(text, {

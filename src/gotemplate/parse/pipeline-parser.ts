@@ -105,8 +105,8 @@ export class PipelineParser {
     const declared: VariableNode[] = [];
     while (this.#tokens.peekNonSpace().type === "variable") {
       const variable = this.#tokens.next();
-      // Remember the next token, which may be a space. If this is no declaration (`$x foo`), the space must be pushed back
-      // too, or `$x` and `foo` would be read as one operand.
+      // Remember the next token, which may be a space. If the variable turns out not to be a declaration (`$x foo`), the
+      // space must be pushed back too, or `$x` and `foo` would be read as one operand.
       const following = this.#tokens.peek();
       const next = this.#tokens.peekNonSpace();
       if (next.type === "assign" || next.type === "declare") {

@@ -2,7 +2,7 @@ import type { Lexer } from "./lexer.ts";
 import type { Token } from "./tokens.ts";
 
 /**
- * A view on the lexer with three tokens of look-ahead: `$x foo` needs them to distinguish an argument from a declaration.
+ * Reads tokens from the lexer with three tokens of look-ahead, which the parser needs to tell `$x foo` from `$x := foo`.
  *
  * Each template definition in a text has its own stream on the shared lexer, because a parse error reports the line of
  * the last token that this definition's stream has read.
@@ -18,7 +18,7 @@ export class TokenStream {
     this.#lexer = lexer;
   }
 
-  /** The line of the token that was read from the lexer last. */
+  /** The line number of the last token read from the lexer. */
   get line(): number {
     return this.#latest.line;
   }

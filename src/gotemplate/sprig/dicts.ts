@@ -16,7 +16,7 @@ import {
 import { any, bool, dict, fn, list, strings, text, variadic } from "./signature.ts";
 import { strval } from "./strval.ts";
 
-/** sprig's dictionary functions. `keys` and `values` use key order, while Go's order is random. */
+/** sprig's dictionary functions. `keys` and `values` return their results sorted by key, whereas in Go the order is random. */
 export const DICT_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   dict: variadic({ params: [], rest: any, result: dict }, (_, words) => dictOf(words)),
   get: fn([dict, text], any, (map, key) => map.entries.get(key) ?? stringOf("")),

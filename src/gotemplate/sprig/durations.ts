@@ -2,7 +2,7 @@ import { parseInteger } from "../go/number-text.ts";
 import type { GoFunction, Value } from "../go/values.ts";
 import { any, fn, text } from "./signature.ts";
 
-/** Nanoseconds, as Go counts durations. */
+/** Durations are in nanoseconds, as in Go. */
 const SECOND = 1_000_000_000n;
 const MINUTE = 60n * SECOND;
 const HOUR = 60n * MINUTE;
@@ -36,7 +36,7 @@ export const DURATION_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   durationRound: fn([any], text, (duration) => roundedText(nanosecondsOf(duration))),
 };
 
-/** Accepts a string or an int64. sprig treats a plain int as 0. */
+/** Reads a number of seconds from a string or an int64. As in sprig, any other type gives 0, even a plain int. */
 function secondsOf(value: Value): bigint {
   if (value.kind === "string") return parseInteger(value.value, 10) ?? 0n;
   return value.kind === "int" && value.type === "int64" ? value.value : 0n;
@@ -47,7 +47,7 @@ function nanosecondsOf(value: Value): bigint {
   return value.kind === "int" && value.type === "int64" ? value.value : 0n;
 }
 
-/** Go's time.ParseDuration; undefined where it returns an error. */
+/** Go's time.ParseDuration. Returns undefined if Go would return an error. */
 function parseDuration(str: string): bigint | undefined {
   const [, sign = "", body = ""] = /^([-+]?)(.*)$/su.exec(str) ?? [];
   if (body === "0") return 0n;

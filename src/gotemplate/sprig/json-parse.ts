@@ -14,11 +14,14 @@ const ESCAPES: ReadonlyMap<string, string> = new Map([
   ["t", "\t"],
 ]);
 
-/** Matches the parser contexts, as Go's error messages name them, in which white space is an error. */
+/**
+ * Matches the parser contexts in which white space is an error. A context is the phrase that Go's error messages use, such
+ * as "in numeric literal".
+ */
 const BLANK_REFUSED = /^in literal|numeric literal$|escape/;
 
 /**
- * Go's json.Unmarshal into an `interface {}`: every number a float64.
+ * Go's json.Unmarshal into an `interface {}`. Every number becomes a float64.
  *
  * @throws KeelsonError InvalidTemplate with the text of Go's error
  */

@@ -31,7 +31,7 @@ interface JsonStyle {
   readonly indent?: string;
 }
 
-/** Go's json.Marshal: keys in order, floats in the shortest form, HTML escaped. */
+/** Go's json.Marshal: sorts keys, writes floats in their shortest form, and escapes HTML characters. */
 export function encodeJson(value: Value, style: JsonStyle = {}, margin = "\n"): string {
   switch (value.kind) {
     case "nil":

@@ -7,7 +7,7 @@ import { add, type Decimal, decimalOf, divide, multiply, subtract, toNumber } fr
 import { any, type Codec, float, fn, int, int64, ints, text, variadic } from "./signature.ts";
 
 const MAX_INT64 = (1n << 63n) - 1n;
-/** Longer sequences are rejected. */
+/** Maximum length of a generated number sequence. Longer sequences are rejected. */
 const MAX_SEQUENCE = 10_000_000n;
 
 /** sprig's arithmetic. It uses int64 with wrap-around, or exact decimals for functions such as `addf` whose names end in f. */
@@ -109,7 +109,10 @@ function sequence(start: bigint, stop: bigint, step: bigint): readonly bigint[] 
   return numbers;
 }
 
-/** The shell's seq: END, or START END, or START STEP END, both ends included. */
+/**
+ * sprig's `seq`, which works like the shell command. The arguments are END, START END or START STEP END. Both ends are
+ * included.
+ */
 function spacedSequence(params: readonly bigint[]): string {
   const [first = 0n, second = 0n, third = 0n] = params;
   switch (params.length) {

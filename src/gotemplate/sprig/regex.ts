@@ -84,7 +84,7 @@ function find(compiled: RE2JS, str: string): string {
   return execAt(compiled, str, 0)?.text ?? "";
 }
 
-/** Iterates like Go: an empty match directly after another match is skipped. */
+/** Yields all matches. As in Go, an empty match directly after another match is skipped. */
 function* allMatches(compiled: RE2JS, str: string): Generator<Match> {
   let previousEnd = -1;
   for (let at = 0; at <= str.length; ) {

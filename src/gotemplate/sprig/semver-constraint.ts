@@ -147,7 +147,10 @@ function isTildeOrEqual(version: Version, comparison: Comparison): boolean {
   return comparison.isDirty ? isTilde(version, comparison) : compareVersions(version, comparison.version) === 0;
 }
 
-/** The constraint `^`: the first non-zero part of the version must be equal. */
+/**
+ * Evaluates a `^` constraint: the version must not be lower than the constraint's, and must match it up to the first
+ * non-zero part.
+ */
 function isCaret(version: Version, comparison: Comparison): boolean {
   const wanted = comparison.version;
   if (compareVersions(version, wanted) < 0) return false;

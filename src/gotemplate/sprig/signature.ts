@@ -51,7 +51,7 @@ export const float: Codec<number> = {
   give: floatOf,
 };
 
-/** Anything, as `interface {}`. */
+/** The codec for a value of any type (Go's `interface {}`). */
 export const any: Codec<Value> = { type: ANY, take: (value) => value, give: (value) => value };
 
 export const dict: Codec<MapValue> = {

@@ -1,7 +1,7 @@
 import { formatDefault } from "../fmt/printer.ts";
 import { itemsOf, type Value } from "../go/values.ts";
 
-/** sprig's strval: a string as it is, anything else as `%v` prints it. */
+/** sprig's strval: returns a string unchanged, and formats any other value with `%v`. */
 export function strval(value: Value): string {
   return formatDefault(value);
 }

@@ -74,8 +74,8 @@ function swapCase(str: string): string {
 }
 
 /**
- * Removes white space. Like sprig, it treats each byte as a character, but returns the text unchanged if there is nothing
- * to remove.
+ * Removes white space. As in sprig, each UTF-8 byte is treated as a separate character, which garbles non-ASCII text. Text
+ * without white space is returned unchanged.
  */
 function withoutSpace(str: string): string {
   const characters = Array.from(toBytes(str), (byte) => String.fromCharCode(byte));
@@ -270,16 +270,16 @@ function runEnd(characters: readonly string[], at: number, type: WordType): numb
 }
 
 /**
- * Whether the character continues a word of this type. Hyphens and underscores normally separate words, but after other
- * punctuation they continue the punctuation.
+ * Whether the character belongs to the current word, which has this type. Hyphens and underscores normally separate words,
+ * but count as part of a run of other punctuation.
  */
 function continues(character: string, type: WordType): boolean {
   return type === "punctuation" ? isPunctuation(character) : wordType(character) === type;
 }
 
 /**
- * The end of a word that starts with a capital. The word is either that capital and the lower-case letters after it, or a
- * run of capitals without the capital that starts the next word.
+ * The end index of a word that starts with a capital letter. The word is either one capital followed by lower-case letters
+ * (`Server`), or a run of capitals up to the start of the next word (`HTTP` in `HTTPServer`).
  */
 function upperEnd(characters: readonly string[], at: number): number {
   const next = wordType(characters[at + 1] ?? "");

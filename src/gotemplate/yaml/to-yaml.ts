@@ -6,7 +6,7 @@ import { readsAsText } from "./resolve.ts";
 import { analyzeScalar } from "./scalar-analysis.ts";
 import { YamlWriter } from "./writer.ts";
 
-/** A longer key is written in YAML's explicit form, `? key`. */
+/** Maximum length of a key in the usual `key: value` form. A longer key is written in YAML's explicit form, `? key`. */
 const MAX_SIMPLE_KEY = 128;
 const INDENT = 2;
 /**

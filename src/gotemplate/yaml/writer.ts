@@ -51,7 +51,7 @@ export class YamlWriter {
     this.isIndention = true;
   }
 
-  /** An indicator such as `-`, `:` or `{}`. */
+  /** Writes a YAML indicator such as `-`, `:` or `{}`. */
   indicator(indicator: string, needs: { readonly blank: boolean; readonly keepsIndention?: boolean }): void {
     if (needs.blank && !this.#endsInBlank) this.#put(" ");
     this.#put(indicator);
@@ -181,7 +181,10 @@ export class YamlWriter {
   }
 }
 
-/** The chomping indicator: whether none, one or all of the trailing line breaks belong to the text. */
+/**
+ * The chomping indicator of a block scalar: `-` if the text has no trailing line break, "" to keep one, and `+` to keep
+ * all.
+ */
 function chompingHint(text: string): string {
   if (!isBreak(text.at(-1))) return "-";
   return text.length === 1 || isBreak(text.at(-2)) ? "+" : "";
