@@ -30,9 +30,9 @@ export const SERVER_FIELDS: readonly string[] = [
 ];
 
 /**
- * The differences between two objects, in field order. List items are paired by their likely keys (name, key, port and
- * protocol …), otherwise by position. A list that was only reordered gives one change that lists its keys in order. An
- * absent object is treated as empty. A Secret's values are masked ({@link maskSecretPair}).
+ * The differences between two objects, in field order. List items are paired by guessed key fields (such as name, or port
+ * and protocol), otherwise by position. If a list was only reordered, the result has one change that shows the items' keys
+ * before and after. An absent object is treated as empty. A Secret's values are masked ({@link maskSecretPair}).
  */
 export function fieldDiff(
   before: KubeObject | undefined,

@@ -2,8 +2,8 @@ import { canonicalJson } from "./json.ts";
 import type { JsonObject } from "./types.ts";
 
 /**
- * One step into an object: a field name, a list index, the list item with these key fields (`k:`), or the member of a
- * set (`v:`).
+ * One segment of a field path: a field name, a list index, a list item identified by its key fields (`k:` in
+ * managedFields), or an item of a set-type list identified by its value (`v:`).
  */
 export type PathStep = string | number | { readonly key: JsonObject } | { readonly value: unknown };
 

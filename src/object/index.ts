@@ -2,12 +2,12 @@
  * # object: the Kubernetes object model
  *
  * References and group-kinds, labels and selectors, JSON that preserves big integers, canonical digests, and
- * managedFields: parse, cover, project, hash.
+ * functions that parse, compare and hash managedFields.
  *
- * Invariants: all functions are pure. Live values are only compared with live values, except in checks such as {@link
- * coversDesired}, whose false negative only costs one no-op apply.
+ * Invariants: all functions are pure. Live values are compared only with other live values, except in checks such as
+ * {@link coversDesired}, where wrongly reporting a difference only costs one no-op apply.
  *
- * It does not talk to a cluster and knows no schema.
+ * This module does not talk to a cluster and knows no schema.
  */
 export { detach } from "./detach.ts";
 export { digestOf, digestOfJson, sha256 } from "./digest.ts";

@@ -15,8 +15,8 @@ export function jsonPointer(segments: readonly (string | number)[]): string {
 }
 
 /**
- * Adds the resourceVersion of `live` as a precondition. It uses `replace` instead of `test` so that a stale version
- * returns 409 Conflict; a failed `test` returns 422 without details (observed on 1.37).
+ * Adds the resourceVersion of `live` to a JSON patch as a precondition. Uses a `replace` operation, so that a stale version
+ * returns 409 Conflict. A failed `test` operation would return 422 without details (observed on Kubernetes 1.37).
  */
 export function guardedPatch(live: KubeObject, operations: JsonPatch): JsonPatch {
   const { resourceVersion } = live.metadata;

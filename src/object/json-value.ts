@@ -1,6 +1,8 @@
 import { isJsonObject } from "./json.ts";
 
-/** The field `name` of `value`, or undefined. Only own fields count: a label may be called `constructor`. */
+/**
+ * The field `name` of `value`, or undefined. Inherited properties are ignored, because a label may be called `constructor`.
+ */
 export function fieldOf(value: unknown, name: string): unknown {
   return isJsonObject(value) && Object.hasOwn(value, name) ? value[name] : undefined;
 }

@@ -26,7 +26,8 @@ export function parseJson(text: string): unknown {
  * Writes single-line JSON like Go, except for HTML escapes: bigint is exact, `-0` is `0`, undefined fields are omitted.
  */
 export function stringifyJson(value: unknown): string {
-  // JSON.stringify is ten times as fast as the writer below, but throws a TypeError on a bigint.
+  // Try JSON.stringify first, because it is ten times as fast as `write`. It throws a TypeError if the value contains a
+  // bigint.
   try {
     return JSON.stringify(value) ?? "null";
   } catch {
@@ -60,8 +61,8 @@ function sortedObject(object: JsonObject): unknown {
   let previous = "";
   let isSorted = true;
   for (const key in object) {
-    // These keys cannot be sorted in a copy: JavaScript always lists integer keys first, and `__proto__` cannot be
-    // assigned.
+    // Give up on keys that a sorted copy cannot represent: JavaScript always lists integer keys first, and `__proto__`
+    // cannot be assigned.
     if ((key >= "0" && key < ":") || key === "__proto__") return UNSORTABLE;
     const child = withSortedKeys(object[key]);
     if (child === UNSORTABLE) return UNSORTABLE;
@@ -117,7 +118,7 @@ function writeNumber(value: number): string {
   return JSON.stringify(value);
 }
 
-/** Reads text that is known to be valid JSON. */
+/** A JSON parser that keeps large integers exact. The text must already be known to be valid JSON. */
 class ExactReader {
   readonly #text: string;
   #at = 0;

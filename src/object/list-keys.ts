@@ -2,7 +2,10 @@ import { canonicalJson, isJsonObject } from "./json.ts";
 import { fieldOf } from "./json-value.ts";
 import type { JsonObject } from "./types.ts";
 
-/** The fields that commonly identify list items in the API, most specific first. Each row's first field is required. */
+/**
+ * Sets of fields that commonly identify list items in the Kubernetes API, most specific first. In each set, only the first
+ * field has to be present.
+ */
 const CANDIDATES: readonly (readonly [string, ...string[]])[] = [
   ["name"],
   ["containerPort", "protocol"],
@@ -17,8 +20,8 @@ const CANDIDATES: readonly (readonly [string, ...string[]])[] = [
 ];
 
 /**
- * Guesses the key fields from the items of all `lists`: every item must have them, and they must be unique within each
- * list. Undefined if no candidate fits; items are then identified by position.
+ * Guesses which fields identify the items of these lists. Every item must have the fields, and their values must be unique
+ * within each list. Returns undefined if no candidate fits; items are then identified by position.
  */
 export function guessKeyNames(...lists: readonly (readonly unknown[])[]): readonly string[] | undefined {
   if (lists.every((list) => list.length === 0)) return undefined;
@@ -34,7 +37,7 @@ function isScalar(value: unknown): boolean {
   return value !== undefined && value !== null && typeof value !== "object";
 }
 
-/** The key fields that an item has. */
+/** Picks the fields in `names` from a list item, omitting those that the item lacks. */
 export function keyOf(item: unknown, names: readonly string[]): JsonObject {
   if (!isJsonObject(item)) return {};
   return Object.fromEntries(

@@ -4,7 +4,7 @@ import type { JsonObject } from "./types.ts";
 
 /**
  * Whether the live value could be the desired value after normalisation by the API server: a quantity in another notation,
- * a dropped zero value, or defaults inside an atomic value. A heuristic, only used to reduce noise in explanations.
+ * a dropped zero value, or defaults inside an atomic value. This is a heuristic: it knows no schema, and can be wrong.
  */
 export function looksEqual(desired: unknown, live: unknown): boolean {
   if (equalJson(desired, live)) return true;
@@ -28,8 +28,8 @@ export function looksEqual(desired: unknown, live: unknown): boolean {
 }
 
 /**
- * Whether the manifest omits `protocol`, which means TCP, while the live item has another protocol. `protocol` is the only
- * list key that manifests leave to its default.
+ * Whether the manifest omits `protocol`, which means TCP, while the live item has another protocol. This needs a special
+ * case because `protocol` is the only key field of a list item that manifests leave to its default.
  */
 function isProtocolChanged(desired: JsonObject, live: JsonObject): boolean {
   return fieldOf(desired, "protocol") === undefined && ["UDP", "SCTP"].includes(String(fieldOf(live, "protocol")));

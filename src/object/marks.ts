@@ -19,7 +19,7 @@ import {
   SET_LABEL,
 } from "./well-known.ts";
 
-/** Helm's equivalent of `keelson.dev/prune: disabled`, with the value `keep`. */
+/** Helm's annotation: the value `keep` has the same effect as `keelson.dev/prune: disabled`. */
 const RESOURCE_POLICY = "helm.sh/resource-policy";
 
 /** Annotations that users write, each with its only valid value, or undefined if any text is valid. */
@@ -34,7 +34,10 @@ const USER_ANNOTATIONS: ReadonlyMap<string, string | undefined> = new Map([
   [RESOURCE_POLICY, "keep"],
 ]);
 
-/** Keys that Keelson writes itself. Exported manifests have them too. */
+/**
+ * Label and annotation keys that Keelson writes itself. They are not mistakes in a manifest, which may have been exported
+ * from a cluster.
+ */
 const OWN_KEYS: ReadonlySet<string> = new Set([
   APPLIED_ANNOTATION,
   ADOPTED_ANNOTATION,
@@ -44,8 +47,8 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Matches keys that may be meant for Keelson or Helm. It quickly rules out most keys, because the typo check runs for every
- * object that is read.
+ * Matches keys that may be meant for Keelson or Helm. This cheap filter runs before the typo check, which would otherwise
+ * have to examine every key of every object that is read.
  */
 const MAY_BE_MEANT = /^\s*(?:ke+l+s|helm)/i;
 

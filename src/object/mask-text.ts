@@ -1,4 +1,5 @@
-// Every text from the cluster or from a program passes through maskText before Keelson logs, reports or stores it.
+// Hides secret values in messages. Any text from the cluster or from an external program passes through maskText before
+// Keelson logs, reports or stores it.
 
 import { isSecret } from "./mask-secret.ts";
 import { maskedLeaves } from "./masked-fields.ts";
@@ -6,10 +7,10 @@ import type { KubeObject } from "./types.ts";
 
 /** The minimum length of a value to mask. Masking shorter values would garble every message. */
 const MIN_VALUE = 4;
-/** If a message and a value have this many consecutive characters in common, that part of the message is masked. */
+/** If a message and a secret value have this many consecutive characters in common, that part of the message is masked. */
 const MIN_RUN = 12;
 
-/** The forms in which programs write a value: quoted, URL-encoded, in base64, and line by line. */
+/** The forms in which a value may appear in a program's output: quoted, URL-encoded, in base64, and split into lines. */
 export function formsOf(value: string): readonly string[] {
   const query = new URLSearchParams({ v: value }).toString().slice(2);
   const json = JSON.stringify(value).slice(1, -1);
@@ -45,8 +46,8 @@ export function maskText(message: string, values: readonly unknown[]): string {
     for (let from = 0; from + MIN_RUN <= form.length; from += 1)
       for (const at of runs.get(form.slice(from, from + MIN_RUN)) ?? []) hide(at, MIN_RUN);
   }
-  // Also mask any word of the message that occurs in a value, even if it is shorter than MIN_RUN, such as the password from
-  // a URL. Skip words that consist only of letters.
+  // Also mask any word of the message that occurs inside a secret value, such as the password from a URL, even if the word
+  // is shorter than MIN_RUN. Skip words that consist only of letters.
   for (const pattern of [/[^\s"']{4,}/g, /[\p{L}\p{N}]{6,}/gu])
     for (const { 0: word, index = 0 } of message.matchAll(pattern))
       if (/[^a-z]/i.test(word) && forms.some((form) => form.includes(word))) hide(index, word.length);

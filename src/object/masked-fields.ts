@@ -8,18 +8,19 @@ import { LAST_APPLIED_ANNOTATION } from "./well-known.ts";
 
 /**
  * The annotation that lists the confidential fields, as paths without list indexes: `spec.containers.env.value`. An
- * override uses this key with a suffix.
+ * override (a patch to a manifest) appends a suffix to this key, so that it does not overwrite the list of the object that
+ * it patches.
  */
 export const MASKED_ANNOTATION = "keelson.dev/masked";
 
-/** A scalar of a tree, with the keys that lead to it. */
+/** A scalar value in a JSON tree, with the field names on the path to it. */
 export interface Leaf {
   readonly keys: readonly string[];
   readonly value: unknown;
 }
 
 const MAX_ANNOTATION = 2_000;
-/** The fields that identify an object cannot be masked. */
+/** Matches the paths that are never masked, because they identify the object. */
 const IDENTITY = /^(?:apiVersion|kind|metadata(?:\.name|\.namespace|\.annotations|\.labels)?)$/;
 
 /** Whether an annotation lists masked fields. */
@@ -35,7 +36,7 @@ export function maskedPaths(annotations: unknown): readonly string[] {
     .filter((path) => path !== "" && !IDENTITY.test(path));
 }
 
-/** The scalars of a tree. */
+/** Lists all scalar values in a JSON tree, except nulls. */
 export function leavesOf(value: unknown, keys: readonly string[] = []): readonly Leaf[] {
   if (Array.isArray(value)) return value.flatMap((item) => leavesOf(item, keys));
   if (isJsonObject(value)) return Object.entries(value).flatMap(([key, part]) => leavesOf(part, [...keys, key]));

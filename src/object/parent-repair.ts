@@ -11,10 +11,10 @@ const MOST_PATCHES = 6;
 type Causes = readonly { readonly field?: string }[];
 
 /**
- * Chooses the next patch from {@link replaceParentPatches} after each rejection. If the API server rejects a patch, nothing
- * was written, and a wider patch is tried. If the server accepts the patch but rejects the following apply, only the errors
- * that the original apply also had lead to a wider patch. An unrelated error therefore cannot make us overwrite other
- * managers' fields.
+ * Fixes an object whose apply is rejected, by trying the patches from {@link replaceParentPatches} from narrowest to
+ * widest. If the API server rejects a patch, nothing was written, and a wider patch is tried. If the patch succeeds but the
+ * next apply is rejected, a wider patch is tried only for errors that the original apply also had. An unrelated error
+ * therefore cannot make us overwrite other managers' fields.
  */
 export class ParentRepair {
   readonly #desired: KubeObject;
@@ -63,7 +63,10 @@ function pathsOf(patch: JsonPatch): string {
     .join(", ");
 }
 
-/** Removes the list indices from a cause's path. They refer to the server's merged list, which the client never sees. */
+/**
+ * Removes the list indices from a cause's field path. The indices are useless here: they refer to the list as merged by the
+ * API server, which the client never sees.
+ */
 function withoutIndices({ field = "" }: { readonly field?: string }): string {
   return field.replaceAll(/\[\d+\]/g, "[]");
 }

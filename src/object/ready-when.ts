@@ -10,7 +10,7 @@ export const READY_WHEN_ANNOTATION = "keelson.dev/ready-when";
 export type ReadyWhen =
   | { readonly kind: "create" }
   | { readonly kind: "condition"; readonly type: string; readonly status: string }
-  /** Without `value`, any match is enough. */
+  /** A JSONPath test. If `value` is undefined, the object is ready as soon as the path matches anything. */
   | { readonly kind: "jsonpath"; readonly select: Select; readonly parents: Select; readonly value: string | undefined }
   | { readonly kind: "invalid"; readonly why: string };
 

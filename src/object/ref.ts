@@ -10,7 +10,8 @@ export function parseApiVersion(apiVersion: string): { readonly group: string; r
 
 /** The group, version and kind of an object. */
 export function groupVersionKindOf(object: Pick<KubeObject, "apiVersion" | "kind">): GroupVersionKind {
-  // Avoid spread syntax: in Node.js 20, a spread followed by a new field takes a microsecond.
+  // Destructure instead of using spread syntax, which is slow: in Node.js 20, a spread followed by a new field takes a
+  // microsecond.
   const { group, version } = parseApiVersion(object.apiVersion);
   return { group, version, kind: object.kind };
 }
@@ -20,7 +21,7 @@ export function apiVersionOf(gv: { readonly group: string; readonly version: str
   return gv.group === "" ? gv.version : `${gv.group}/${gv.version}`;
 }
 
-/** The identity of an object, with its namespace as written. */
+/** The identity of an object. The namespace is taken from `metadata` without defaulting, and is "" if absent. */
 export function refOf(object: KubeObject): ObjectRef {
   const { group } = parseApiVersion(object.apiVersion);
   return { group, kind: object.kind, namespace: object.metadata.namespace ?? "", name: object.metadata.name ?? "" };

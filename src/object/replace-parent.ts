@@ -65,8 +65,8 @@ function narrowest(root: Place, field: string | undefined): readonly Place[] {
 }
 
 /**
- * Follows the path, and returns the deepest parents that exist in both the live and the desired object. If that parent is a
- * top-level field such as `spec`, returns its child on the path instead.
+ * Follows the rejected field's path, and returns the deepest parents that exist in both the live and the desired object.
+ * Never returns a whole top-level field such as `spec`, but its child on the path instead.
  */
 function descend(place: Place, [step, ...rest]: Steps): readonly Place[] {
   if (step === undefined) return [place];
@@ -79,8 +79,8 @@ function descend(place: Place, [step, ...rest]: Steps): readonly Place[] {
 function descendList(place: Place, rest: Steps): readonly Place[] {
   const { live, desired, pointer } = place;
   if (!Array.isArray(live) || !Array.isArray(desired)) return [place];
-  // Match items by guessed keys, which prefer `name` to the schema's key: a port whose number was changed is still the same
-  // port.
+  // Match live and desired items by guessed keys. The guess prefers `name` to the schema's key, so that a named port is
+  // still matched after its number has changed.
   const names = guessKeyNames(live, desired);
   if (names === undefined) return [place];
   const identity = (item: unknown): string => canonicalJson(keyOf(item, names));
@@ -107,8 +107,8 @@ function isWidenable(place: Place): place is Place & { readonly parent: Place } 
 }
 
 /**
- * The patch operations that set the field at this position to its desired value. If the desired object lacks the field, it
- * is removed only if it is directly below a top-level field such as `spec`.
+ * The patch operations that set the field at this position to its desired value. A field that the desired object lacks is
+ * removed only if it is a direct child of a top-level field such as `spec`.
  */
 function replacement({ live, desired, pointer }: Place): readonly JsonPatchOperation[] {
   const path = jsonPointer(pointer);

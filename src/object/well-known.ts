@@ -53,11 +53,11 @@ export function holdsData(kind: GroupKind): boolean {
 }
 
 /**
- * Annotation on an object that a Helm hook created: identifies the hook attempt. A chart may also declare the same object
- * outside a hook.
+ * Annotation on an object that a Helm hook created: identifies the attempt to run the hook that created it. The chart may
+ * also contain the same object as a regular resource.
  */
 export const HOOK_ATTEMPT_ANNOTATION = "keelson.dev/hook-attempt";
-/** Label on stored state and SR-IOV operands: the add-on set that wrote them. */
+/** Label on Keelson's state objects and on SR-IOV operands: the name of the add-on set that wrote them. */
 export const SET_LABEL = "keelson.dev/set";
 /** The field manager of the objects that hooks create. */
 export const HOOK_MANAGER = "keelson-hook";

@@ -18,7 +18,7 @@ const UNOWNED_ROOT: ReadonlySet<string> = new Set(["apiVersion", "kind"]);
 /** Which part of an object is being visited. The root and `metadata` are special: they have fields that no manager can own. */
 export type Level = "root" | "metadata" | "content";
 
-/** The names of a node's fields, without those that no manager can own. */
+/** The field names of `node`, without the fields that no field manager can own. */
 export function appliedNames(node: object, level: Level): readonly string[] {
   const names = fieldNamesOf(node);
   if (level === "content") return names;
@@ -26,7 +26,7 @@ export function appliedNames(node: object, level: Level): readonly string[] {
   return names.filter((name) => !unowned.has(name));
 }
 
-/** The level of the field `name` of a node. */
+/** The {@link Level} of the child field `name`, given the level of its parent. */
 export function levelBelow(level: Level, name: string): Level {
   return level === "root" && name === "metadata" ? "metadata" : "content";
 }

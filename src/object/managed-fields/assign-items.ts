@@ -1,16 +1,17 @@
 import { equalJson, fieldOf } from "../json-value.ts";
 import { type KeyedItem, keyText } from "./fields.ts";
 
-/** The names of a keyed list's key fields, and the list items that a field set contains. */
+/** A keyed list (`listType: map`) in managedFields: the names of its key fields, and the items that are owned. */
 export interface KeyedList {
   readonly names: readonly string[];
   readonly items: readonly KeyedItem[];
 }
 
 /**
- * Matches each list item to an owned item, one to one. Items that set all key fields are matched first. An item that omits
- * a key field is matched if exactly one remaining owned item fits; otherwise its result is undefined. Without the
- * one-to-one rule, the ports `53/UDP` and `53` would both match `53/UDP`, and a change to `53/TCP` would go undetected.
+ * Pairs each list item with at most one owned item from managedFields, and uses each owned item only once. Items that set
+ * all key fields are paired first. An item that omits a key field is paired only if exactly one remaining owned item fits;
+ * otherwise its result is undefined. If owned items could be reused, the ports `53/UDP` and `53` would both match `53/UDP`,
+ * and a change to `53/TCP` would go undetected.
  */
 export function alignItems(items: readonly unknown[], owned: KeyedList): readonly (KeyedItem | undefined)[] {
   const free = new Map(owned.items.map((item) => [item.text, item]));

@@ -6,10 +6,10 @@ import { assignItems } from "./assign-items.ts";
 import { type FieldSet, isLeaf, isMember, listFieldsOf, subtree } from "./fields.ts";
 
 /**
- * Whether our Apply entry's `fieldsV1` is exactly the field set that applying `desired` produces. It must contain every
- * desired leaf, with list items matched one to one. It must contain nothing else: another client may have applied fields
- * under our manager name, and our next apply would remove them. False if list items cannot be matched unambiguously. To
- * compare the live values, use {@link matchesDesired}.
+ * Whether `fieldsV1`, from our Apply entry in managedFields, lists exactly the fields that applying `desired` would make us
+ * own. Every desired field must be listed, with list items matched one to one. No other field may be listed: another client
+ * may have applied fields under our manager name, and our next apply would remove them. Returns false if list items cannot
+ * be matched unambiguously. Values are not compared; {@link matchesDesired} does that.
  */
 export function coversDesired(fieldsV1: FieldSet | undefined, desired: KubeObject): boolean {
   return fieldsV1 !== undefined && coversObject(fieldsV1, desired, "root");
@@ -24,8 +24,8 @@ function covers(fields: FieldSet | undefined, value: unknown, level: Level): boo
 
 function coversObject(fields: FieldSet, value: object, level: Level): boolean {
   const names = appliedNames(value, level);
-  // A leaf in the field set covers a whole atomic map, and an empty map requires a leaf. The root and `metadata` are never
-  // leaves.
+  // If the field set has no children here, it owns the map as a whole, which covers any content. An empty map must be
+  // recorded in that way too. Neither rule applies to the root or to `metadata`.
   if (level === "content" && (names.length === 0 || isLeaf(fields))) return isLeaf(fields);
   let covered = 0;
   for (const name of names) {

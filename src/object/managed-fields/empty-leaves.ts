@@ -29,8 +29,9 @@ interface EmptyLeavesOfItem {
 }
 
 /**
- * Finds the empty values in `desired`, for {@link ownedRecord}. If the response of an apply is available, pass it as
- * `baseline`. Values that the API server dropped are then not expected in the live object.
+ * Finds the empty values (`{}`, `[]` and null) in `desired`, for {@link ownedRecord}. If the response of an apply is
+ * available, pass it as `baseline`, so that empty values that the API server dropped are not later expected in the live
+ * object.
  */
 export function emptyLeavesOf(
   desired: KubeObject,
@@ -117,7 +118,7 @@ function baselineOfItem({ live, fields, isKnown }: Baseline, scalars: JsonObject
   return { live: found, fields: item.fields, isKnown };
 }
 
-/** The empty leaves of the field `name`, or of the list item with these keys. */
+/** The part of the {@link EmptyLeaves} tree below one child. `step` is a field name, or the key fields of a list item. */
 export function emptyLeavesBelow(leaves: EmptyLeaves | undefined, step: string | JsonObject): EmptyLeaves | undefined {
   if (leaves === undefined) return undefined;
   if (typeof step === "string") return leaves.kind === "object" ? leaves.fields.get(step) : undefined;
@@ -125,8 +126,8 @@ export function emptyLeavesBelow(leaves: EmptyLeaves | undefined, step: string |
 }
 
 /**
- * Whether a desired item with these scalar fields matches the key of an owned item. A key field that the item omits matches
- * any value, because it may have a default.
+ * Whether a desired list item with these scalar fields matches `key`, the key of an item in managedFields. A key field that
+ * the desired item omits matches any value, because the API server may have defaulted it.
  */
 function isItem(scalars: JsonObject, key: JsonObject): boolean {
   return fieldNamesOf(key).every((name) => {

@@ -29,18 +29,18 @@ export function ownsField(entry: ManagedFieldsEntry | undefined, path: FieldPath
 }
 
 /**
- * Whether the entry owns the label `key`. If our Apply entry owns the label, the object is ours: a copy of the object has
- * the label, but not the entry.
+ * Whether the managedFields entry owns the label `key`. Used to prove that an object is ours: a copy of the object would
+ * have our label too, but not our Apply entry.
  */
 export function ownsLabel(entry: ManagedFieldsEntry | undefined, key: string): boolean {
   return ownsField(entry, ["metadata", "labels", key]);
 }
 
 /**
- * Whether the API server still tracks this object's fields. False if any entry names a version that is no longer served
- * (`servedVersions` are those of the object's group, such as `v1`) or another group (`extensions/v1beta1` on an
- * Ingress). Other writers can then change our fields without changing our entry, and an apply returns 500 (seen on 1.37
- * with custom resources). Migrate the entries before applying.
+ * Whether the API server can still track this object's field ownership. False if a managedFields entry names an API version
+ * that is no longer served, or another API group (`extensions/v1beta1` on an Ingress). Other writers can then change our
+ * fields without changing our entry, and an apply returns 500 (seen on Kubernetes 1.37 with custom resources). In that
+ * case, migrate the entries before applying. `servedVersions` are the versions of the object's group, such as `v1`.
  */
 export function trackingReliable(object: KubeObject, servedVersions: Iterable<string>): boolean {
   const { group } = parseApiVersion(object.apiVersion);

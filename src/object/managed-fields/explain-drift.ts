@@ -42,16 +42,16 @@ export interface DriftedField {
   readonly desired: unknown;
   readonly live: unknown;
   /**
-   * The other manager that owns the field and wrote most recently, or our own entry if the write used our manager name.
-   * Absent if the field has no owner.
+   * The field's owner: the other manager that wrote most recently, or our own manager name if no other manager owns the
+   * field. Absent if the field has no owner.
    */
   readonly owner?: FieldOwner;
 }
 
 /**
- * Lists the fields of `live` that drifted since the apply by `manager`, with their current owners. If a value differs but
- * our entry still owns the field, the API server has usually just normalised it. Those fields are listed only if nothing
- * else explains the drift. managedFields do not record who removed or reordered something.
+ * Lists the fields of `live` that have drifted since `manager` applied `desired`, with their current owners. A field that
+ * differs but that we still own is listed only if no other drift is found, because usually the API server has just
+ * normalised the value. managedFields do not record who removed a field or reordered a list.
  */
 export function explainDrift(live: KubeObject, desired: KubeObject, manager: string): readonly DriftedField[] {
   const entries = live.metadata.managedFields ?? [];
@@ -82,7 +82,7 @@ interface Search {
 interface Place<Desired = unknown> {
   readonly desired: Desired;
   readonly live: unknown;
-  /** The fields of all managers at this position. They distinguish keyed lists, sets and atomic values. */
+  /** The union of all managers' fields at this position. It shows whether the value is a keyed list, a set or atomic. */
   readonly fields: FieldSet | undefined;
   /** The fields of our entry at this position; `all` inside an atomic value that we own. */
   readonly ours: FieldSet | "all" | undefined;
@@ -117,8 +117,8 @@ function childPlace({ desired, live, fields, ours, path }: Place<object>, name: 
 }
 
 /**
- * Returns `all` if we own an atomic value here. A leaf in our entry is atomic, unless some manager owns a field below it;
- * in that case we only own an empty map or list.
+ * Returns `all` if we own an atomic value at this position, and otherwise `ours`. A leaf in our entry means an atomic
+ * value, unless some manager owns a field below it. In that case we own only an empty map or list.
  */
 function oursAt(ours: FieldSet | undefined, fields: FieldSet | undefined): Place["ours"] {
   return ours !== undefined && isLeaf(ours) && (fields === undefined || isLeaf(fields)) ? "all" : ours;
@@ -210,7 +210,7 @@ function compareOrder<Item>(search: Search, path: FieldPath, { desired, live, na
 
 function compare(search: Search, { desired, live, fields, ours, path }: Place): void {
   const isOurs = ours !== undefined;
-  // Other managers may own content inside a map or list that we applied empty.
+  // Check whether other managers own content here. Their content is not drift if we applied the map or list empty.
   const isOthers = fields !== undefined && !isLeaf(fields);
   const isEmpty = isEmptyContainer(desired);
   const isSame = equalJson(desired, live) || (isEmpty && live !== undefined && isOthers);
@@ -250,8 +250,8 @@ function push(found: DriftedField[], { path, kind, desired, live, owner }: Found
 }
 
 /**
- * The other manager that owns a field and wrote most recently. Falls back to our own entry if no other manager owns the
- * field.
+ * Of the other managers that own the field, returns the one that wrote most recently. Returns our own manager if it is the
+ * only owner.
  */
 function findOwner({ owners: tree, manager }: Search, path: FieldPath): FieldOwner | undefined {
   const owners = tree.of(path);
@@ -271,8 +271,8 @@ export function ownerOf({
 }
 
 /**
- * Handles a missing Apply entry: replaces all `unowned` fields, whose values are still correct, with one finding that the
- * entry was removed.
+ * Used if our Apply entry is missing from managedFields. Reports that once, instead of listing every field as `unowned`
+ * although its value is still correct.
  */
 function withoutEntry(found: readonly DriftedField[], manager: string): readonly DriftedField[] {
   const lost: DriftedField = {

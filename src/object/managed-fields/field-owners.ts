@@ -13,7 +13,7 @@ export interface OwnedField {
   /** The field's path, formatted by {@link formatPath}. */
   readonly path: string;
   readonly value: unknown;
-  /** In the order of managedFields. Empty for defaults and other fields that the API server sets. */
+  /** The field's owners, in managedFields order. Empty for defaults and other fields that the API server sets. */
   readonly owners: readonly FieldOwner[];
 }
 

@@ -4,26 +4,27 @@ import { fieldOf } from "../json-value.ts";
 import type { JsonObject, KubeObject } from "../types.ts";
 
 /**
- * `fieldsV1` of a managedFields entry, or a subtree of it. Its keys are called steps: `f:name` is a field, `k:{…}` a list
- * item by its keys, `v:…` the member of a set, `i:n` an index, and `.` the node itself. A node without children is a leaf:
- * it means that the field is owned, with all its content if the field is atomic.
+ * `fieldsV1` of a managedFields entry, or a subtree of it. Its keys are called steps: `f:name` is a field, `k:{…}` is a
+ * list item with these key fields, `v:…` is an item of a set-type list, `i:n` is a list index, and `.` is the field itself.
+ * A node without children is a leaf, and means that the field is owned. If the field is atomic, that includes all its
+ * content.
  */
 export type FieldSet = JsonObject;
 
 const NOTHING: FieldSet = {};
 
-/** Whether a node has nothing below it. */
+/** Whether this `fieldsV1` node has no children, apart from the `.` marker. */
 export function isLeaf(fields: FieldSet): boolean {
   for (const step in fields) if (step !== ".") return false;
   return true;
 }
 
-/** Whether the node itself is owned, not only something below it. */
+/** Whether the field at this `fieldsV1` node is itself owned, as opposed to only fields inside it. */
 export function isMember(fields: FieldSet): boolean {
   return "." in fields || isLeaf(fields);
 }
 
-/** The subtree under a raw step such as `f:spec`. */
+/** The subtree under a `fieldsV1` key such as `f:spec`. */
 export function subtree(fields: FieldSet | undefined, step: string): FieldSet | undefined {
   const child = fields?.[step];
   return isJsonObject(child) ? child : undefined;
@@ -59,7 +60,7 @@ export const NO_LIST: ListFields = { kind: "none" };
  * practice).
  */
 export function listFieldsOf(fields: FieldSet): ListFields {
-  // Check only the first step's prefix before parsing any steps. This is a hot path, and most nodes are not lists.
+  // Decide by the prefix of the first key, before parsing any keys. This is a hot path, and most nodes are not lists.
   switch (sortOfSteps(fields)) {
     case "k":
       return keyedFields(fields, stepsOf(fields));
@@ -78,7 +79,7 @@ export function listFieldsOf(fields: FieldSet): ListFields {
   }
 }
 
-/** The prefix letter (`f`, `k`, `v` or `i`) that all steps of a node share. */
+/** The prefix letter (`f`, `k`, `v` or `i`) of a `fieldsV1` node's keys. All keys of one node have the same prefix. */
 function sortOfSteps(fields: FieldSet): string | undefined {
   for (const step in fields) if (step !== ".") return step[0];
   return undefined;
@@ -124,7 +125,7 @@ export function keyText(names: readonly string[], item: unknown): string {
   return text;
 }
 
-/** The subtree under one step of a path. */
+/** The subtree of `fields` for one segment of a field path. */
 export function childFields(fields: FieldSet, step: PathStep): FieldSet | undefined {
   if (typeof step === "string") return subtree(fields, `f:${step}`);
   if (typeof step === "number") return subtree(fields, `i:${step}`);
@@ -138,7 +139,9 @@ export function childFields(fields: FieldSet, step: PathStep): FieldSet | undefi
   return list.items.find((item) => item.text === wanted)?.fields;
 }
 
-/** How a field set relates to one field. */
+/**
+ * Whether a field set owns a field: not at all (`none`), only something inside it (`below`), or the field itself (`owned`).
+ */
 export type Ownership = "none" | "below" | "owned";
 
 /**
@@ -147,7 +150,7 @@ export type Ownership = "none" | "below" | "owned";
  * (the fields of all managers) has children at that position. In that case the leaf is only an empty map or list.
  */
 export function ownershipOf(fields: FieldSet | undefined, path: FieldPath, shape?: FieldSet): Ownership {
-  // An empty set at the root owns nothing; anywhere else an empty node is a leaf.
+  // An empty `fieldsV1` owns nothing. Only below the root does an empty node mean that the field is owned.
   if (fields === undefined || isLeaf(fields)) return "none";
   let node: FieldSet = fields;
   let shapeNode = shape;
@@ -166,7 +169,10 @@ export function unionFields(a: FieldSet, b: FieldSet): FieldSet {
   return unionOf([a, b]);
 }
 
-/** The union of all sets. Visits each node only once, because an object may have thousands of entries. */
+/**
+ * The union of several field sets. Visits each node only once, because an object may have thousands of managedFields
+ * entries.
+ */
 export function unionOf(sets: readonly FieldSet[]): FieldSet {
   const [first = NOTHING, ...others] = sets;
   if (others.length === 0) return first;
@@ -200,7 +206,7 @@ function unionOfNodes(nodes: readonly FieldSet[]): FieldSet {
   return nodes.every(isLeaf) ? NOTHING : { ".": {}, ...union };
 }
 
-/** The subtree of a keyed list's fields that belongs to one of its live items. */
+/** Given the `fieldsV1` node of a keyed list, returns the subtree for one live list item. */
 export function itemFields(fields: FieldSet, item: unknown): FieldSet | undefined {
   return isJsonObject(item) ? childFields(fields, { key: item }) : undefined;
 }

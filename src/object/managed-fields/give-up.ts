@@ -9,14 +9,14 @@ import { type OwnedExtra, ownedBeyond } from "./owned-beyond.ts";
 /** The two forms of a manifest: `desired` is applied, and `initial` is used to create the object. */
 export interface GivingUp {
   readonly desired: KubeObject;
-  /** `desired` including its ignored fields; undefined if it has none. */
+  /** The manifest including the fields that `keelson.dev/ignore-fields` lists. Undefined if no fields are ignored. */
   readonly initial: KubeObject | undefined;
 }
 
 /**
- * The fields whose ownership we must give up so that they keep their live value. We own them, but `desired` lacks them, so
- * an apply would remove them. They are the ignored fields and `spec.replicas`. Users remove `spec.replicas` when an
- * autoscaler takes over, and the API server's default would then scale the workload to one replica.
+ * The fields that we must stop owning so that they keep their live values: the ignored fields and `spec.replicas`, if we
+ * own them but `desired` lacks them. An apply would otherwise remove them. `spec.replicas` is included because users remove
+ * it when an autoscaler takes over, and the API server's default would then scale the workload to one replica.
  */
 export function givenUpFields(
   live: KubeObject,
@@ -43,10 +43,13 @@ export function giveUpPatch(live: KubeObject, manager: string, of: GivingUp): Js
   return guardedPatch(live, [{ op: "replace", path: "/metadata/managedFields", value: entries }]);
 }
 
-/** `desired` plus the live values of the given-up fields, so that a dry run shows what the real apply will change. */
+/**
+ * Returns `desired` plus the live values of {@link givenUpFields}. A dry run of the result shows what the real apply will
+ * change.
+ */
 export function withGivenUp(live: KubeObject, manager: string, of: GivingUp): KubeObject {
-  // Skip fields inside lists, because the list items would have to be matched again. For those fields, the dry run's result
-  // is shown uncorrected.
+  // Skip fields inside lists, because the list items would have to be matched again. The dry run may therefore wrongly show
+  // those fields as removed.
   const fields = givenUpFields(live, manager, of).filter(({ path }) => path.every((step) => typeof step === "string"));
   return fields.reduce<KubeObject>(
     (tree, { path, live: value }) => withValue(tree, path, value) as KubeObject,

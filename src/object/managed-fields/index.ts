@@ -5,10 +5,11 @@
  * later comparison, and to find who changed them. Builds new entries to take over from client-side tools, to migrate
  * between API versions, and to orphan an object.
  *
- * Invariants: all functions are pure. A record is only compared with another record. Comparisons with a manifest prefer
- * false negatives, which only cost one no-op apply. Every patch is guarded by resourceVersion.
+ * Invariants: all functions are pure. The hashes of a live object are compared only with hashes of a live object. When in
+ * doubt, a comparison with a manifest reports a difference, which only costs one no-op apply. Every patch has the
+ * resourceVersion as a precondition.
  *
- * It knows no schema: the entries themselves show which lists are keyed and which values are atomic.
+ * This module knows no schema: the entries themselves show which lists are keyed and which values are atomic.
  */
 export { coversDesired } from "./covers.ts";
 export { type EmptyLeaves, emptyLeavesOf } from "./empty-leaves.ts";

@@ -34,7 +34,7 @@ function ownsContent({ fieldsV1 }: ManagedFieldsEntry): boolean {
 
 /**
  * Whether this part of a field set owns anything other than `caBundle`. The key fields of list items, such as a webhook's
- * name, do not count, because a CA injector has to apply them too.
+ * name, are ignored, because a CA injector has to apply them too.
  */
 function ownsMoreThanCa(field: string, below: unknown): boolean {
   if (field === "f:caBundle") return false;

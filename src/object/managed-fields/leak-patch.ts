@@ -12,7 +12,8 @@ const BEFORE_FIRST_APPLY = "before-first-apply";
  * lacks them, `live` (the apply's response) still has them, and no manager owns them now. Fields leak if our entry was
  * lost or named a removed API version. Undefined if nothing leaked.
  *
- * Use it only in those cases: a field that the server defaulted after we dropped it has no owner either.
+ * Call this only in those two cases. Otherwise it would also remove fields that the API server defaulted after they were
+ * removed from the manifest, because those fields have no owner either.
  */
 export function leakPatch(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): JsonPatch | undefined {
   const operations = leaks(live, ownedBefore, desired).map(
@@ -34,8 +35,8 @@ export function withoutLeaks(live: KubeObject, ownedBefore: FieldSet, desired: K
 
 function leaks(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): readonly OwnedExtra[] {
   const entries = (live.metadata.managedFields ?? []).filter((entry) => entry.manager !== BEFORE_FIRST_APPLY);
-  // Add the previously owned fields to the shape. Otherwise a list whose items we used to own, and that we now apply empty,
-  // would look atomic.
+  // Add the fields that we used to own to `shape`, which is used to recognise atomic values. Otherwise a list would look
+  // atomic if we used to own its items and now apply it empty.
   const shape = unionFields(shapeOf(live), ownedBefore);
   const isOwned = (path: FieldPath): boolean =>
     entries.some((entry) => ownershipOf(entry.fieldsV1, path, shape) !== "none");
@@ -44,7 +45,7 @@ function leaks(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): re
   return leaked.toSorted(compareBackwards);
 }
 
-/** Sorts by pointer, with list indices in descending order. */
+/** Orders fields by their JSON pointer, with list indices in descending order. */
 function compareBackwards(a: OwnedExtra, b: OwnedExtra): number {
   for (const [at, step] of a.pointer.entries()) {
     const other = b.pointer[at];

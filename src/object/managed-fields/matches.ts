@@ -8,10 +8,10 @@ import { type FieldSet, isLeaf, keyText, listFieldsOf, type SetItem, shapeOf, su
 import { omittedZerosOf } from "./omitted-zeros.ts";
 
 /**
- * Whether the live values and the relative order of our list items literally equal the desired ones. `fieldsV1`, from
- * our Apply entry, distinguishes keyed lists, sets and atomic values. If this and {@link coversDesired} are true, an
- * apply changes nothing. False may only mean that the server normalised a value, such as a quantity, which costs one
- * no-op apply.
+ * Whether the live values equal the desired values exactly, and our list items are in the desired relative order.
+ * `fieldsV1`, from our Apply entry, shows which values are keyed lists, sets or atomic. If both this function and {@link
+ * coversDesired} return true, an apply would change nothing. The result is also false if the server merely normalised a
+ * value, such as a quantity. That only costs one no-op apply.
  */
 export function matchesDesired(live: KubeObject, desired: KubeObject, fieldsV1: FieldSet | undefined): boolean {
   if (fieldsV1 === undefined) return false;
@@ -28,7 +28,7 @@ interface Place<Desired> {
   readonly shape: FieldSet | undefined;
   /** Defaults that the server may have added inside an atomic value. */
   readonly defaults: ReadonlyMap<string, unknown>;
-  /** The subtree of the {@link omittedZerosOf} result at this position. */
+  /** The zero values that the API server omits at this position (a subtree of {@link omittedZerosOf}). */
   readonly zeros: unknown;
 }
 
@@ -37,8 +37,8 @@ function matches(place: Place<unknown>, level: Level): boolean {
   if (live === undefined && desired === zeros) return true;
   if (isEmptyContainer(desired)) return level !== "content" || matchesEmpty(place);
   const isAtomic = fields === undefined || isLeaf(fields);
-  // Require that no manager owns a field inside this value. If one does, our leaf is only an empty map or list, not the
-  // desired atomic value.
+  // Compare an atomic value as a whole. It is a mismatch if any manager owns a field inside the value, because our entry
+  // then owns only an empty map or list.
   if (isAtomic && level === "content")
     return (shape === undefined || isLeaf(shape)) && equalsAtomic(live, desired, defaults);
   if (Array.isArray(desired)) return matchesList({ ...place, desired });

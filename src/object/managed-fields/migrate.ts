@@ -10,7 +10,10 @@ export interface ManagersMigration {
   /** A JSON patch guarded by resourceVersion. On 409 Conflict, read the object again and recompute the patch. */
   readonly patch: JsonPatch;
   readonly managedFields: readonly ManagedFieldsEntry[];
-  /** The fields of entries that were dropped instead of merged. Pass them to {@link leakPatch} after the next apply. */
+  /**
+   * The fields that lost their owner, because their entry was dropped instead of merged. Pass them to {@link leakPatch}
+   * after the next apply.
+   */
   readonly orphaned: FieldSet;
 }
 
@@ -29,7 +32,7 @@ export const CLIENT_SIDE_MANAGERS: readonly string[] = [
 
 /** Options of {@link takeOver}. */
 export interface TakeOverOptions {
-  /** Our field manager. The Update entry that our own create request left is always taken over. */
+  /** Our field manager. Its Update entry, which results from our own create request, is always taken over. */
   readonly manager: string;
   /** Exact names of client-side managers. Default: {@link CLIENT_SIDE_MANAGERS}. */
   readonly clientSideManagers?: readonly string[];
@@ -53,8 +56,8 @@ export function takeOver(live: KubeObject, options: TakeOverOptions): ManagersMi
 }
 
 /**
- * Merges the Apply entry of the manager `from`, which is handing the object over, into our Apply entry. The next apply then
- * removes fields that were removed from the manifest. Undefined if `from` has no Apply entry.
+ * Merges the Apply entry of the object's previous field manager, `from`, into our Apply entry. Our next apply then removes
+ * the fields that are no longer in the manifest. Returns undefined if `from` has no Apply entry.
  */
 export function takeApplyEntry(
   live: KubeObject,
@@ -90,8 +93,9 @@ function absorb(
 }
 
 /**
- * Drops the Update entry that our repair by JSON patch leaves behind. That entry would keep fields in the object that a
- * later apply should remove. Only correct while our Apply entry owns the same fields. Undefined if we have no Update entry.
+ * Drops our Update entry from managedFields. We get that entry by fixing drift with a JSON patch, and it would keep a later
+ * apply from removing its fields. Call this only while our Apply entry owns the same fields. Returns undefined if we have
+ * no Update entry.
  */
 export function dropUpdateEntry(live: KubeObject, manager: string): ManagersMigration | undefined {
   const entries = live.metadata.managedFields ?? [];
@@ -101,9 +105,9 @@ export function dropUpdateEntry(live: KubeObject, manager: string): ManagersMigr
 }
 
 /**
- * Rewrites all managers' entries to the API version of `live`. This fixes entries that name a removed version (every
- * apply then returns 500), and problems with a new version's defaults. Entries that become identical are merged.
- * Undefined if all entries already have that version.
+ * Rewrites all managedFields entries to the API version of `live`. This fixes entries that name a removed version, which
+ * make every apply return 500. It also fixes problems with a new version's defaults. Entries that then have the same
+ * manager, operation and subresource are merged. Returns undefined if all entries already have that version.
  */
 export function migrateApiVersion(live: KubeObject): ManagersMigration | undefined {
   const entries = live.metadata.managedFields ?? [];

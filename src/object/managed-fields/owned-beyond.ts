@@ -5,7 +5,10 @@ import type { KubeObject } from "../types.ts";
 import { assignItems, type KeyedList } from "./assign-items.ts";
 import { type FieldSet, isLeaf, keyText, listFieldsOf, type SetItem, subtree } from "./fields.ts";
 
-/** A live field that a field set owns but the desired object lacks. If a whole subtree is extra, only its root is listed. */
+/**
+ * A live field that a field set owns but the desired object lacks. If the desired object lacks a whole subtree, only the
+ * subtree's root is listed.
+ */
 export interface OwnedExtra {
   readonly path: FieldPath;
   readonly live: unknown;
@@ -13,7 +16,7 @@ export interface OwnedExtra {
   readonly pointer: readonly (string | number)[];
 }
 
-/** The fields of `live` that `fields` owns and `desired` lacks, in the order of the set. */
+/** The fields of `live` that `fields` owns and `desired` lacks, in the order in which `fields` lists them. */
 export function ownedBeyond(
   fields: FieldSet | undefined,
   desired: KubeObject,
@@ -58,7 +61,8 @@ function visitFields({ fields, desired, live, path, pointer }: Place, extras: Ow
 function visitKeyed({ desired, live, path, pointer }: Place, list: KeyedList, extras: OwnedExtra[]): void {
   if (!Array.isArray(live)) return;
   const wanted = Array.isArray(desired) ? desired : [];
-  // Report nothing if the items are ambiguous: leaving an extra item is safer than removing a desired one.
+  // Report nothing for this list if its desired items cannot be matched to the owned items unambiguously. Leaving an extra
+  // item is safer than removing a desired one.
   const assigned = assignItems(wanted, list);
   if (assigned === undefined) return;
   for (const item of list.items) {

@@ -12,8 +12,8 @@ interface Node {
 }
 
 /**
- * An index from fields to their owners, built once from all entries. An object may have thousands of entries and
- * thousands of fields, so a lookup must not scan the entries.
+ * An index from fields to their owners, built once from an object's managedFields. An object may have thousands of entries
+ * and thousands of fields, so scanning the entries for each lookup would be too slow.
  */
 export class OwnerTree {
   readonly #root: Node = newNode();
@@ -55,7 +55,7 @@ function add(node: Node, fields: FieldSet, entry: ManagedFieldsEntry): void {
   }
 }
 
-/** Normalises a step of fieldsV1, so that equal steps have equal text. */
+/** Normalises a `fieldsV1` key, so that keys that refer to the same field or list item have the same text. */
 function nameOfRaw(step: string, parent: Node): string {
   if (step.startsWith("f:") || step.startsWith("i:")) return step;
   const value: unknown = JSON.parse(step.slice(2));

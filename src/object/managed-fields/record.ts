@@ -6,7 +6,10 @@ import { type EmptyLeaves, emptyLeavesBelow } from "./empty-leaves.ts";
 import { type FieldSet, type KeyedItem, keyText, listFieldsOf, type SetItem, subtree } from "./fields.ts";
 import { countStrayContent } from "./stray-content.ts";
 
-/** Two short hashes of the fields that we own in a live object. Only ever compared with another record. */
+/**
+ * A fingerprint of the fields that we own in a live object, as two short hashes. Only ever compared with another
+ * OwnedRecord.
+ */
 export interface OwnedRecord {
   /** Hash of our entry's fieldsV1 and apiVersion: which fields we own. */
   readonly setHash: string;
@@ -15,11 +18,13 @@ export interface OwnedRecord {
 }
 
 /**
- * Hashes the fields of `live` that our Apply entry owns. Each hash has 22 characters. If the entry is missing, both hashes
- * are "", which never matches the record of an apply. If the result equals the record of our last apply's response, and
- * {@link trackingReliable} is true, an apply would change nothing. Both records must use the same `emptyLeaves` ({@link
- * emptyLeavesOf}). `valueHash` is needed because `setHash` alone misses reordered items and applies by other clients under
- * our manager name, as fuzzing on a real API server showed.
+ * Hashes the fields of `live` that our Apply entry owns. If the result equals the result for our last apply's response, and
+ * {@link trackingReliable} is true, another apply would change nothing. Compute both results with the same `emptyLeaves`
+ * ({@link emptyLeavesOf}).
+ *
+ * Each hash has 22 characters. If the entry is missing, both hashes are "", which never equals the result for an apply.
+ * Fuzzing on a real API server showed that `setHash` alone is not enough: only `valueHash` detects reordered items, and
+ * applies by other clients under our manager name.
  */
 export function ownedRecord(
   live: KubeObject,
@@ -38,7 +43,10 @@ function hash(text: string): string {
   return Buffer.from(sha256(text), "hex").toString("base64url", 0, 16);
 }
 
-/** Serialises the owned part of `live`. Each value is canonical JSON or a marker, so the text is unambiguous. */
+/**
+ * Serialises the owned part of `live` for hashing. The text is unambiguous, because each value is written as canonical JSON
+ * or as one of the markers `ABSENT` and `PRESENT`.
+ */
 function project(fields: FieldSet, live: unknown, leaves: EmptyLeaves | undefined): string {
   const steps = Object.keys(fields);
   const first = steps[0] === "." ? steps[1] : steps[0];
@@ -82,8 +90,8 @@ function projectList(fields: FieldSet, live: unknown, leaves: EmptyLeaves | unde
 }
 
 /**
- * Serialises the list items that we own, in live order. Items with a duplicate key are all included, so that the hash
- * changes: an apply would merge them.
+ * Serialises the list items that we own, in live order. If several items have the same key, all are included. The hash must
+ * change in that case, because an apply would merge the duplicates.
  */
 function projectKeyed(
   live: readonly unknown[],

@@ -10,8 +10,8 @@ export interface ReleaseOptions {
   /** The labels that select an object for pruning. They are removed regardless of their owner. */
   readonly classLabels: readonly string[];
   /**
-   * Set if another Keelson set also manages the object. Labels and annotations that the other set co-owns are then kept.
-   * Default false.
+   * True if another Keelson add-on set also manages the object. Labels and annotations that the other set co-owns are then
+   * kept. Default false.
    */
   readonly isShared?: boolean;
   /** Keep the labels and annotations that the manifest declared, to hand the object over unchanged. Default false. */
@@ -55,7 +55,8 @@ interface Removal {
   readonly map: "labels" | "annotations";
   readonly owners: Owners;
   /**
-   * Whether this label or annotation is a Keelson marker. Markers are removed regardless of their owner, unless `isShared`.
+   * Whether this label or annotation is one of Keelson's own markers. Markers are removed regardless of their owner, unless
+   * `isShared` is true.
    */
   readonly isMark: (name: string) => boolean;
   readonly isShared: boolean;

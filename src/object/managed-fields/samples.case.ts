@@ -79,7 +79,7 @@ function fillProtocols(value: unknown): void {
   for (const child of Object.values(value)) fillProtocols(child);
 }
 
-/** The set without the field at a path of raw steps, and without parents that become empty. */
+/** Removes one field from a field set, along with any parents that become empty. `path` consists of `fieldsV1` keys. */
 export function withoutField(set: FieldSet, path: readonly string[]): FieldSet {
   const pruned = withValue(set, path, undefined);
   const parent = path.slice(0, -1);

@@ -14,9 +14,9 @@ import {
 } from "./fields.ts";
 
 /**
- * Counts the maps and lists that were empty after our apply and now have content that no other manager owns. Another
- * manager would own whatever it added. So each counted value must be atomic, and a client must have written it under our
- * manager name.
+ * Counts the maps and lists that were empty after our apply and now have content that no other manager owns. Such content
+ * is drift: any other manager would own what it had added, so the value must be atomic, and a client must have written it
+ * under our manager name.
  */
 export function countStrayContent(live: KubeObject, ours: ManagedFieldsEntry, leaves: EmptyLeaves): number {
   // Fast path: usually all these values are still empty, so the other managers' fields need not be computed.

@@ -7,7 +7,7 @@ import type { FieldSet } from "./fields.ts";
 /** The server's placeholder manager for fields that existed before tracking began or managedFields were reset. */
 const BEFORE_FIRST_APPLY = "before-first-apply";
 
-/** `fields` minus `taken`. A node's own marker (`.`) stays as long as anything below it does. */
+/** Returns `fields` without the fields in `taken`. A node keeps its `.` marker as long as it keeps any children. */
 export function withoutFields(fields: FieldSet, taken: FieldSet): FieldSet {
   const rest: Record<string, unknown> = {};
   for (const [step, child] of Object.entries(fields)) {
@@ -22,9 +22,9 @@ export function withoutFields(fields: FieldSet, taken: FieldSet): FieldSet {
 }
 
 /**
- * After managedFields are reset, the next apply makes `before-first-apply` an owner of all existing fields, including
- * ours. Fields that we later drop would then never be removed. This patch removes our fields from that entry. Undefined
- * if there is nothing to do.
+ * A patch that removes our fields from the managedFields entry of `before-first-apply`; undefined if there is nothing to
+ * do. After managedFields are reset, the next apply makes that manager a co-owner of all existing fields. A field that is
+ * later removed from the manifest would then stay in the object forever.
  */
 export function restoreOwnershipPatch(live: KubeObject, manager: string): JsonPatch | undefined {
   const ours = entryOf(live, manager, "Apply")?.fieldsV1;
