@@ -23,7 +23,7 @@ export interface ApiServerOptions extends ControllersOptions {
   readonly clock?: Clock;
   /** Serves HTTPS with this certificate and key (PEM); default plain HTTP. */
   readonly tls?: { readonly cert: string; readonly key: string };
-  /** State to start from; default an empty cluster with the usual namespaces. */
+  /** The initial objects. By default the cluster contains only the standard namespaces and their default objects. */
   readonly snapshot?: StoreSnapshot;
 }
 

@@ -31,8 +31,8 @@ export function linkedController(parent: AbortSignal | undefined): {
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
 /**
- * Returns a signal that fires when `signal` does, or after `ms`. Avoids `AbortSignal.timeout` inside `AbortSignal.any`:
- * Node.js may garbage-collect that timeout before it fires, and the caller would wait forever.
+ * Returns a signal that fires when `signal` does, or after `ms`. Does not pass `AbortSignal.timeout` to `AbortSignal.any`,
+ * because Node.js may garbage-collect such a timeout before it fires, and the caller would wait forever.
  */
 export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {
   const late = new AbortController();

@@ -15,7 +15,7 @@ describe("back-off", () => {
   });
 
   it("takes off at most the jitter's share", () => {
-    // The manual clock's random number is always one half.
+    // ManualClock's `random()` always returns 0.5, so each delay is shortened by half of the maximum jitter.
     const backoff = new Backoff({ baseMs: 100, maxMs: 100, jitter: 0.2 }, new ManualClock());
 
     expect(backoff.next()).toBe(90);

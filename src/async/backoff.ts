@@ -1,12 +1,12 @@
 import type { Clock } from "./clock.ts";
 
-/** Shape of an exponential back-off. */
+/** The settings of an exponential back-off. */
 export interface BackoffOptions {
   /** First delay in milliseconds. */
   readonly baseMs: number;
   /** Upper bound of a delay in milliseconds, before jitter. */
   readonly maxMs: number;
-  /** Growth per step; default 2. */
+  /** Each delay is this many times longer than the previous delay; default 2. */
   readonly factor?: number;
   /** The largest fraction, from 0 to 1, by which a delay is randomly shortened; default 0.2. */
   readonly jitter?: number;

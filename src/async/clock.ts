@@ -41,8 +41,8 @@ export const systemClock: Clock = {
 
 /**
  * Starts a timer that never fires early. setTimeout can fire a few milliseconds early, because it counts whole milliseconds
- * from the event loop's cached time. The caller could then find that its work is not due yet, and wait forever. So this
- * function waits again for the remaining time.
+ * from the event loop's cached time. A caller that wakes too early could skip its work and never wake again. So if any time
+ * remains, this function sets another timeout.
  */
 function startTimer(ms: number, callback: () => void): () => void {
   const due = performance.now() + ms;

@@ -8,7 +8,7 @@ const UNIT_MS: ReadonlyMap<string, number> = new Map([
 const DURATION = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$/;
 const DURATION_PART = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/g;
 
-/** A duration with units (`250ms`, `2s`, `1m30s`), or 0, in milliseconds. Undefined for any other text. */
+/** Parses a duration such as `250ms`, `2s`, `1m30s` or `0` into milliseconds. Returns undefined for any other text. */
 export function millisecondsOf(text: string): number | undefined {
   if (text !== "0" && !DURATION.test(text)) return undefined;
   let ms = 0;

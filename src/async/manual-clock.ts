@@ -7,8 +7,8 @@ interface Timer {
 }
 
 /**
- * A clock for tests that only advances on request. `random()` is always 0.5, so jitter has its middle value. Unlike the
- * real clock, `now()` and `monotonic()` advance together unless {@link jump} is used.
+ * A clock for tests that only advances on request. `random()` always returns 0.5, so jitter is predictable. The wall clock
+ * (`now()`) and `monotonic()` advance by exactly the same amount, unless the test calls {@link jump}.
  */
 export class ManualClock implements Clock {
   readonly #timers: Set<Timer> = new Set();

@@ -23,7 +23,7 @@ interface HeartbeatState {
   readonly name: string;
   readonly detail: string;
   doing: string;
-  /** The last tick before the loop counts as stuck; Infinity if the loop has no deadline. */
+  /** The loop counts as stuck once this tick has passed. Infinity if the loop has no deadline. */
   due: number;
 }
 
@@ -66,7 +66,7 @@ export class Watchdog {
       pulse.due = due;
     };
     return {
-      // Add one tick, because the next tick may come at any moment.
+      // Allow one extra tick. The next tick may come at any moment, which would otherwise shorten the deadline.
       expect: (doing, withinMs) => beat(doing, this.#ticks + 1 + Math.ceil(withinMs / TICK_MS)),
       rest: (doing) => beat(doing, Number.POSITIVE_INFINITY),
       fail: (why) => beat(why, -1),

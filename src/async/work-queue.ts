@@ -8,18 +8,21 @@ export interface WorkQueueOptions {
   readonly clock: Clock;
   /** Processes one key; must not reject. Never called concurrently for the same key. */
   readonly work: (key: string) => Promise<void>;
-  /** Keys of a higher phase wait until those of lower phases are done. Default: one phase for all keys. */
+  /** Returns a key's phase. A key waits until the keys of all lower phases are done. Default: all keys share one phase. */
   readonly phaseOf?: (key: string) => number;
   /**
-   * Milliseconds after which a running key no longer blocks higher phases; default 3,000. A hanging webhook must not
-   * block all other work.
+   * Milliseconds after which a running key no longer blocks higher phases; default 3,000. Without this limit, one hanging
+   * webhook would block all other work.
    */
   readonly patienceMs?: number;
   /** The watchdog heartbeat. The queue sets its deadline from the key that has been running the longest. */
   readonly heartbeat?: Heartbeat | undefined;
 }
 
-/** The watchdog deadline for one key. No step takes this long, even if all its requests are retried until they time out. */
+/**
+ * The watchdog deadline for processing one key. Normal work never takes this long, even if all its requests time out and
+ * are retried.
+ */
 const WORK_WITHIN_MS = 15 * 60_000;
 
 /** One queued or running key. */
@@ -27,7 +30,7 @@ interface Item {
   readonly key: string;
   /** The key's phase and monotonic start time while it runs; undefined while it waits. */
   running: { readonly phase: number; readonly since: number } | undefined;
-  /** The monotonic time at which the key is due; undefined if it is running and has not been added again. */
+  /** The earliest monotonic time at which the key may start. Undefined if the key is running and was not added again. */
   at: number | undefined;
   /** The phase under which this item is listed in `#ready`. */
   phase: number;
@@ -41,9 +44,9 @@ export class WorkQueue {
   readonly #options: WorkQueueOptions;
   readonly #patienceMs: number;
   readonly #items: Map<string, Item> = new Map();
-  /** Items that are due, by phase, oldest first. */
+  /** Items that are not delayed and are waiting to start, by phase, oldest first. */
   readonly #ready: Map<number, Set<Item>> = new Map();
-  /** Items that are not due yet. */
+  /** Items whose start time is still in the future. */
   readonly #delayed: Set<Item> = new Set();
   /** Running items, in start order. */
   readonly #running: Set<Item> = new Set();
@@ -61,8 +64,9 @@ export class WorkQueue {
   }
 
   /**
-   * Queues `key` for the monotonic time `at` (default: now). If the key is already queued, the earlier time wins. `at` is a
-   * time instead of a delay so that keys with the same due time start together, in phase order.
+   * Queues `key` to start at the monotonic time `at` (default: now). If the key is already queued, the earlier time wins.
+   * `at` is a point in time, not a delay, so that several keys can get exactly the same start time and then run in phase
+   * order.
    */
   add(key: string, at: number = Number.NEGATIVE_INFINITY): void {
     if (this.#isClosed) return;
@@ -115,7 +119,7 @@ export class WorkQueue {
     return this.#running.size === 0 && this.#ready.size === 0;
   }
 
-  /** Puts the item in `#ready` if it is due, otherwise in `#delayed`. */
+  /** Puts the item in `#ready` if the time `at` has been reached, otherwise in `#delayed`. */
   #place(item: Item, at: number): void {
     if (at > this.#options.clock.monotonic()) {
       this.#delayed.add(item);
@@ -136,7 +140,7 @@ export class WorkQueue {
     this.#timer = { at, cancel };
   }
 
-  /** Moves due items to `#ready`, and sets the timer for the next one. */
+  /** Moves items whose delay has ended to `#ready`, and sets the timer for the next delayed item. */
   #onTimer(): void {
     this.#timer = undefined;
     const waiting = [...this.#delayed];
@@ -144,7 +148,7 @@ export class WorkQueue {
     for (const item of waiting) this.#place(item, item.at ?? 0);
   }
 
-  /** Starts the due keys in a microtask, so that keys added together start in phase order, not in insertion order. */
+  /** Starts the ready keys in a microtask, so that keys added together start in phase order, not in insertion order. */
   #pumpSoon(): void {
     if (this.#isPumpDue) return;
     this.#isPumpDue = true;

@@ -11,7 +11,7 @@ export interface KeelsonErrorOptions {
   readonly retryAfterMs?: number;
   /** The API server's `status.details.causes`, which say which fields were rejected and why. */
   readonly causes?: readonly ErrorCause[];
-  /** Overrides the default disposition of the error code. For callers to whom the same response means something different. */
+  /** Overrides the error code's default disposition (who can fix the error). Use it if the default is wrong for this call. */
   readonly disposition?: Disposition;
 }
 

@@ -7,7 +7,7 @@
  */
 export type Disposition = "user" | "transient" | "terminal" | "internal";
 
-/** A stable identifier of a failure's kind; never reworded once released. */
+/** Identifies the kind of a failure. A code is never renamed after it has been released. */
 export type ErrorCode =
   | "InvalidFlag"
   | "InvalidKubeconfig"
@@ -101,7 +101,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly disposition: Dis
     Unreachable: { disposition: "transient", meaning: "the API server cannot be reached, or the connection broke" },
     Timeout: { disposition: "transient", meaning: "no response within the request timeout" },
     CredentialPlugin: { disposition: "user", meaning: "the kubeconfig's exec plugin failed" },
-    // Decisions
+    // Work that Keelson itself stopped or rejected
     Aborted: { disposition: "terminal", meaning: "the work was stopped: shutdown, or leadership was lost" },
     NotLeader: { disposition: "terminal", meaning: "another instance is the leader" },
     AnotherInstance: { disposition: "terminal", meaning: "another running instance manages this set" },

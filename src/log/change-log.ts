@@ -15,8 +15,9 @@ export interface ChangeReport {
 }
 
 /**
- * Logs each message once until it changes, so that a problem that every pass finds is not logged every minute. Reports
- * are compared by level and formatted message. Other fields are ignored, because they may contain changing counts.
+ * Logs a message only if it differs from the last message for its key, so that a persistent problem is not logged again on
+ * every reconcile pass. Only the level and the formatted message are compared, because other fields may contain changing
+ * counts.
  */
 export class ChangeLog {
   readonly #log: Logger;

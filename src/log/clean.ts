@@ -3,7 +3,7 @@ import type { LogFields } from "./line.ts";
 
 /** The maximum length of a message or value, in UTF-16 units. Longer text is truncated. */
 const MAX_TEXT = 4096;
-/** The maximum nesting depth, and entries per list or map, so that lines stay readable. */
+/** The maximum nesting depth, and the maximum number of entries per list or map. They keep log lines readable. */
 const MAX_DEPTH = 6;
 const MAX_ENTRIES = 100;
 

@@ -8,7 +8,7 @@ import type { LineSink } from "./sink.ts";
 /** Options of {@link rotatingFileSink}. */
 export interface RotatingFileOptions {
   readonly path: string;
-  /** Size in bytes at which the file becomes `PATH.1`; default 10 MiB. */
+  /** Size in bytes at which the file is rotated (renamed to `PATH.1`); default 10 MiB. */
   readonly maxBytes?: number;
   /** The number of files to keep, including the current one; default 3. */
   readonly files?: number;
@@ -74,7 +74,7 @@ class RotatingFile implements LineSink {
       this.#append(line);
       return true;
     } catch {
-      // Reopen the file for the next line, in case the descriptor's file system was unmounted.
+      // Close the file so that the next write reopens it. The write may have failed because the file system was unmounted.
       this.#release();
       return false;
     }

@@ -8,7 +8,7 @@ export const NOT_LEADER_MESSAGE = "Not elected leader, going back to sleep.";
 
 const BARE_MESSAGES: ReadonlySet<string> = new Set([NOT_LEADER_MESSAGE]);
 
-/** kube-addon-manager's level prefixes. It has no debug level. */
+/** kube-addon-manager's level prefixes, plus `DBG`, because kube-addon-manager has no debug level. */
 const PREFIX: Readonly<Record<LogLevel, string>> = { debug: "DBG", info: "INFO", warn: "WRN", error: "ERR" };
 
 /** Values that are unambiguous without quotes. */
@@ -24,7 +24,7 @@ export function messageText(message: string, fields: LogFields): string {
 
 /**
  * Formats one line like kube-addon-manager. Fields without a placeholder are appended as `key=value` before the closing
- * `==`. The message and the fields must already be cleaned.
+ * `==`. The caller must sanitize the message with `cleanText` and the fields with `cleanFields`.
  */
 export function formatTextLine(level: LogLevel, message: string, fields: LogFields): string {
   if (BARE_MESSAGES.has(message)) return `${PREFIX[level]}: ${message}\n`;
@@ -39,7 +39,7 @@ export function startMessage(startedMs: number, intervalMs: number): string {
   return `Kubernetes addon manager started at ${time} with ADDON_CHECK_INTERVAL_SEC=${intervalMs / 1000}`;
 }
 
-/** Formats a field value as text. An error, raw or already cleaned, is shown as its message. */
+/** Formats a field value as text. For an Error, or an error that `cleanFields` has converted, returns only the message. */
 function textOf(value: unknown): string {
   if (typeof value === "string") return value;
   const message = typeof value === "object" && value !== null && "message" in value ? value.message : undefined;
@@ -52,8 +52,8 @@ function formatValue(value: unknown): string {
 }
 
 /**
- * Quotes a value, escaping only double quotes. Backslashes are left alone, because cleaning has already used them to escape
- * control characters.
+ * Quotes a value, escaping only double quotes. Backslashes are not escaped, because that would double the backslashes with
+ * which `cleanText` has escaped control characters.
  */
 function quote(value: string): string {
   return `"${value.replaceAll('"', '\\"')}"`;

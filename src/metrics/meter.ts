@@ -1,6 +1,6 @@
 /** Counts the events of one controller's engine. Cheap, and never throws. */
 export interface EngineMeter {
-  /** Counts an executed step. `outcome` is the step's outcome in the change set. */
+  /** Counts one operation on an object, such as an apply or a prune, by its outcome. */
   changed(outcome: string): void;
   /** Counts reverted drift. `managers` are the field managers that caused the drift; empty if they are unknown. */
   repaired(kind: string, managers: Iterable<string>): void;
@@ -10,7 +10,7 @@ export interface EngineMeter {
   selfCheckMissed(): void;
 }
 
-/** Called by the API client after each attempt. */
+/** Counts API requests and watch restarts. The API client calls it after each attempt. */
 export interface RequestMeter {
   /**
    * Counts one request. `resource` is the plural name with its group (`deployments.apps`), or "" for a non-resource path.

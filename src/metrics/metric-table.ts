@@ -9,7 +9,7 @@ export interface MetricSpec {
 
 /** Buckets for API requests. They range from a cached response on the same host up to a timeout. */
 const REQUEST_SECONDS = [0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 60];
-/** Buckets for passes. They start low, because a pass that needs no requests runs entirely in memory. */
+/** Buckets for reconcile passes. They start at 1 ms, because a pass that needs no API requests runs entirely in memory. */
 const PASS_SECONDS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60];
 
 export type MetricName =

@@ -10,7 +10,7 @@ export interface HistoryMetrics {
   readonly revision: number | undefined;
   /** The number of revisions that this instance has recorded since it started. */
   readonly recorded: number;
-  /** The pinned revision; undefined if the source is active. */
+  /** The number of the pinned revision. Undefined if no revision is pinned, so that Keelson follows the source. */
   readonly heldRevision: number | undefined;
   /** Add-ons that are pinned individually. */
   readonly pinnedAddons?: number | undefined;
@@ -43,12 +43,12 @@ export interface PackageMetrics {
   readonly expiresAt?: number | undefined;
 }
 
-/** Metrics of a set of objects. */
+/** Metrics of the objects that one controller manages. */
 export interface SetMetrics {
   readonly isSynced: boolean;
-  /** Whether every desired object is in sync. False until the first set of desired objects has been loaded. */
+  /** Whether every desired object is in sync. False until the desired objects have been loaded for the first time. */
   readonly isConverged: boolean;
-  /** Whether every desired object is ready. False until the first set of desired objects has been loaded. */
+  /** Whether every desired object is ready. False until the desired objects have been loaded for the first time. */
   readonly isHealthy: boolean;
   /** Desired objects. Readiness is a kstatus status, `NotFound` or `Unknown`. */
   readonly objects: readonly Count<"mode" | "readiness">[];
@@ -56,9 +56,9 @@ export interface SetMetrics {
   readonly blocked: number;
   /** Failed objects, by error code. */
   readonly failed: readonly Count<"code">[];
-  /** Planned steps, by action. */
+  /** The number of planned operations on objects, by action (such as apply or prune). */
   readonly steps: readonly Count<"action">[];
-  /** Held prunes that a user can confirm, by the prune rule that holds them. */
+  /** The number of prunes that are blocked until a user confirms them, by the safety rule that blocks them. */
   readonly held: readonly Count<"reason">[];
   /** Objects that were removed from the source but stay until a user deletes them. */
   readonly leftOver: number;

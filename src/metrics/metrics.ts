@@ -17,7 +17,7 @@ export interface MetricsOptions {
   readonly now: () => number;
 }
 
-/** Cardinality limits of labels with externally chosen values. */
+/** The maximum number of distinct field managers and kinds in labels. Keelson does not control these values. */
 const MAX_MANAGERS = 50;
 const MAX_KINDS = 200;
 

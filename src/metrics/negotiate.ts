@@ -1,4 +1,4 @@
-/** The two text formats. */
+/** The two text formats in which metrics can be served. */
 export type Exposition = "openmetrics" | "prometheus";
 
 /** Chooses the format from the Accept header: OpenMetrics if its weight is at least that of plain text. */

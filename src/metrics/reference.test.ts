@@ -5,7 +5,7 @@ import { METRICS } from "./metric-table.ts";
 
 const PAGE = join(import.meta.dirname, "../../docs/reference/metrics.md");
 
-/** The rows of the first table. */
+/** The rows of the first table in the metrics reference page. */
 function documented(): readonly string[] {
   const [table = ""] = readFileSync(PAGE, "utf8").split("\n## ", 1);
   return table.split("\n").filter((line) => line.startsWith("| `"));

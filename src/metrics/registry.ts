@@ -9,7 +9,7 @@ import {
 import { METRICS, type MetricName, type MetricSpec } from "./metric-table.ts";
 import type { Exposition } from "./negotiate.ts";
 
-/** A page of metrics. */
+/** The response to a scrape. */
 export interface MetricsPage {
   readonly contentType: string;
   readonly body: string;
@@ -28,8 +28,8 @@ export class MetricStore {
   readonly #registry: Registry<PrometheusContentType | OpenMetricsContentType> = new Registry();
   readonly #metrics: ReadonlyMap<MetricName, Metric>;
   /**
-   * The most recent render. Each render waits for the previous one, because the output format is a setting of the shared
-   * registry.
+   * The promise of the most recent render. Renders must run one at a time, because each sets its output format on the
+   * shared registry.
    */
   #turn: Promise<unknown> = Promise.resolve();
 

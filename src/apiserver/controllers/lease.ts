@@ -7,7 +7,7 @@ const RENEW_MS = 2_000;
 const DURATION_SECONDS = 15;
 const LEASE = { metadata: { name: "kube-controller-manager", namespace: "kube-system" } };
 
-/** Renews the kube-controller-manager Lease for `host`. The returned function stops renewing it. */
+/** Keeps renewing the kube-controller-manager Lease, with `host` as the holder. Returns a function that stops renewing. */
 export function holdLease(cluster: ServedCluster, host: string): () => void {
   const api = cluster.apis.find("coordination.k8s.io", "v1", "leases");
   if (api === undefined) return () => {};

@@ -13,7 +13,10 @@ export interface ControllersOptions {
   readonly controllers?: boolean;
   /** Workloads become ready this many milliseconds after a change. By default their status is not updated. */
   readonly simulateWorkloadsMs?: number;
-  /** If set, the kube-controller-manager Lease is held under this host name. By default there is no Lease. */
+  /**
+   * If set, the server holds the kube-controller-manager Lease, with this host name as the holder. By default there is no
+   * Lease.
+   */
   readonly leaseHost?: string;
 }
 

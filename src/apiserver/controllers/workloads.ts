@@ -55,7 +55,7 @@ const STATUS_OF: Readonly<Record<string, StatusOf>> = {
     disruptionsAllowed: 0,
     expectedPods: 0,
   }),
-  // A Pod whose `restartPolicy` is not `Always` completes at once, like a hook.
+  // Mark a Pod as Succeeded at once unless its `restartPolicy` is `Always`. This simulates one-off Pods, such as hooks.
   pods: (object, now) => {
     const isServer = objectAt(object, "spec")?.restartPolicy === "Always";
     const ready = isServer ? { status: "True" } : { status: "False", reason: "PodCompleted" };

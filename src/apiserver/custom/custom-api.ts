@@ -138,8 +138,8 @@ function ignoredFields(subresource: string, hasStatus: boolean): FieldSet | unde
 }
 
 /**
- * Converts a custom resource to another version. There are no conversion webhooks, so only the apiVersion changes.
- * Conversion to a removed version fails.
+ * Converts a custom resource to another version. There are no conversion webhooks, so only the apiVersion changes. Fails if
+ * the CRD no longer has the target version.
  */
 function convertCustom(
   object: TypedObject,
@@ -177,7 +177,7 @@ function codecOf({ version, storage, metadata }: Source, kind: string): Api["cod
     toStored(object) {
       return { ...decode(object).object, apiVersion: storage.apiVersion };
     },
-    // Like the real server, prunes and defaults an object by the current schema on every read.
+    // Like kube-apiserver, on every read drop unknown fields and apply defaults, using the CRD's current schema.
     fromStored(stored) {
       const known = read.get(stored);
       if (known !== undefined) return known;

@@ -29,7 +29,7 @@ export class CustomResources {
     apis.setCustom(definitions.flatMap((definition) => customApis(definition, this.#types)));
   }
 
-  /** Accepts the CRD's names, and records that in its status. */
+  /** Writes the CRD's accepted names and its conditions to its status, which marks the CRD as established. */
   #establish(definition: JsonObject): void {
     const draft = copyObject(definition);
     const status = ensureObject(draft, "status");

@@ -24,7 +24,7 @@ export interface ResourceCall {
   readonly body: string;
 }
 
-/** The result of a request. */
+/** The response to a request. */
 export interface Answer {
   readonly status: number;
   readonly object: JsonObject;

@@ -132,8 +132,8 @@ function answerDocument(
 }
 
 /**
- * kubectl requests the OpenAPI v2 document for unknown kinds, and accepts it only as protobuf. This server responds with a
- * document that lists no kinds.
+ * For a kind that it does not know, kubectl requests the OpenAPI v2 document and accepts only protobuf. This server
+ * responds with a protobuf document that lists no kinds.
  */
 const OPENAPI_V2_PROTOBUF = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
 const EMPTY_OPENAPI_V2 = Buffer.concat([Buffer.from([0x0a, 3]), Buffer.from("2.0")]);

@@ -120,7 +120,10 @@ function decodeField(values: readonly WireValue[], type: TypeNode): unknown {
   return last === undefined ? undefined : decodeValue(last, type);
 }
 
-/** Decodes one occurrence of a repeated field. If numbers are packed, one occurrence contains many items. */
+/**
+ * Decodes one occurrence of a repeated field into list items. An occurrence is one item, or many items if they are numbers
+ * in protobuf's packed encoding.
+ */
 function decodeItems(value: WireValue, type: TypeNode): readonly unknown[] {
   const isNumber = type.go === "int32" || type.go === "int64" || type.go === "bool";
   if (!isNumber || !Buffer.isBuffer(value)) return [decodeValue(value, type)];

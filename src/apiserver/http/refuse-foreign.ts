@@ -2,7 +2,9 @@ import type { IncomingMessage } from "node:http";
 import { isForeignHost, isForeignOrigin } from "../../loopback/index.ts";
 import { ApiError } from "../rest/index.ts";
 
-/** Rejects requests from web pages. A page can reach this server by DNS rebinding, and there is no authentication. */
+/**
+ * Rejects requests from web pages. This server has no authentication, and a page could otherwise reach it by DNS rebinding.
+ */
 export function refuseForeign({ headers }: IncomingMessage): void {
   if (isForeignHost(headers.host)) {
     throw new ApiError(421, "", "only localhost, 127.0.0.1 and [::1] are served here: use one of these host names");

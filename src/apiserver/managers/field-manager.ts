@@ -94,8 +94,8 @@ export class FieldManager {
   }
 
   /**
-   * Returns `next` with the managedFields that result from writing it over `live`. For a create, `live` has no uid. If
-   * the fields cannot be tracked because an entry's version cannot be converted, the entries stay unchanged.
+   * Returns `next` with the managedFields that result from writing `next` over `live`. For a create, `live` has no uid. If
+   * the object cannot be converted to the apiVersion of some managedFields entry, keeps the managedFields of `live`.
    */
   update(live: JsonObject, next: JsonObject, writer: Writer): JsonObject {
     const sent = metadataOf(next).managedFields;
@@ -143,7 +143,7 @@ export class FieldManager {
   }
 
   #updateTracked(live: JsonObject, next: JsonObject, managed: Managed, manager: string): Managed {
-    // An existing object without managedFields stays untracked until its first apply.
+    // Record nothing for an existing object that has no managedFields. Field tracking starts with its first apply.
     if (managed.managers.size === 0 && metaText(live, "uid") !== "") return managed;
     return capUpdateManagers(this.#updateAs(live, next, managed, manager));
   }
@@ -261,7 +261,7 @@ function stripped(owned: VersionedSet | undefined): VersionedSet | undefined {
   return set.isEmpty ? undefined : { ...owned, set };
 }
 
-/** Merges the oldest Update entries of a version until at most {@link MAX_UPDATE_MANAGERS} are left. */
+/** Merges the oldest Update entries that share an apiVersion, until at most {@link MAX_UPDATE_MANAGERS} are left. */
 function capUpdateManagers(managed: Managed): Managed {
   const updaters = [...managed.managers].filter(([, owned]) => !owned.applied).map(([id]) => id);
   if (updaters.length <= MAX_UPDATE_MANAGERS) return managed;

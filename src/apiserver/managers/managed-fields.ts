@@ -8,12 +8,13 @@ export interface Managed {
   readonly times: ReadonlyMap<string, string>;
 }
 
-/** The number of field sets in one generation of {@link FieldSetCache}. */
+/** {@link FieldSetCache} starts a new generation after this many field sets, and drops the oldest generation. */
 const GENERATION = 500;
 
 /**
- * Caches parsed field sets, keyed by the identity of their JSON object, so that stored entries are not parsed again. A
- * parsed set is several times larger than its JSON, so only the current and the previous generation are kept.
+ * Caches parsed field sets by the identity of their JSON object, so that stored managedFields are not parsed again. A
+ * parsed set is several times larger than its JSON, so the cache keeps only recent sets: those of the current and the
+ * previous generation.
  */
 export class FieldSetCache {
   #young: WeakMap<JsonObject, FieldSet> = new WeakMap();

@@ -6,8 +6,9 @@ const NO_MEMBERS: ReadonlySet<PathElement> = new Set();
 const NO_CHILDREN: ReadonlyMap<PathElement, FieldSet> = new Map();
 
 /**
- * A set of field paths, as a tree: an element may be a member, have children, or both. Immutable; the operations have
- * the meaning of structured-merge-diff's `fieldpath.Set`.
+ * An immutable set of field paths, stored as a tree. A path element is a "member" if a path in the set ends there, and has
+ * children if longer paths continue through it. Both can be true. The operations match those of structured-merge-diff's
+ * `fieldpath.Set`.
  */
 export class FieldSet {
   static readonly EMPTY: FieldSet = new FieldSet(NO_MEMBERS, NO_CHILDREN);
@@ -95,8 +96,8 @@ export class FieldSet {
   }
 
   /**
-   * Returns a copy of the set in which each parent of a member is a member too, if the schema declares that parent as a
-   * field.
+   * Returns a copy of the set that also contains the parent paths of its members. A parent is added only if it is a named
+   * field in the schema.
    */
   ensureNamedFieldsAreMembers(type: TypeNode | undefined): FieldSet {
     const members = new Set(this.members);

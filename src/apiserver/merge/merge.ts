@@ -35,7 +35,8 @@ function keepApplied(lhs: unknown, rhs: unknown): unknown {
 function mergeMaps(lhs: unknown, rhs: unknown, map: MapNode, place: Place): unknown {
   const left = isJsonObject(lhs) ? lhs : undefined;
   const right = isJsonObject(rhs) ? rhs : undefined;
-  // Treat the map as a leaf if it is atomic, or if both sides are empty or null. The latter keeps empty and null distinct.
+  // Keep the applied value as it is if the map is atomic, or if both sides are empty or null. Merging two such sides would
+  // lose the difference between `{}` and null.
   if (map.atomic || (isEmptyObject(left) && isEmptyObject(right))) return keepApplied(lhs, rhs);
   const out: Record<string, unknown> = {};
   let size = 0;
@@ -70,7 +71,7 @@ function isEmptyObject(value: JsonObject | undefined): boolean {
 interface IndexedList {
   readonly items: readonly unknown[];
   readonly elements: readonly PathElement[];
-  /** The list's items by path element; null if several items have the same path element. */
+  /** The list's items by path element. The value is null if several items have the same path element. */
   readonly byElement: ReadonlyMap<PathElement, unknown>;
 }
 
@@ -104,7 +105,7 @@ function mergeLists(lhs: unknown, rhs: unknown, list: ListNode, place: Place): u
   const live = indexList(left, list, place, true);
   const out: unknown[] = [];
   const emit = (element: PathElement, l: unknown, r: unknown): void => {
-    // Ignore problems inside an item: validating each side has already found them.
+    // Discard schema errors inside an item. They were already found when the live and applied objects were validated.
     const inner: Place = { path: place.path + describeElement(element), problems: [] };
     const merged = merge(l, r, list.element, inner);
     if (merged !== undefined) out.push(merged);

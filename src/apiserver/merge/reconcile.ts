@@ -3,8 +3,8 @@ import { FieldSet, FieldSetBuilder, typeAtElement } from "./field-set.ts";
 import type { PathElement } from "./path-element.ts";
 
 /**
- * Adapts a recorded field set to a changed schema: a value that has become atomic is owned as a whole. Returns the same
- * set if nothing changed.
+ * Adapts a manager's field set after a schema change. If a map or list has become atomic, the paths inside it are replaced
+ * by the path of the whole value. Returns the same set if nothing changed.
  */
 export function reconcileWithSchema(set: FieldSet, type: TypeNode): FieldSet {
   const changed = new FieldSetBuilder();

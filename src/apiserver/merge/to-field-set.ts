@@ -51,7 +51,7 @@ function visitList(value: unknown, list: ListNode, path: PathElement[], out: Fie
   for (const [index, element] of elements.entries()) {
     if (typeof element !== "string") continue;
     path.push(element);
-    // Items with the same key are owned as a single entry, and their fields are not recorded.
+    // If several items have the same key, record only one path for them all, and not their fields.
     if (!duplicates.has(element)) visit(value[index], list.element, path, out);
     out.insert(path);
     path.pop();

@@ -195,8 +195,8 @@ export class Updater {
     for (const entry of managers.values()) {
       owned.set(entry.version, (owned.get(entry.version) ?? FieldSet.EMPTY).union(entry.set));
     }
-    // Start with the version in which the object was pruned, because fields that are restored in that version may be needed
-    // to convert the object to other versions.
+    // Start with the apiVersion in which the object was pruned. Converting the object to other versions may need fields
+    // that this first iteration restores.
     const order = [version, ...[...owned.keys()].filter((other) => other !== version)];
     let [whole, rest] = [merged, pruned];
     for (const at of order) {
@@ -235,7 +235,7 @@ function asObject(value: unknown): JsonObject {
   return isJsonObject(value) ? value : {};
 }
 
-/** Runs `work`, and prefixes any schema error with `prefix`, as the server nests its messages. */
+/** Runs `work`, and adds `prefix` to the message of any schema error. kube-apiserver wraps its errors the same way. */
 function withPrefix<T>(prefix: string, work: () => T): T {
   try {
     return work();

@@ -78,7 +78,7 @@ class Validator {
   }
 }
 
-/** Why `value` is not a scalar of this kind; undefined if it is. Null and absent values are always valid. */
+/** Why `value` does not have the type `scalar`; undefined if it is valid. Null and absent values are always valid. */
 export function scalarProblem(value: unknown, scalar: ScalarKind): string | undefined {
   if (value === null || value === undefined) return undefined;
   const isNumber = typeof value === "number" || typeof value === "bigint";

@@ -57,7 +57,7 @@ function applyOperation(document: unknown, operation: Operation): unknown {
     case "remove":
       return remove(document, path);
     case "replace":
-      // Like the real server's library, replace also sets a key that is missing from an existing map.
+      // Like kube-apiserver's JSON patch library, let `replace` add a key that is missing from an existing map.
       return assign(document, path, copyJson(value ?? null));
     case "move": {
       const moved = read(document, from, "move");

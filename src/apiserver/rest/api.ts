@@ -12,7 +12,7 @@ export interface Subresource {
   readonly verbs: readonly string[];
 }
 
-/** How objects of one API are read from requests and storage, and written back. */
+/** Decodes one API's objects from requests, and converts them to and from their stored form. */
 export interface Codec {
   /** Decodes a request's object into a new object, and drops and reports unknown fields. Throws DecodeError. */
   decode(object: JsonObject): { readonly object: Draft; readonly unknownFields: readonly string[] };
@@ -47,14 +47,14 @@ export interface Api {
   readonly type: TypeNode;
   readonly strategy: Strategy;
   readonly codec: Codec;
-  /** Conversion between the versions of the kind, for managedFields. `subresource` decides which fields are reset. */
+  /**
+   * Converts objects between the kind's versions, for managedFields. `subresource` decides which fields a write cannot
+   * change, and therefore cannot own.
+   */
   versions(subresource: string): Versions;
   /** Pairs an object with its schema type, for server-side apply. */
   typed(object: JsonObject): TypedObject;
-  /**
-   * Additional validation that runs after the strategy's validation. Custom resources use it to check their structural
-   * schema.
-   */
+  /** Validation that runs after the kind's own rules in `strategy`. Checks a custom resource against its structural schema. */
   validate?(object: JsonObject, old: JsonObject | undefined): readonly FieldError[];
   /** Present for custom resources. */
   readonly custom?: CustomApi;

@@ -9,7 +9,7 @@ export interface Conversion {
   fromStored(stored: JsonObject): JsonObject;
 }
 
-/** The annotations in which autoscaling/v1 stores values that it has no fields for. */
+/** The annotations that carry autoscaling/v2 fields that do not exist in autoscaling/v1. */
 const METRICS = "autoscaling.alpha.kubernetes.io/metrics";
 const BEHAVIOR = "autoscaling.alpha.kubernetes.io/behavior";
 

@@ -95,8 +95,8 @@ export function storeNew(cluster: ServedCluster, request: WriteRequest, object: 
 }
 
 /**
- * Deep-copies an object. If defaulting made a Job and its Pod template share the same labels map, the copy preserves that
- * sharing.
+ * Deep-copies an object. Defaulting can make a Job and its Pod template point to the same labels map. If so, they also
+ * point to one map in the copy.
  */
 function copyWithSharedLabels(object: JsonObject): Draft {
   const draft = copyObject(object);

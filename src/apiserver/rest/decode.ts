@@ -27,8 +27,9 @@ function cannotHandle({ api }: WriteRequest): string {
 }
 
 /**
- * Restores `managedFields: []`, which decoding drops although the client sends it to reset managedFields. Use this only for
- * built-in kinds. For custom resources kube-apiserver drops the empty list too, so only `[{}]` resets their managedFields.
+ * Restores `managedFields: []` after decoding has dropped it. A client sends the empty list to reset managedFields. Use
+ * this only for built-in kinds: for custom resources kube-apiserver also drops the empty list, so only `[{}]` resets their
+ * managedFields.
  */
 export function keepReset(draft: Draft, source: JsonObject): Draft {
   const sent = metadataOf(source).managedFields;

@@ -37,7 +37,7 @@ export function parseDeleteOptions(body: unknown, query: URLSearchParams): Delet
   };
 }
 
-/** For these resources, a DELETE returns the object itself. */
+/** For these resources, a DELETE returns the deleted object instead of a Status. */
 const RETURNS_OBJECT = new Set([
   "resourcequotas",
   "persistentvolumes",

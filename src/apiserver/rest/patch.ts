@@ -32,7 +32,7 @@ export const APPLY_PATCH = "application/apply-patch+yaml";
 
 const MAX_OPERATIONS = 10_000;
 
-/** A PATCH: its format, its text, and whether an apply overrides conflicts. */
+/** The body of a PATCH, its content type, and whether a server-side apply forces conflicts. */
 export interface PatchBody {
   readonly contentType: string;
   readonly text: string;

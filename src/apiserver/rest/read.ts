@@ -12,7 +12,7 @@ export function getObject(cluster: ServedCluster, api: Api, namespace: string, n
   return api.codec.fromStored(stored);
 }
 
-/** GET of a collection, with selectors and pages. */
+/** GET of a collection, with selectors and pagination. */
 export function listObjects(cluster: ServedCluster, api: Api, namespace: string, query: URLSearchParams): JsonObject {
   checkListVersion(cluster, query);
   const matches = matcherOf(api, query);

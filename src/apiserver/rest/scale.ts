@@ -123,7 +123,7 @@ function assignPath(draft: Draft, path: string, value: unknown): void {
   parent[parts.at(-1) ?? ""] = value;
 }
 
-/** A variant of the request's API that decodes and types Scale objects, for patching and field management. */
+/** A copy of the request's API that handles Scale objects instead. Used to patch a Scale and track its managedFields. */
 function scaleApi(cluster: ServedCluster, request: WriteRequest): Api {
   const { api } = request;
   const template = cluster.apis.scaleType;
@@ -169,7 +169,7 @@ function ownsPath(fields: unknown, path: readonly string[]): boolean {
   return isJsonObject(value);
 }
 
-/** The parent object's managedFields entries that own the replicas, converted to entries of the Scale object. */
+/** The managedFields of a Scale: the entries that own the parent object's replicas field, rewritten for the Scale kind. */
 function scaleEntries(object: JsonObject, api: Api): readonly JsonObject[] | undefined {
   const entries = entriesOf(metadataOf(object).managedFields).filter(
     (entry) => entry.apiVersion === api.apiVersion && ownsPath(entry.fieldsV1, replicasField(api)),

@@ -62,8 +62,8 @@ export function updateObject(
   const key = objectKey(api.namespaced ? request.namespace : "", name);
   const stored = cluster.store.get(api.table, key);
   if (stored === undefined) {
-    // For kinds that a PUT can create, a PUT to the status subresource also creates the object, provided that the object is
-    // valid without a spec.
+    // If a PUT can create this kind, let a PUT to the status subresource create it too. The object must then be valid
+    // without a spec.
     const isCreatable = subresource === "" || subresource === "status";
     const mayCreate =
       (subresource === "" && change.allowCreate) || (isCreatable && api.strategy.createOnUpdate === true);
@@ -169,7 +169,7 @@ function copyField(draft: Draft, existing: JsonObject, field: string): void {
   else draft[field] = copyJson(existing[field]);
 }
 
-/** The metadata fields that a status write cannot change if the kind's `statusResets` includes all of `metadata`. */
+/** The metadata fields that a status write cannot change. Used for kinds whose `statusResets` lists `metadata` as a whole. */
 const STATUS_METADATA = [
   "labels",
   "annotations",

@@ -22,7 +22,7 @@ const LETTERS: Readonly<Record<string, TypeNode>> = {
   "?": UNTYPED_DEDUCED,
 };
 
-/** Types that the schema conversion or Go's codec treats specially, by name. */
+/** The types that need special handling for server-side apply or for Go's JSON encoding, by type name. */
 const SPECIAL: Readonly<
   Record<string, { readonly go: GoKind; readonly scalar?: ScalarKind; readonly base?: TypeNode }>
 > = {

@@ -18,10 +18,10 @@ export interface Decoded {
 }
 
 /**
- * Emulates a round trip of a built-in object through the API server's Go type. It drops unknown fields, and zero values
- * with `omitempty`. It always writes struct values and fields without `omitempty`. It normalizes quantities, times and
- * base64. With `stored` it also emulates storage, where an empty list is the same as an absent list. Throws
- * {@link DecodeError}.
+ * Emulates decoding a built-in object into the API server's Go type and encoding it again. Unknown fields are dropped, and
+ * so are zero values of `omitempty` fields. Non-pointer structs and fields without `omitempty` are always written.
+ * Quantities, times and base64 are normalized. With `stored`, also emulates storage, where an empty list is the same as an
+ * absent list. Throws {@link DecodeError}.
  */
 export function toGoForm(object: JsonObject, type: TypeNode, options: { readonly stored?: boolean } = {}): Decoded {
   const codec = new GoCodec(type.name ?? "", options.stored === true);
@@ -82,8 +82,8 @@ class GoCodec {
     switch (type.go) {
       case "list":
       case "map":
-        // Treat an empty list or map as unset if the field has `omitempty`, or in storage, which cannot tell empty from
-        // absent.
+        // Treat an empty list or map as unset if the field has `omitempty`. Do the same for the stored form, because
+        // storage does not distinguish empty from absent.
         return isEmpty(value) && (field.omitEmpty || this.#stored) ? this.#zero(field) : value;
       case "string":
       case "int32":
@@ -102,7 +102,7 @@ class GoCodec {
     if (field.omitZero) return undefined;
     switch (field.type.go) {
       case "struct":
-        // `omitempty` does nothing for a struct value.
+        // Write the empty struct, because Go ignores `omitempty` on a non-pointer struct.
         return this.struct(NOTHING, field.type);
       case "quantity":
         return "0";

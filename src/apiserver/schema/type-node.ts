@@ -23,7 +23,7 @@ export type GoKind =
   | "map"
   | "raw";
 
-/** A list: atomic, a set (no keys), or a map list (keys). */
+/** A list type. If it is not atomic, it is a map list when it has `keys`, and a set otherwise. */
 export interface ListNode {
   readonly element: TypeNode;
   readonly atomic: boolean;
@@ -33,7 +33,7 @@ export interface ListNode {
 /** One declared field of a map, with the options from its Go struct tag. */
 export interface FieldNode {
   readonly type: TypeNode;
-  /** The schema's default value. Used for an omitted list key, and when defaults are applied to an object. */
+  /** The schema's default value. Used when defaulting an object, and to identify a list item that omits this key field. */
   readonly default?: unknown;
   readonly pointer: boolean;
   readonly omitEmpty: boolean;
@@ -41,7 +41,7 @@ export interface FieldNode {
   readonly required: boolean;
   /** The protobuf field number; a path of numbers for a field of an embedded message. */
   readonly proto?: readonly number[];
-  /** Strategic merge: how a patch treats the field. */
+  /** How a strategic merge patch treats the field. */
   readonly patchStrategy?: string;
   readonly patchMergeKey?: string;
 }
@@ -64,7 +64,7 @@ export interface TypeNode {
   readonly go?: GoKind;
 }
 
-/** A node under construction. Types can be recursive, so a node must exist before its content. */
+/** A mutable TypeNode. Types can refer to themselves, so a node is created first and filled in later. */
 export type TypeNodeDraft = { -readonly [K in keyof TypeNode]: TypeNode[K] };
 
 const NO_FIELDS: ReadonlyMap<string, FieldNode> = new Map();
@@ -81,7 +81,7 @@ function buildUntyped(): { readonly untyped: TypeNode; readonly deduced: TypeNod
 
 const common = buildUntyped();
 
-/** Accepts any value, and the value is owned as a whole (kube-openapi: `__untyped_atomic_`). */
+/** A type that accepts any value. One manager owns the whole value (kube-openapi: `__untyped_atomic_`). */
 export const UNTYPED_ATOMIC: TypeNode = common.untyped;
 /** Accepts any value. Maps are owned key by key, and lists as a whole (kube-openapi: `__untyped_deduced_`). */
 export const UNTYPED_DEDUCED: TypeNode = common.deduced;

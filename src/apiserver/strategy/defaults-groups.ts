@@ -17,7 +17,7 @@ const defaults =
   (target) =>
     setDefaults(target, values);
 
-/** Sets a webhook's defaults. They are rebuilt on each call, so that two objects never share the same selector map. */
+/** Sets a webhook's defaults. The default values are created on each call, so that two objects never share a selector map. */
 const webhookDefaults =
   (extra: Readonly<Record<string, unknown>>): Defaulter =>
   (target) =>
@@ -57,8 +57,8 @@ function defaultDaemonSet(daemonSet: Draft): void {
 function defaultStatefulSet(statefulSet: Draft): void {
   const spec = ensureObject(statefulSet, "spec");
   setDefaults(spec, { podManagementPolicy: "OrderedReady", replicas: 1, revisionHistoryLimit: 10 });
-  // kube-apiserver's conversion sets apiVersion and kind on claim templates. Do the same, so that adding them to a manifest
-  // does not change an immutable field.
+  // Set apiVersion and kind on each claim template, as kube-apiserver's conversion does. Otherwise, adding these two fields
+  // to a manifest later would count as changing the immutable `volumeClaimTemplates`.
   for (const claim of objectsAt(spec, "volumeClaimTemplates"))
     Object.assign(claim, { apiVersion: "v1", kind: "PersistentVolumeClaim" });
   const strategy = ensureObject(spec, "updateStrategy");

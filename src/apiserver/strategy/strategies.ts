@@ -16,12 +16,14 @@ type ValidateUpdate = (object: JsonObject, old: JsonObject, errors: FieldErrors)
 export interface Strategy {
   /** The fields whose change increments `metadata.generation`; undefined if the kind has no generation. */
   readonly generation?: readonly string[];
-  /** Changing a list or map between empty and absent also increments the generation, as with Go's reflect.DeepEqual. */
+  /**
+   * If true, changing a list or map from empty to absent, or back, also increments the generation (Go's reflect.DeepEqual).
+   */
   readonly strictGeneration?: boolean;
   readonly nameProblem?: (name: string) => string | undefined;
   /** Paths that a write to the status subresource cannot change. Default: `spec`. */
   readonly statusResets?: readonly (readonly string[])[];
-  /** PUT may leave out `metadata.resourceVersion`; default true. */
+  /** Whether a PUT may omit `metadata.resourceVersion`; default true. */
   readonly unconditionalUpdate?: boolean;
   /** Whether a PUT may create the object; default false. */
   readonly createOnUpdate?: boolean;

@@ -224,8 +224,8 @@ const BESIDE_SOURCE: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Rejects changes to a PersistentVolume's source and `volumeMode`. Unlike kube-apiserver's message, ours includes no diff
- * of Go structs.
+ * Rejects changes to a PersistentVolume's source and `volumeMode`. kube-apiserver adds a diff of Go structs to the error
+ * message; this server does not.
  */
 export function validateVolumeUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(object, "spec") ?? {};
@@ -237,8 +237,8 @@ export function validateVolumeUpdate(object: JsonObject, old: JsonObject, errors
 }
 
 /**
- * The source fields of a PersistentVolume's spec, for the immutability check. Omits `controllerExpandSecretRef` if it was
- * unset in `before`, because it may be set later.
+ * The volume source fields of a PersistentVolume's spec, for the immutability check. `controllerExpandSecretRef` may be
+ * added to an existing volume, so it is omitted if `before` does not have it.
  */
 function sourceOf(spec: JsonObject, before: JsonObject): JsonObject {
   const source = Object.fromEntries(Object.entries(spec).filter(([name]) => !BESIDE_SOURCE.has(name)));

@@ -15,7 +15,7 @@ export function validateMetadata(
   rules: {
     readonly namespaced: boolean;
     readonly nameProblem: (name: string) => string | undefined;
-    /** For custom resources, any qualified name is a valid finalizer. */
+    /** Whether the object is a custom resource. If so, any qualified name is a valid finalizer. */
     readonly isCustom: boolean;
   },
 ): void {

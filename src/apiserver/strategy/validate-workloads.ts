@@ -108,7 +108,7 @@ export function checkNotNegative(parent: JsonObject, field: string, path: string
   if (value !== undefined && value < 0) errors.invalid(`${path}.${field}`, value, "must be greater than or equal to 0");
 }
 
-/** Rejects a change to a workload's selector or, for a StatefulSet, to any immutable field. */
+/** Rejects a change to a workload's selector. For a StatefulSet, also rejects changes to its other immutable fields. */
 export function validateWorkloadUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(object, "spec") ?? {};
   const before = objectAt(old, "spec") ?? {};
