@@ -13,7 +13,7 @@ import {
   startDaemon,
 } from "./addon-fixture/index.ts";
 
-/** How the daemon uses the confirmations that users store. */
+/** Tests how the daemon acts on prune confirmations that users store in the control ConfigMap. */
 export function confirmationCases(plane: () => Plane, admin: () => Admin): void {
   describe("a confirmation in the control ConfigMap", () => {
     it("deletes exactly the list that it names, and survives a restart of the daemon", async () => {
@@ -66,7 +66,7 @@ export function confirmationCases(plane: () => Plane, admin: () => Admin): void 
       client.close();
       await eventually("it is accepted", () => daemon.log.some((line) => line.includes("confirmed")));
 
-      // The files return before the prune settle time is over, and are then removed again.
+      // Restore the files before the prune's settle delay has passed, then remove them again.
       for (const [name, text] of Object.entries(files)) daemon.write(name, text);
       await daemon.converged();
       for (const name of Object.keys(files)) daemon.remove(name);

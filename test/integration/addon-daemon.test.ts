@@ -221,8 +221,8 @@ describeWithApiServer(
 
       elector.set({ kind: "leading", holder: "us", term: "1" });
       await eventually("the leader applies the file", () => admin.get(pathOf(configMap("lead-a"))));
-      // Check only ConfigMap lists, other than those of the status ConfigMap. The leader is expected to watch the status
-      // ConfigMap for challenges, and to search other kinds once for leftovers.
+      // Check only ConfigMap lists, except for the status ConfigMap. Other lists are expected: the leader watches the
+      // status ConfigMap for liveness checks by other instances, and searches other kinds once for leftover objects.
       const lists = (await requests())
         .slice(before)
         .filter(({ verb, uri }) => (verb === "list" || verb === "watch") && uri.includes("/configmaps"))

@@ -96,7 +96,8 @@ describeWithApiServer(
         await expect(second.ended).rejects.toMatchObject({ code: "AnotherInstance" });
         expect((await admin.find(pathOf(configMap("two-a")))).data).toEqual({ by: "first" });
         await first.stop();
-        // No owner is recorded, so the next instance can claim the set without waiting.
+        // Check that the stopped daemon has removed its owner annotation, so that the next instance can claim the set at
+        // once.
         const { metadata } = await admin.find("/api/v1/namespaces/keelson-system/configmaps/keelson-status-two");
         expect(metadata.annotations?.["keelson.dev/instance"]).toBeUndefined();
 

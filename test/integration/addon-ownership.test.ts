@@ -24,7 +24,7 @@ import {
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
-// Adoption, take-over, changes of the mode, and orphaning.
+// Tests adopting objects, taking over their fields, changing their mode label, and orphaning them.
 
 describeWithApiServer(
   "ownership of add-ons",
@@ -147,7 +147,8 @@ describeWithApiServer(
           const now = await admin.get(pathOf(configMap("n-a")));
           return now?.data.a === "1" && now.metadata.labels?.[MODE] === "EnsureExists";
         });
-        // The object is read at startup, so the only POST comes after its deletion.
+        // Expect only one POST, after the deletion. At startup the engine read the existing object instead of trying to
+        // create it.
         const posts = (await plane().requests({ user: "keelson" })).filter(
           ({ verb, uri }) => verb === "create" && /fieldManager=keelson\.n(&|$)/.test(uri),
         );
@@ -213,8 +214,8 @@ describeWithApiServer(
         await daemon.converged();
         const live = await admin.find(pathOf(configMap("y-a")));
         expect(live.metadata).toMatchObject({ uid, labels: { [MODE]: "Reconcile" } });
-        // The field that Keelson created and the file no longer declares is removed, because Keelson's Update entry in
-        // managedFields was migrated first.
+        // Expect the field that the file no longer declares to be removed. The apply can remove it because Keelson first
+        // converted its own Update entry in managedFields, left by the create, to an Apply entry.
         expect(live.data).toEqual({ a: "1" });
         expect(managersOf(live)).toContain("keelson.y Apply");
 

@@ -14,7 +14,7 @@ import type { ApplyReport, PassOptions, PassPorts, PlanReport } from "../../src/
 import { DirectorySource } from "../../src/source/index.ts";
 import { clientOf, file, type Plane, PRUNE } from "./addon-fixture/index.ts";
 
-/** Older than every settle time, so that the files count as stable at once. */
+/** A modification time so old that Keelson does not wait for the files to settle. */
 const LONG_AGO = new Date(Date.now() - 3_600_000);
 
 export interface Directory {
@@ -27,7 +27,7 @@ export interface Directory {
   applyPlan(plan: PlanReport, through: (client: KubeClient) => KubeClient): Promise<ApplyReport>;
 }
 
-/** A temporary directory with `objects`, and the passes that run on it. */
+/** Creates a temporary directory that declares `objects`. Returns helpers that run `plan` and `apply` on it. */
 export function directoryOn(plane: () => Plane, set: string, ...objects: readonly KubeObject[]): Directory {
   const path = mkdtempSync(join(tmpdir(), "keelson-pass-"));
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));

@@ -22,7 +22,7 @@ interface Helpers {
   readonly writesSince: (count: number) => Promise<readonly AuditedRequest[]>;
 }
 
-/** A pass while another instance leads or has claimed the set. */
+/** Tests a one-off pass, as `keelson apply` runs it, while another instance is the leader or has claimed the set. */
 export function otherInstanceCases(
   plane: () => Plane,
   admin: () => Admin,

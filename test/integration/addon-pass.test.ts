@@ -25,7 +25,7 @@ import { otherInstanceCases } from "./addon-pass-instances.case.ts";
 
 const WRITES = ["create", "update", "patch", "delete"];
 
-// `keelson plan` and `keelson apply`, without the command line.
+// Tests the operations behind `keelson plan` and `keelson apply`, called directly instead of through the command line.
 
 describeWithApiServer(
   "a single pass",
@@ -91,7 +91,8 @@ describeWithApiServer(
       await admin.delete("/api/v1/namespaces/keelson-system/configmaps/keelson-status-searched");
       directory.replace(reconciled(configMap("searched")));
       const lists = async (since: number): Promise<readonly string[]> =>
-        // Ignore lists by name: without WatchList, each watch of one of Keelson's own ConfigMaps starts with such a list.
+        // Ignore lists that select a single name. If the server lacks WatchList, such a list precedes each watch of one of
+        // Keelson's own ConfigMaps.
         (await requests())
           .slice(since)
           .flatMap(({ verb, resource, name }) => (verb === "list" && name === "" ? [resource] : []));
@@ -256,7 +257,7 @@ describeWithApiServer(
       const { steps } = await directory.plan({ prune: { ...PRUNE, kinds: [...PRUNE.kinds, definition] } });
 
       const held = steps.filter(({ action }) => action === "hold").map(({ object: of, reason }) => [of.kind, reason]);
-      // The ConfigMap that every namespace has, kube-root-ca.crt, does not count.
+      // Expect 2 ConfigMaps, because Keelson does not count kube-root-ca.crt, which every namespace has.
       expect(held).toContainEqual(["Namespace", expect.stringMatching(/\b2 ConfigMap/)]);
       expect(held).toContainEqual(["CustomResourceDefinition", expect.stringMatching(/\b1 Pedal/)]);
       expect(await admin.get("/api/v1/namespaces/takes")).toMatchObject({ status: { phase: "Active" } });

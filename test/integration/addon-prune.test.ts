@@ -21,7 +21,7 @@ import {
 } from "./addon-fixture/index.ts";
 import { deleteCases } from "./addon-prune-delete.case.ts";
 
-// The prune rules that need a cluster. A unit test covers their order.
+// Tests the prune rules that need a cluster. A unit test covers the order in which the rules are checked.
 
 describeWithApiServer(
   "prune",
@@ -35,7 +35,7 @@ describeWithApiServer(
     const isThere = async (of: KubeObject): Promise<boolean> => (await admin.get(pathOf(of))) !== undefined;
     const gone = (of: KubeObject) => eventually(`${of.metadata.name} is gone`, async () => !(await isThere(of)));
     /**
-     * Expects that the prune rule `filter` keeps the object from being deleted, and that it still exists after another
+     * Expects that the prune rule `filter` blocks the object's deletion, and that the object still exists after another
      * pass.
      */
     async function stays(daemon: TestEngine, of: KubeObject, filter: string | undefined): Promise<void> {
@@ -271,10 +271,11 @@ describeWithApiServer(
       await stays(second, a, "source-was-empty");
       await second.declare(a, b);
       await second.converged();
-      // Allow `unchanged`: an object that the engine saw before it was declared again is verified with a no-op apply.
+      // Ignore `unchanged`. If the engine saw an object while it was not declared, it verifies the object with a no-op
+      // apply once it is declared again.
       expect(second.changes.filter(({ outcome }) => outcome !== "unchanged")).toEqual([]);
 
-      // Now that `a` has been declared again, removing it prunes it.
+      // Remove `a` from the source. This time it must be pruned, because it was declared again in between.
       await second.declare(b);
       await gone(a);
     });

@@ -36,12 +36,15 @@ describeWithApiServer("an object that is missing from the directory", (plane) =>
     eventually("it is deleted", async () => (await admin.get(pathOf(of))) === undefined);
   const start = (set: string, options: Omit<DaemonOptions, "set">): Promise<Daemon> =>
     startDaemon(plane(), { set, prune, ...options });
-  /** Waits until one object is held, for this reason. */
+  /** Waits until the prune of exactly one object is held, and checks the reason. */
   const held = async (daemon: Daemon, reason: string): Promise<void> => {
     const { held } = await daemon.statusWhere("one object is held", ({ summary }) => summary.held === 1);
     expect(held.objects[0]?.reason).toContain(reason);
   };
-  /** Waits until `count` objects are desired. Reads the engine's state, because the status is written a second later. */
+  /**
+   * Waits until the source declares `count` objects. Reads the engine's state directly, because the status ConfigMap is
+   * written a second later.
+   */
   const desires = (daemon: Daemon, count: number): Promise<unknown> =>
     eventually(`${count} desired`, () => daemon.controller.view()?.engine.desired.objects.size === count);
   const deletes = ({ journal }: Daemon): readonly string[] =>

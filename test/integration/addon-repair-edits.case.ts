@@ -87,7 +87,7 @@ const withContainers = (name: string, ...containers: readonly object[]): KubeObj
 export const FILE_CHANGES: readonly {
   readonly name: string;
   readonly before: (name: string) => KubeObject;
-  /** A JSON patch by another field manager between the two versions. */
+  /** A JSON patch that another field manager makes after `before` is applied and before `after` is. */
   readonly edit?: unknown;
   readonly after: (name: string) => KubeObject;
   readonly part: (live: Live) => unknown;

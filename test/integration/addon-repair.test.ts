@@ -27,7 +27,10 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
   });
   afterAll(() => admin.close());
 
-  /** Keelson must have only an Apply entry: an Update entry would keep the fields that a later apply drops. */
+  /**
+   * Expects that Keelson's only managedFields entry is an Apply entry. An Update entry would keep owning fields, so a later
+   * apply could not remove them.
+   */
   function expectOnlyApplyEntry(live: Live, daemon: TestEngine): void {
     const ours = live.metadata.managedFields.filter(({ manager }: { manager: string }) => manager === daemon.manager);
     expect(ours.map(({ operation }: { operation: string }) => operation)).toEqual(["Apply"]);
@@ -99,7 +102,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
   describe("a custom resource whose managedFields name a version that is gone", () => {
     const properties = { a: { type: "string" }, b: { type: "string" } };
 
-    /** Creates a CRD with two versions, and an object that another manager has labelled through the older one. */
+    /** Creates a CRD with two versions. Returns the path of a custom resource, and a function that builds its manifest. */
     async function withOldEntry(singular: string): Promise<{ path: string; desired: (spec: object) => KubeObject }> {
       await applyCrd(crd(singular, { v1alpha1: properties, v1: properties }));
       const desired = (spec: object): KubeObject =>
@@ -215,7 +218,7 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
       expect(failure?.error.code).toBe("Immutable");
       expect(failure?.error.message).toMatch(/data.*immutable/);
       expect((await admin.find(pathOf(frozen({})))).metadata.uid).toBe(before.metadata.uid);
-      // A change of the file is applied at once, without the back-off.
+      // Change the manifest. The change must be applied at once, without waiting for the retry back-off.
       await daemon.declare(frozen({ a: "1" }), reconciled(configMap("i-b", { a: "2" })));
       await daemon.converged();
     });

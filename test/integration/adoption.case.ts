@@ -40,7 +40,7 @@ function inputOf(of: KubeObject, isPackaged = false): DesiredInput {
   return { declared, mentioned: [], broken: [], isMissing: false, reduced: new Map() };
 }
 
-/** Field ownership: what an adoption takes, and what stays with other managers. */
+/** Tests which fields Keelson takes over when it adopts an object, and which fields stay with other field managers. */
 export function adoptionCases(plane: () => Plane, admin: () => Admin): void {
   const podSpec = async (name: string) => (await admin().find(pathOf(deployment(name)))).spec.template.spec;
   const freshPodSpec = async () =>

@@ -74,7 +74,7 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
           async () => expect(JSON.stringify(await daemon.status())).toContain(text),
           SLOW,
         ),
-      /** Restarts the daemon, and edits the stored record in between. */
+      /** Stops the daemon, calls `edit` on the package's stored render, and starts the daemon again. */
       async restart(edit: (stored: Live) => unknown, render = PROGRAMS) {
         await daemon.stop();
         const stored = await record();

@@ -94,8 +94,8 @@ function objectsOf(random: Random): readonly LiveRecord[] {
 }
 
 /**
- * Confirms a random digest from the listing of held objects, and checks that the deletions match that listing. Adds the
- * uids of the objects that the listing names to `confirmed`.
+ * Confirms a random digest from the printed list of held prunes, and checks that the deletions match that list. Adds the
+ * uids of the listed objects to `confirmed`.
  */
 function confirmOne(cluster: Removed, random: Random, confirmed: Set<string>): void {
   const whole = cluster.held;

@@ -22,7 +22,8 @@ describeWithControlPlane("deletions by others", (plane) => {
   });
   afterAll(() => admin.close());
 
-  // Kubernetes' token controller at once deletes the token Secret of a ServiceAccount that does not exist.
+  // The other client is Kubernetes' token controller, which immediately deletes a token Secret whose ServiceAccount does
+  // not exist.
   it("backs off from a client that keeps deleting an object, and reports it", async () => {
     const token = object("v1", "Secret", "d-token", {
       metadata: { annotations: { "kubernetes.io/service-account.name": "d-missing" } },
@@ -37,7 +38,7 @@ describeWithControlPlane("deletions by others", (plane) => {
 
     expect(said).toMatch(/^WRN: .*Secret default\/d-token: another client keeps deleting it; .*ServiceAccount/);
     expect([phase, objects[0]?.state]).toEqual(["degraded", "fighting"]);
-    // Five creates happen at once, and the next ones after one, two and four seconds.
+    // Check the back-off: Keelson creates the Secret five times without delay, then waits one, two and four seconds.
     expect(daemon.log.filter((line) => line.includes("d-token created")).length).toBeLessThan(9);
   });
 

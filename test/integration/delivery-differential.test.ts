@@ -1,5 +1,5 @@
-// Keelson must read whatever crane reads and cosign verifies, for every registry behavior and form of the Docker
-// config.
+// If crane can read an artifact and cosign can verify it, Keelson must be able to read it too. This is tested with random
+// registry behaviors and Docker configs.
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -47,8 +47,8 @@ describe.skipIf(!hasPrograms("crane", "flux", "cosign", "cosign2"))("beside cran
     const [image, config] = [`${front.host}/${repository}:v1`, join(folder, "config.json")];
     mkdirSync(folder, { recursive: true });
     writeFileSync(config, JSON.stringify(dockerConfig(habits, front.host, repository)));
-    // HTTPS_PROXY rejects every host, which keeps cosign 2 from fetching Sigstore's roots. Loopback requests bypass the
-    // proxy.
+    // Point HTTPS_PROXY at a server that rejects every tunnel, so that cosign 2 cannot fetch Sigstore's trust roots.
+    // Loopback requests bypass the proxy.
     const variables = {
       PATH: `${station.home}:${process.env.PATH}`,
       DOCKER_CONFIG: folder,

@@ -58,7 +58,7 @@ describe.skipIf(!hasPrograms("sops", "age-keygen", "helm", "kustomize"))("files 
     return { root, settings, io, warnings, source: commandSource(settings, io) };
   }
 
-  /** The objects as they are applied, and as they are shown. */
+  /** Loads the source, and returns each object's data twice: as Keelson applies it, and masked as Keelson displays it. */
   async function rendered(...args: Parameters<typeof open>) {
     const { settings, io } = open(...args);
     const { objects, problems } = (await loadOffline(settings, io)).snapshot;

@@ -33,7 +33,7 @@ it.skipIf(LACKS_PROGRAMS)("keelson rbac allows watching the objects of valuesFro
     resourceNames: ["site"],
     verbs: ["get", "list", "watch"],
   });
-  // The rule for stored renders covers all Secrets of the namespace.
+  // Expect no separate rule for the Secret `db`. The rule for stored renders already covers all Secrets of the namespace.
   expect(rules).toContainEqual({
     apiGroups: [""],
     resources: ["secrets"],

@@ -12,7 +12,7 @@ const revisions = { namespace: "keelson-system", limit: 20 };
 const prune = { settleMs: 500 };
 const AFTER_CNI = { "keelson.dev/after": "cni" };
 
-/** An add-on, and a plain object and a package that wait for it. */
+/** The files of three add-ons: `cni`, and a plain object and a package that both depend on `cni`. */
 const release = (set: string, tag: string, value: string) => ({
   "cni.yaml": plain(workload(set, tag)),
   "dns/a.yaml": plain(waitingFor("cni", valued(`${set}-object`, value)), valued(`${set}-free`, value)),

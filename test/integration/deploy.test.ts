@@ -277,7 +277,8 @@ describeWithControlPlane("deploy on an API server", (plane) => {
         const certificate = new X509Certificate(decode("tls.crt"));
         expect(certificate.checkHost(`${service}.ops.svc`)).toBeDefined();
         expect(certificate.checkPrivateKey(createPrivateKey(decode("tls.key")))).toBe(true);
-        // The variable contains the CA in base64.
+        // `bundle` becomes an environment variable that must contain the CA in base64, so it is still encoded after
+        // decoding.
         expect(decode("bundle")).toBe(data["tls.crt"]);
       }
       expect(text).toMatch(/CERT_MANAGER_ENABLED\n +value: "false"/);

@@ -34,7 +34,7 @@ describeWithControlPlane(
 
     const dataOf = async (name: string): Promise<unknown> => (await admin.get(pathOf(configMap(name))))?.data;
 
-    /** The engine's requests after the first `since`. */
+    /** The engine's API requests, skipping the first `since` requests. */
     async function requestsSince(since: number) {
       return (await plane().requests({ user: "keelson" })).slice(since);
     }
@@ -122,7 +122,8 @@ describeWithControlPlane(
       await second.declare(...objects);
       await second.converged();
 
-      // With the saved state, nothing is written, not even the object with a quantity that the API server normalises.
+      // Expect no writes after a start from the saved state, not even for the object whose quantity the API server
+      // normalises.
       expect(await writesSince(before)).toEqual([]);
       expect(second.outcomesOf("s-a")).toEqual([]);
     });

@@ -29,7 +29,7 @@ describeWithApiServer(
     });
     afterAll(() => admin.close());
 
-    /** A plain add-on and a package, whose ConfigMaps show the release and the environment. */
+    /** A plain add-on and a package. Each has a ConfigMap whose data shows which release and environment were applied. */
     function fixture(set: string) {
       const names = [set, `${set}-p`];
       const release = (number: string) => ({

@@ -11,7 +11,10 @@ import { Release } from "./helm-differential/release.ts";
 
 const SEQUENCES = Number(process.env.KEELSON_HELM_SEQUENCES || (IS_NIGHTLY ? 60 : 1));
 const SEEDS = Array.from({ length: SEQUENCES }, (_, at) => TEST_SEED + at);
-/** The tools that adopt the add-on again after `mode: Unmanaged`. Three consecutive seeds cover all of them. */
+/**
+ * Which tool, if any, takes over the release after it was left unmanaged. The seed picks one entry, so three consecutive
+ * seeds cover them all.
+ */
 const HEIRS = ["helm", "keelson", undefined] as const;
 
 // The accepted differences below are listed in docs/reference/helm-differences.md.

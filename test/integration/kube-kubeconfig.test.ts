@@ -365,7 +365,8 @@ contexts: [{name: a, context: {cluster: one, user: u, namespace: second}}, {name
     });
 
     /**
-     * Runs kubectl with $KUBECONFIG. It overrides the fixture's --kubeconfig with an empty one, which kubectl ignores.
+     * Runs kubectl with $KUBECONFIG set to `list`. Passes an empty --kubeconfig, which kubectl ignores, in place of the
+     * fixture's own.
      */
     function runKubectlWith(
       list: string,

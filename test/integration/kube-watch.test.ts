@@ -197,8 +197,8 @@ describeWithControlPlane(
         );
 
         const after = story().slice(before);
-        // Ignore the events of the relist. After an outage it also reports unchanged objects, because etcd may have been
-        // restored. Depending on timing, it may report the old values of the objects that this test changes.
+        // Ignore the events of the relist. After an outage, the relist also reports unchanged objects, because etcd may
+        // have been restored. Depending on timing, it may also report the old values of the objects that this test changes.
         const relisted = ["synced", "upsert same=1", "upsert changed=1", "upsert gone=1"];
         expect(after.filter((event) => !relisted.includes(event)).sort()).toEqual([
           "delete gone=1",

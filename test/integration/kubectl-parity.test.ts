@@ -10,8 +10,9 @@ import { respond, startServer } from "../../src/kube/test-server.case.ts";
 import { createLoopbackCertificate, findBinaries, runKubectl } from "../control-plane/index.ts";
 import { idToken, startIssuer, startSocks } from "./kubectl-parity/servers.ts";
 
-// kubectl and the client each get the same kubeconfig. The server echoes the identity that arrives; both must send the same,
-// or both must fail. docs/reference/connecting.md lists the rules, and kube-kubeconfig.test.ts covers flags and merging.
+// kubectl and Keelson's client get the same kubeconfig, and a test server echoes the credentials that each sends. Both must
+// send the same credentials, or both must fail. docs/reference/connecting.md lists the rules, and kube-kubeconfig.test.ts
+// covers flags and merging.
 
 const root = createLoopbackCertificate("root");
 const intermediate = createLoopbackCertificate("intermediate", root);

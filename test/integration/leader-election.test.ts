@@ -139,8 +139,8 @@ describeWithControlPlane(
         return spec.renewTime !== renewTime;
       });
 
-      // Allow a loss of leadership, unless it comes early: on a busy machine, the restart may exceed the 10 s after which a
-      // leader must step down.
+      // Allow the leader to step down, but not too early. On a busy machine, the API server's restart may take longer than
+      // the 10 s after which a leader must step down.
       const lost = a.states.slice(before).filter(({ state }) => state.kind !== "leading");
       for (const { at } of lost) expect(at - stopped).toBeGreaterThan(7000);
     });

@@ -17,7 +17,8 @@ import {
   startDaemon,
 } from "./addon-fixture/index.ts";
 
-// A removed object of a kind outside the prune list is reported for as long as it exists.
+// If an object is removed from the source but its kind is not in the prune list, Keelson must report it as a leftover for
+// as long as it exists.
 
 const RBAC = "rbac.authorization.k8s.io/v1";
 const binding = (name: string): KubeObject =>

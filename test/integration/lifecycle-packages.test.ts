@@ -249,7 +249,7 @@ describeWithControlPlane("packages of release manifests", (plane) => {
 
     await daemon.resume("pin");
     await has("pin-a", "3");
-    // The release that was rolled back was never applied again.
+    // Check that release 2, the only one with `pin-new`, was not applied again after the restart.
     expect(daemon.journal.filter((line) => line.object?.name === "pin-new")).toEqual([]);
   });
 

@@ -12,8 +12,8 @@ import { findBinaries } from "../control-plane/index.ts";
 const TEXTS = 400;
 
 /**
- * kubectl's parser is the oracle, and needs no server: `label --local` prints what it has read, and continues after a
- * file that it cannot read.
+ * Finds kubectl, whose YAML parser is the reference for these tests. No server is needed: `kubectl label --local` prints
+ * what it has parsed, and continues after a file that it cannot parse.
  */
 function findKubectl(): string | undefined {
   const found = findBinaries();
@@ -207,7 +207,7 @@ const sequence = (draw: Draw, pad: string, depth: number): string =>
     return `${pad}-${rest}`;
   }).join("\n");
 
-/** A placeholder for the name that a text gets when it is written. */
+/** A placeholder for the object's name. Each generated text gets its own name when it is written to a file. */
 const NAME = "NAME-OF-TEXT";
 
 /** Whole documents: the fields of a ConfigMap, followed by the generated mapping. */
@@ -272,9 +272,9 @@ function readWithKubectl(texts: readonly string[]): readonly Reading[] {
 const nameOf = (index: number): string => `t${String(index).padStart(5, "0")}`;
 
 /**
- * Errors for texts that kubectl accepts and Keelson rejects on purpose: duplicate keys, and content after the end of a
- * document. The JSON error also comes from duplicate keys: kubectl never sees the overwritten value, which JSON may be
- * unable to represent.
+ * Matches errors for texts that kubectl accepts but Keelson rejects on purpose: duplicate keys, and content after the end
+ * of a document. "cannot be represented in JSON" is also caused by duplicate keys: Keelson rejects the first value, which
+ * kubectl never sees because the second value overwrites it.
  */
 const STRICTER = /appears twice|after the end of the document|cannot be represented in JSON/;
 
@@ -334,7 +334,7 @@ describe.skipIf(kubectl === undefined)("the dialect, against kubectl itself", ()
     const { different, read, stricter } = differences(texts);
 
     expect(different).toEqual([]);
-    // The comparison is only meaningful if many texts are readable, and few are excluded as stricter.
+    // Check that the comparison was meaningful: many texts were readable, and few were skipped because they match STRICTER.
     expect(read).toBeGreaterThan(TEXTS * leastRead);
     expect(stricter).toBeLessThan(TEXTS * 0.15);
   });

@@ -25,7 +25,7 @@ describeWithControlPlane(
       return path;
     };
 
-    /** The only object of a text, as it would be applied. */
+    /** Parses a manifest with one object, and returns the request body that Keelson would apply. */
     const bodyOf = (text: string): string => {
       const { objects, problems } = loadText(text, "x.yaml");
       expect(problems).toEqual([]);

@@ -6,9 +6,9 @@ import { fuzz } from "./ownership-fuzz/fuzz.ts";
 import { WIDGET_CRD } from "./ownership-fuzz/scenarios.ts";
 
 /**
- * Random edits by other managers on a real API server. The oracle is a forced dry-run apply, compared with the live
- * object. KEELSON_FUZZ_EDITS raises the default of 2,000 edits (or 60 s). KEELSON_SEED chooses other edits; a seed
- * repeats a run except for the order of concurrent requests.
+ * Tests drift detection with random edits by other field managers on a real API server. The expected result comes from
+ * comparing a forced dry-run apply with the live object. KEELSON_FUZZ_EDITS raises the default of 2,000 edits (or 60 s).
+ * KEELSON_SEED chooses other edits. The same seed repeats a run, except for the order of concurrent requests.
  */
 const edits = Number(process.env.KEELSON_FUZZ_EDITS ?? 2000);
 const budgetMs = process.env.KEELSON_FUZZ_EDITS === undefined ? 60_000 : 3_600_000;

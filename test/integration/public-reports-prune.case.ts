@@ -25,7 +25,7 @@ interface Helpers {
   readonly writesSince: (count: number) => Promise<readonly AuditedRequest[]>;
 }
 
-/** Reports of prunes that deleted too much, too little or in the wrong order. */
+/** Test cases from other projects' bug reports about prunes that deleted too much, too little or in the wrong order. */
 export function pruneReportCases(
   plane: GetControlPlane,
   admin: () => Admin,

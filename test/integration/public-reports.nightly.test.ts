@@ -23,9 +23,9 @@ import {
 } from "./addon-fixture/index.ts";
 import { pruneReportCases } from "./public-reports-prune.case.ts";
 
-// Bugs that users of other add-on managers have reported, and the correct behavior. Further reports are covered in
-// other suites: objects that moved to another API group, replacement during a delete and look-alikes (addon-prune), two
-// writers and Events (addon-daemon), applying a plan (addon-pass), and retries (failures.test.ts).
+// Checks that Keelson does not have the bugs that users of other add-on managers have reported. Other suites cover more
+// such reports. addon-prune: objects that moved to another API group, replacement during a delete, and look-alike objects.
+// addon-daemon: two writers, and Events. addon-pass: applying a plan. failures.test.ts: retries.
 
 const WRITES = ["create", "update", "patch", "delete"];
 
@@ -224,7 +224,7 @@ describeWithControlPlane(
       expect((await admin.find(pathOf(deployment("hpa")))).spec.replicas).toBe(0);
     });
 
-    // kubernetes/minikube#4010: "error: no objects passed to apply" was what a healthy cluster logged.
+    // kubernetes/minikube#4010: a healthy cluster logged "error: no objects passed to apply".
     it.each([
       { name: "no EnsureExists object", files: { "a.yaml": file(reconciled(configMap("calm-a"))) } },
       { name: "no Reconcile object", files: { "a.yaml": file(ensured(configMap("calm-b"))) } },
@@ -278,7 +278,7 @@ describeWithControlPlane(
       expect(warnings).toEqual([expect.stringMatching(/does not serve extensions\/v1beta1 Ingress/)]);
     });
 
-    // kubernetes/kops#11933, #15192: one failing add-on stopped the others, and prune.
+    // kubernetes/kops#11933, #15192: one failing add-on stopped all other add-ons from being applied or pruned.
     it("keeps applying and pruning the other add-ons if one fails", async () => {
       const [a, b] = [reconciled(configMap("iso-a")), reconciled(configMap("iso-b"))];
       const daemon = await startDaemon(plane(), {

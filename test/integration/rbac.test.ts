@@ -31,7 +31,7 @@ type Rule = {
 };
 type Files = Readonly<Record<string, string>>;
 
-/** A directory with its own namespace, its RBAC objects, and the daemon's settings for it. */
+/** The setup for one test: an add-on directory, a namespace, RBAC objects and the daemon's settings. */
 class World {
   readonly name: string;
   readonly path: string;
@@ -140,8 +140,8 @@ function filesOf(ns: string): Readonly<Record<"config.yaml" | "secret.yaml" | "r
 }
 
 /**
- * The expected log line for a missing verb: the API server's message, or Keelson's if the server does not name the
- * verb.
+ * The expected log line for a missing RBAC verb. Usually this is the API server's error message. For `escalate` and `bind`,
+ * which that message does not name, it is Keelson's own message.
  */
 function expectedLogOf({ verb, resource }: { readonly verb: string; readonly resource: string }): RegExp {
   if (verb === "escalate" || verb === "bind") return new RegExp(`requires the verb ${verb} on`);
@@ -160,8 +160,8 @@ const LATER: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the reason why the daemon does not use this permission within seconds on this API server, or undefined if it does
- * use it.
+ * Returns the reason to skip the test of a permission: why, on this API server, the daemon does not use it within seconds.
+ * Returns undefined if the permission can be tested.
  */
 function reasonToSkip(permission: RbacReport["rights"][number]): string | undefined {
   const { verb, resource, names, namespace: ns } = permission;
@@ -313,7 +313,7 @@ describeWithControlPlane(
       240_000,
     );
 
-    /** Starts a daemon that lacks this permission, in a situation that needs it, and waits for its log to name it. */
+    /** Starts a daemon that needs the permission `asked` but lacks it, and waits until the log names that permission. */
     async function isNamed(name: string, asked: RbacReport["rights"][number]): Promise<void> {
       const world = await worldIn(name);
       const files: Record<string, string> = filesOf(name);

@@ -111,7 +111,7 @@ describeWithControlPlane(
       await served.shows(scraper, /^keelson_converged\{controller="addon"\} 1$/m);
       const ours = async (): Promise<readonly string[]> => {
         const requests = await plane().requests({ user: "keelson" });
-        // Requests for Keelson's own Lease, status, Events and revisions are left out.
+        // Ignore requests for Keelson's own Lease, status, Events and revisions.
         const isOwn = ({ resource, namespace }: { resource: string; namespace: string }): boolean =>
           resource === "leases" || resource === "events" || /-system$/.test(namespace);
         return requests.filter((each) => !isOwn(each)).map(({ verb, uri }) => `${verb} ${uri.split("?", 1)[0]}`);

@@ -27,7 +27,10 @@ data: {v: "{{ randAlphaNum 8 }}"}
 `;
 const HOOKS = hook("installed", "pre-install") + hook("upgraded", "pre-upgrade");
 const REJECTED_HOOK = (event: string) => `{{ if eq .Values.v "bad" }}\n${hook("Not_A_Name", event)}{{ end }}\n`;
-/** As in Grafana's chart: the checksum is random until `lookup` finds the Secret. */
+/**
+ * A template for a password, as in Grafana's chart. Each use yields a new random value until `lookup` finds the Secret, so
+ * the Deployment's checksum of the password is random at first too.
+ */
 const PASSWORD = '{{ dig "data" "p" (randAlphaNum 8 | b64enc) (lookup "v1" "Secret" .Release.Namespace "s")';
 const WORKLOAD = `---
 apiVersion: v1

@@ -27,7 +27,10 @@ const NOT_READ = { code: 4, err: expect.stringContaining("has not read the curre
 const OTHER_FILES = { code: 4, err: expect.stringContaining("are not those of") };
 
 describeWithApiServer("keelson wait after a delivery", (plane) => {
-  /** Long enough for the wait to succeed if it mistook the old version for the new one. */
+  /**
+   * SHORT is for waits that must time out. It is long enough to reveal a wait that mistakes the old version for the new
+   * one.
+   */
   const [SHORT, LONG] = ["--timeout=3s", "--timeout=50s"];
   const wait = (set: string, ...args: string[]) =>
     runCli(["wait", ...args, ...(set === "" ? [] : [`--set=${set}`])], {

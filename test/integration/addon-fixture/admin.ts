@@ -33,7 +33,7 @@ export async function clientOf(
   });
 }
 
-/** Makes requests as the administrator, by path, to act as other clients. */
+/** An administrator's API client that addresses objects by path. Tests use it to act as other clients. */
 export class Admin {
   readonly #client: KubeClient;
 

@@ -25,7 +25,7 @@ export class HandElector implements LeaderElector {
     for (const listener of this.#listeners) listener(state);
   }
 
-  /** Expires leadership without notifying listeners, as if no timer had fired yet. */
+  /** Ends leadership without notifying listeners. Simulates a Lease that has expired before the elector's timer has fired. */
   expire(): void {
     this.#state = { kind: "unknown", reason: "not renewed" };
   }

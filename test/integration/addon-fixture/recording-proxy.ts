@@ -2,7 +2,7 @@ import { createServer, request as forward, type IncomingMessage, type Server, ty
 import type { AddressInfo } from "node:net";
 import type { AuditedRequest } from "../../control-plane/index.ts";
 
-/** A proxy for one user that records requests in the audit log's format, for an API server that has none. */
+/** A proxy that records one user's requests in the audit log's format. For an API server that has no audit log. */
 export class RecordingProxy {
   readonly requests: AuditedRequest[] = [];
   readonly #target: string;

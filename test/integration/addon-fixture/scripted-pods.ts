@@ -15,8 +15,8 @@ export function workloadOf(kind: string, name: string, tag: string, spec: object
 }
 
 /**
- * Stands in for kubelets: writes the status of two Nodes and of all Pods, for the real controllers to act on. An image tag
- * that begins with `bad` cannot be pulled. Pods stay unbound, so they are deleted immediately.
+ * Stands in for kubelets: writes the status of two Nodes and of all Pods, which the real controllers then act on. Reports a
+ * pull error for an image tag that begins with `bad`. Pods are never bound to a node, so their deletion is immediate.
  */
 export class ScriptedPods {
   /** The images whose containers are in a crash loop, each with the time at which the container last started. */

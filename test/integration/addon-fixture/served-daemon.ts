@@ -12,7 +12,10 @@ import { clusterObject, file } from "./manifests.ts";
 const SET = "serving";
 const MODE = "addonmanager.kubernetes.io/mode";
 
-/** A loopback address that Keelson does not recognise as loopback, so that Keelson serves it like an external address. */
+/**
+ * An IPv4-mapped form of 127.0.0.1. Keelson does not recognise it as loopback, so tests can check how Keelson serves an
+ * external address.
+ */
 const ADDRESS = "[::ffff:127.0.0.1]:0";
 
 function manifest(name: string, mode: string): string {
@@ -25,7 +28,7 @@ export interface Answer {
   readonly body: string;
 }
 
-/** The fully wired daemon, on an address that it treats as not loopback. */
+/** The complete daemon, listening on an address that it treats as external (see {@link ADDRESS}). */
 export class ServedDaemon {
   readonly log: string[] = [];
   readonly #directory = mkdtempSync(join(tmpdir(), "keelson-serving-"));

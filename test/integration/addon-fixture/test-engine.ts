@@ -20,7 +20,7 @@ import { file } from "./manifests.ts";
 import { PRUNE } from "./policy.ts";
 
 export interface TestEngineOptions {
-  /** Unique to each test, so that tests do not own each other's objects. */
+  /** The set's name. It must be unique to the test, so that one test's engine does not manage another test's objects. */
   readonly set: string;
   readonly prune?: Partial<PrunePolicy>;
   readonly state?: EngineState;
@@ -30,7 +30,10 @@ export interface TestEngineOptions {
   readonly kubeconfig?: string;
 }
 
-/** An engine on the real API server that leads from the start, and the events that it reported. */
+/**
+ * An engine that runs against the real API server and is the leader from the start. Records the events that the engine
+ * reports.
+ */
 export class TestEngine {
   readonly engine: Engine;
   readonly changes: Change[] = [];
@@ -97,7 +100,7 @@ export class TestEngine {
     return this.changes.filter(({ ref }) => ref.name === name).map(({ outcome }) => outcome);
   }
 
-  /** The prune rule that keeps each object, by name. */
+  /** For each removed object that is not deleted, by name: the prune rule that prevents its deletion. */
   kept(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.engine.status().kept.map(({ live, filter }) => [live.ref.name, filter]));
   }

@@ -31,7 +31,7 @@ export function addonDescriptor(
   });
 }
 
-/** A cluster in which rollouts can succeed or fail. All tests of the suite that creates it share it. */
+/** A cluster in which rollouts can succeed or fail. It is shared by all tests of a suite. */
 export class RolloutCluster {
   admin!: Admin;
   node!: SimulatedNode;

@@ -1,6 +1,6 @@
 import type { Random } from "../../random.ts";
 
-/** The values of one installation or upgrade. */
+/** The Helm values of one step of a scenario. A step is an installation or an upgrade. */
 export interface Values {
   readonly step: string;
   /** Which optional objects are rendered. */
@@ -11,14 +11,14 @@ export interface Values {
   readonly sub: { readonly enabled: boolean; readonly text: string | null };
 }
 
-/** A chart and the steps to run on it. The release is removed after the last step. */
+/** A chart, and the installation and upgrades (steps) to run on it. The release is removed after the last step. */
 export interface Scenario {
   /** The chart's files. `GROUP` is a placeholder for an API group that is unique to the release. */
   readonly files: Readonly<Record<string, string>>;
   readonly steps: readonly Values[];
   /** How many steps Helm runs before Keelson takes over. */
   readonly helmSteps: number;
-  /** The successful upgrade after which the package can be `Unmanaged` for a while. */
+  /** The index of the successful upgrade after which the test may temporarily set the package to `Unmanaged`. */
   readonly unmanagedAfter: number;
 }
 
@@ -78,7 +78,7 @@ function hookOf(random: Random, at: number): { readonly failing: readonly string
   const events = [...new Set([random.pick(EVENTS), ...random.some(EVENTS, 0.25)])];
   const isJob = random.chance(0.5);
   const chosen = random.some(POLICIES, 0.4);
-  // Add `hook-failed`, because Helm cannot rerun a hook whose failed Job it has not deleted.
+  // Add the delete policy `hook-failed`. Otherwise a failed Job would remain, and Helm could not run the hook again.
   const policies = isJob && chosen.join() === "hook-succeeded" ? [...chosen, "hook-failed"] : chosen;
   const annotations = [
     `helm.sh/hook: '${[...events, ...random.some(["test", "pre-rollback"], 0.15)].join(random.pick([",", ", "]))}'`,
@@ -130,8 +130,8 @@ export function scenarioOf(random: Random): Scenario {
     steps.push({ ...values, step: `s${steps.length}`, fail: "" });
   }
   const chosen = random.chance(0.4) ? 1 + random.below(steps.length - 1) : 0;
-  // After a failed post-install hook, let Helm run one more step. Otherwise the release was never deployed and would be
-  // installed again, which Helm cannot do while its objects exist.
+  // If Helm's last step fails in a post-install hook, let Helm run one more step. Otherwise the release would count as
+  // never deployed, so the next step would be another install, which Helm cannot do while the objects exist.
   const helmSteps = steps[chosen - 1]?.fail === "post-install" ? chosen + 1 : chosen;
   const upgrades = steps.flatMap(({ fail }, at) => (fail === "" ? [at] : [])).slice(1);
   return { files, steps, helmSteps, unmanagedAfter: random.pick(upgrades.filter((at) => at + 1 >= helmSteps)) };

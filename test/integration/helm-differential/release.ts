@@ -27,7 +27,7 @@ export class Release {
   readonly #files: Readonly<Record<string, string>>;
   readonly #environment: Readonly<Record<string, string>>;
   readonly #writes: { readonly version: number; readonly text: string }[] = [];
-  /** The generated values that were seen, in order. */
+  /** The random values that the chart has generated, in the order in which they were first seen. */
   readonly #generated: unknown[] = [];
   #values: Values | undefined;
   #daemon: Daemon | undefined;
@@ -138,7 +138,7 @@ export class Release {
     return [...(releases.length > 0 ? ["helm"] : []), ...("keelson.dev/package" in metadata.labels ? ["keelson"] : [])];
   }
 
-  /** Changes files that no render reads. */
+  /** Changes the package's README, which has no effect on the render. */
   touch(): void {
     this.#daemon?.write("p/README.md", this.#values?.step ?? "");
   }

@@ -22,7 +22,7 @@ import { SCENARIOS } from "./scenarios.ts";
 const APPLIED = "keelson.dev/applied";
 const MANAGER = "keelson";
 
-/** A wrong drift verdict, with everything needed to debug it. */
+/** A case in which Keelson missed drift or reported drift wrongly, with everything needed to debug it. */
 export interface Verdict {
   readonly mode: "live" | "restart";
   readonly fault: "missed" | "false alarm";
@@ -33,7 +33,7 @@ export interface Verdict {
   readonly repaired: Loose;
 }
 
-/** A drift that replacing the parent did not repair. */
+/** Drift that remained even after {@link replaceParents}. */
 export interface Stuck {
   readonly scenario: string;
   readonly edit: string;
@@ -46,7 +46,7 @@ export interface Stuck {
 
 export interface FuzzResult {
   readonly verdicts: Verdict[];
-  /** Drifts that {@link explainDrift} could not name. */
+  /** Cases of drift for which {@link explainDrift} could not name the changed field. */
   readonly unexplained: Verdict[];
   /** Objects that a second identical apply still changed. */
   readonly unstable: string[];
@@ -164,7 +164,10 @@ function isConvergedAtRestart(live: Loose, desired: Loose): boolean {
   );
 }
 
-/** Compares our verdict with the server's, and repairs any drift. Returns the new baseline, or undefined to give up. */
+/**
+ * Compares Keelson's drift detection with the result of a dry-run apply, and repairs any drift. Returns the new baseline,
+ * or undefined to stop editing this object.
+ */
 async function judge(
   { api, result }: Run,
   subject: Subject & { readonly baseline: Baseline; readonly edit: string },
@@ -205,7 +208,8 @@ async function judge(
 }
 
 /**
- * The second step of a repair, as in `engine/actions/apply.ts`: replace the parents, apply, drop the Update entry.
+ * Repairs drift after the API server has rejected the apply, as `engine/actions/apply.ts` does. Replaces the parents of the
+ * rejected fields with a patch, applies again, and drops the patch's Update entry from managedFields.
  */
 async function replaceParents(
   api: Api,

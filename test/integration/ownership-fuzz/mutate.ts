@@ -151,8 +151,8 @@ function changeLabel(random: Random, _: readonly Place[], object: Loose): void {
 }
 
 /**
- * A partial object, as another client would apply it: the identity and a random subset of the fields. List items keep their
- * keys.
+ * A partial copy of the object, as another client would apply it: its kind and name, and a random subset of its fields.
+ * List items keep their key fields.
  */
 export function partOf(object: Loose, random: Random, scenario: Scenario): Loose {
   const content = structuredClone(object);
