@@ -86,7 +86,8 @@ describeWithControlPlane(
       await admin.delete(path("tuning"));
       await becomes(() => values("tuning"), ["second"]);
 
-      // Add another file, because an empty directory would prevent the prune anyway.
+      // Add another file before removing this one. Keelson never prunes if the directory is empty, which would make the
+      // check below meaningless.
       manager.write("other.yaml", map("other"));
       await becomes(() => values("other"), ["file"]);
       manager.process.remove("tuning.yaml");
@@ -235,8 +236,8 @@ describeWithControlPlane(
       const { start, map, values, edit } = await arrange(context);
       const env = { ADDON_MANAGER_LEADER_ELECTION: "true", HOSTNAME: "master-1" };
       const manager = start({ set: "", files: { "dns.yaml": file(map("dns")) }, env });
-      // `reconciled()` needs a daemon that applies a marker Secret, which a follower does not do. So start a second set
-      // without leader election, and wait on that set.
+      // Start a second daemon, with another set and without leader election, only to call `reconciled()` on it. That method
+      // waits until a marker Secret is applied, which never happens while `manager` is not the leader.
       const witness = start({ files: { "witness.yaml": file(map("witness")) } });
       const valueAfterMarker = async (): Promise<unknown> => {
         await witness.reconciled();

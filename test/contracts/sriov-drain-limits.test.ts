@@ -14,7 +14,7 @@ describe("the SR-IOV operator", () => {
   });
   afterAll(() => fixture?.close());
 
-  /** Creates four nodes, `a` to `d`, and the pools. A pool selects all four nodes, unless its `only` names a single node. */
+  /** Creates four nodes, `a` to `d`, and the pools. A pool selects all four nodes, or just the node in its `only` field. */
   async function arrange(context: TestContext, ...pools: readonly (Fields & { readonly only?: string })[]) {
     const { cluster, operator } = fixture;
     const rack = unique("rack");

@@ -1,4 +1,4 @@
-// The order of a drain's steps, which the config daemon relies on, and the Pods that it evicts.
+// Tests the order of a drain's steps, which the config daemon relies on, and which Pods a drain evicts.
 import { beforeAll, expect, it, type TestContext } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { becomes } from "./fixture/becomes.ts";

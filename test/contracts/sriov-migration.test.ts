@@ -42,8 +42,8 @@ const NODE_OBJECTS: readonly Ref[] = [
 type Ref = readonly [Kind, string];
 
 /**
- * The objects without managedFields and resourceVersion, which nothing acts on. `generation` is kept, because it reveals a
- * change that was later reverted.
+ * Reads the objects for a before-and-after comparison. Omits managedFields and resourceVersion, because a change to them
+ * has no effect on nodes. Keeps `generation`, which reveals a change even if it was later reverted.
  */
 function contentOf(cluster: Cluster, refs: readonly Ref[]): Promise<unknown> {
   return Promise.all(
@@ -54,7 +54,7 @@ function contentOf(cluster: Cluster, refs: readonly Ref[]): Promise<unknown> {
   );
 }
 
-/** Node `a`, configured for the resource `fast`. */
+/** Creates node `a` as the upstream operator would leave it, configured for the resource `fast`. */
 async function leaveNode(upstream: Cluster, spec: Fields): Promise<void> {
   const config = await upstream.find("SriovOperatorConfig", "default");
   const metadata = { ownerReferences: [controlledBy(config)] };
@@ -123,7 +123,8 @@ describeWithControlPlane(
       await Promise.all([operator.policiesReconciled(), operator.networksReconciled()]);
 
       expect(await contentOf(cluster, refs)).toEqual(before);
-      // Check that edits apply without a confirmation. This shows that the objects were in sync, and no change was blocked.
+      // Check that new edits take effect without a confirmation. This shows that the objects above stayed unchanged because
+      // they were in sync, not because Keelson was blocking changes to them.
       await cluster.patch("SriovNetworkNodePolicy", "fast", { spec: { numVfs: 3 } });
       await cluster.patch("SriovNetwork", "sriovnetwork", { spec: { vlan: 43 } });
       await cluster.delete("SriovNetworkPoolConfig", "offload");

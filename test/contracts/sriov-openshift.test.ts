@@ -78,7 +78,8 @@ describe.concurrent("a pool config for hardware offload", () => {
 
       await cluster.create("SriovNetworkPoolConfig", "offload", { spec: OFFLOAD.poolConfig });
       await becomes(() => finalizers("offload"), [POOL_FINALIZER]);
-      // Add a marker config. Pool configs are reconciled one at a time, so its finalizer shows that `offload` is done.
+      // Add a second pool config as a marker. Pool configs are reconciled one at a time, so once the marker has its
+      // finalizer, the reconcile of `offload` has finished.
       const marker = { ovsHardwareOffloadConfig: { name: "absent" } };
       await cluster.create("SriovNetworkPoolConfig", "marker", { spec: marker });
       await becomes(() => finalizers("marker"), [POOL_FINALIZER]);

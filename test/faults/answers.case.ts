@@ -27,7 +27,7 @@ export interface ProxiedFixture {
   readonly writes: () => Promise<ReadonlyMap<string, readonly string[]>>;
 }
 
-/** Faults of a single response, and how often each is repeated. */
+/** Each fault that can hit a response, and the number of consecutive requests that it affects. */
 const ANSWERS: Readonly<Record<string, { readonly action: FaultAction; readonly times: number }>> = {
   "401": { action: { kind: "respond", status: 401 }, times: 1 },
   "403": { action: { kind: "respond", status: 403 }, times: 1 },
@@ -54,10 +54,10 @@ type Verb = "apply" | "create" | "delete" | "take over";
 /** For each verb, the HTTP request that performs it on the ConfigMap `name`. */
 const VERBS: Readonly<Record<Verb, (name: string) => { method: string; path: RegExp; query?: RegExp }>> = {
   apply: (name) => ({ method: "PATCH", path: pathOf(name) }),
-  // A POST has no object name in its path, so each created object has its own namespace to match on.
+  // Match a create by its namespace, because a POST has no object name in its path. Each object gets its own namespace.
   create: (name) => ({ method: "POST", path: new RegExp(`/namespaces/${name}/configmaps$`) }),
   delete: (name) => ({ method: "DELETE", path: pathOf(name) }),
-  // The JSON patch that takes over a client-side apply, guarded by resourceVersion.
+  // The JSON patch with which Keelson takes over the fields of a client-side apply. It has a resourceVersion precondition.
   "take over": (name) => ({ method: "PATCH", path: pathOf(name), query: /^(?!.*force=)/ }),
 };
 
@@ -84,7 +84,7 @@ function objectOf({ name, verb }: Cell): Manifest {
 
 const livePath = ({ name, verb }: Cell): string => configMapPath(name, verb === "create" ? name : "default");
 
-/** Every fault on every write verb, each on its own object. One daemon handles them all at once. */
+/** Tests every combination of fault and write verb, each on its own object. One daemon handles all combinations at once. */
 export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): void {
   it.concurrent("recovers from each single fault of each verb, deletes nothing else and creates nothing twice", async (context) => {
     const set = fresh("once");
@@ -141,7 +141,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
     const keelson = start(context, through, {
       set,
       files: { "a.yaml": file(...cells.map(({ name }) => configMap(name)), ...others) },
-      // Long enough for every request that gets a response, even on a busy machine.
+      // Only requests that hang should time out. 6 s is enough for all others, even on a busy machine.
       kubectlOptions: "--request-timeout=6s",
       // Use a long interval, because the interval caps the retry back-off. Retries every second would overload a busy
       // machine.
@@ -174,7 +174,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
     // Use a long interval, because the interval caps the delay before a retry.
     const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "60" };
     const keelson = start(context, through, { set, env, files: { "a.yaml": file(configMap(set)) } });
-    // Measure from the last moment before the rejection, so that a late poll cannot shorten the measured wait.
+    // Measure from the last poll that saw no rejection yet, so that slow polling cannot make the wait seem shorter.
     let refused = performance.now();
     const isRefused = (): boolean => {
       if (slow.hits === 0) refused = performance.now();

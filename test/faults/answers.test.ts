@@ -23,7 +23,8 @@ describeWithControlPlane(
         const answers = new Map<string, string[]>();
         for (const { verb, resource, name, namespace, code } of await plane().requests({ user: "keelson" })) {
           if (resource !== "configmaps" || !["create", "patch", "delete"].includes(verb)) continue;
-          // A POST has no object name in its path, so each object that these tests create has its own namespace.
+          // Identify a create by its namespace, because a POST has no object name in its path. Each object has its own
+          // namespace.
           const key = verb === "create" ? namespace : name;
           answers.set(key, [...(answers.get(key) ?? []), `${verb} ${code}`]);
         }

@@ -23,7 +23,10 @@ import {
 
 const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
-/** The number of releases to apply. It is high because the race is rare: in one run it blocked only two of fifteen. */
+/**
+ * The number of releases to apply, each of which changes a CRD and its custom resource together. It is high because the
+ * race between the two is rare: in one run it blocked only two of fifteen releases.
+ */
 const RELEASES = 15;
 const namespace = (name: string): Manifest => reconciled(manifest("v1", "Namespace", { name }, {}));
 
@@ -85,7 +88,7 @@ describeWithControlPlane("a cluster whose APIs, webhooks or namespaces are not r
         const live = await admin.get(`/apis/faults.dev/v1/namespaces/default/${kind}s/r`);
         return live?.spec[`f${release}`] === "1";
       };
-      // The API server starts to use a new schema a moment after it has accepted the CRD.
+      // Wait for the release, because the API server starts to use a new schema only a moment after accepting the CRD.
       await eventually(`release ${release} is applied`, isApplied, PATIENT);
     }
   });

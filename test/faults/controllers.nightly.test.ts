@@ -15,7 +15,8 @@ describeWithControlPlane(
     beforeAll(async () => {
       admin = await Admin.of(plane());
       await installNodeCrds(plane());
-      // The add-on controller waits for this ServiceAccount, and no kube-controller-manager creates it here.
+      // Create the default ServiceAccount, which the add-on controller waits for. This control plane has no
+      // kube-controller-manager to create it.
       const metadata = { name: "default", namespace: "kube-system" };
       await admin.create("/api/v1/namespaces/kube-system/serviceaccounts", {
         apiVersion: "v1",

@@ -51,7 +51,7 @@ describeWithControlPlane("least privilege for delivery", (plane) => {
     );
     await daemon.outputOf("pause", "paused");
     await daemon.end();
-    // The object of the add-on web has only moved, so web does not count as removed.
+    // Push a release that keeps only the object of the add-on `web`, in another file. `web` must not count as removed.
     registry.push({ "a.yaml": file(configMap("a", "2")) });
     const planned = await daemon.outputOf("plan", `--kubeconfig=${await as("pipeline")}`, "--may-remove=old");
 

@@ -36,7 +36,7 @@ export interface LocalFixture {
 
 const paths = (...names: readonly string[]): readonly string[] => names.map((name) => configMapPath(name));
 
-/** The directory, or its file system, disappears or moves. */
+/** Tests the daemon when its directory, or the directory's file system, disappears or moves. */
 export function directoryCases({ admin, start, deleted }: LocalFixture): void {
   const three = (set: string): Readonly<Record<string, string>> => ({
     "a.yaml": file(configMap(`${set}-a`)),
@@ -112,8 +112,8 @@ export function directoryCases({ admin, start, deleted }: LocalFixture): void {
     await eventually("the cut file has been read", async () => (await read(`${set}-a`)) === "2", PATIENT);
     keelson.write("cut.yaml", all("3"));
     keelson.remove("witness.yaml");
-    // Wait until the object of witness.yaml is pruned. That file was removed after the truncation, so by then the truncated
-    // file's settle time has passed too.
+    // Wait until the object of witness.yaml is pruned. witness.yaml was removed after the other file was truncated, so any
+    // prune caused by the truncation would have happened by then too.
     await eventually(
       "the witness is deleted",
       async () => !(await admin().get(configMapPath(`${set}-witness`))),
@@ -329,7 +329,8 @@ export function hostileCases({ admin, start, deleted }: LocalFixture): void {
       files: { "a.yaml": file(configMap(`${set}-a`)), "b.yaml": file(configMap(`${set}-b`)) },
     });
     await keelson.converged(admin(), 2);
-    // A hard link outside the directory. Writes through it cause no notification for the directory.
+    // Create a hard link to a.yaml outside the directory. Writing to that link causes no file notification in the
+    // directory.
     const outside = `${keelson.directory}.other`;
     renameSync(keelson.path("a.yaml"), outside);
     spawnSync("ln", [outside, keelson.path("a.yaml")]);

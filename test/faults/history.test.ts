@@ -12,11 +12,14 @@ import {
 } from "../control-plane/index.ts";
 import { type Admin, adminOf, configMap, file, fresh, PATIENT, startKeelson } from "./fixture/index.ts";
 
-/** The number of kills at each point. */
+/** How many times the program is killed at each {@link Point}. */
 const RUNS = Number(process.env.KEELSON_CRASH_RUNS ?? "8");
 const POST_SECRET = { method: "POST", path: /\/namespaces\/keelson-system\/secrets$/ };
 
-/** A point between the apply, the journal line and the revision, and how the program is killed there. */
+/**
+ * A point at which to kill the program while it applies a change, writes the journal line and stores the revision. `kill`
+ * says how to hit that point.
+ */
 interface Point {
   readonly name: string;
   readonly kill:
@@ -44,8 +47,8 @@ const POINTS: readonly Point[] = [
 ];
 
 /**
- * Sends SIGKILL at each point. After the restart, the history must match the cluster. The oracles are the API server
- * and `audit verify`.
+ * Kills the program with SIGKILL at each {@link Point}. After the restart, the history must match the cluster. This is
+ * checked with the API server and `keelson audit verify`.
  */
 describeWithControlPlane(
   "a program that is killed between apply, journal line and revision",

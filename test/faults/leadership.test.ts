@@ -69,9 +69,9 @@ describeWithControlPlane(
       expect(mine.filter(({ receivedAt }) => Date.parse(receivedAt) > lost + 500)).toEqual([]);
       const since = (await requestsOf("controller-manager")).slice(before);
       const lists = since.filter(({ verb, uri }) => verb === "list" || uri.includes("sendInitialEvents"));
-      // Check only lists of ConfigMaps that are not Keelson's own. Other lists are expected: a leader watches its status
-      // ConfigMap for challenges and reads its revisions, and a cluster's first leader searches undeclared kinds for
-      // leftovers.
+      // Check only lists of ConfigMaps other than Keelson's own. Other lists are expected. A leader watches its status
+      // ConfigMap for liveness checks by other instances, and reads its revisions. A cluster's first leader also searches
+      // kinds that are not in the source for leftover objects.
       const declared = lists.filter(({ uri }) => uri.includes("/configmaps"));
       expect(declared.filter(({ uri }) => !uri.includes("keelson"))).toEqual([]);
       expect([...mine, ...theirs].filter(({ verb }) => verb === "delete")).toEqual([]);
@@ -144,7 +144,7 @@ describeWithControlPlane(
       for (const count of before) expect(count).toBeLessThan(COUNT * 2);
     });
 
-    /** Two daemons of one set. The first is in the middle of an apply, slowed down by a proxy. */
+    /** Starts two daemons for the same set. Returns while the first is still applying, which a proxy slows down. */
     async function startPair(
       context: TestContext,
       mode: "lease" | "true",

@@ -130,7 +130,7 @@ export function machineCases({ admin, start }: LocalFixture): void {
     );
     expect(stuck).toMatch(/^\[-\]\w+ failed: .*for too long$/m);
     await keelson.untilLogged(/^ERR: == The loop source is stuck: waiting for changes, for too long/);
-    // Everything else still responds, so only the watchdog can detect the hang.
+    // The readiness check of the source still passes, so only the watchdog can detect the hang.
     expect((await keelson.health("/readyz")).body).toContain("[+]source ok");
   });
 

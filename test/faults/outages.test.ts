@@ -177,7 +177,7 @@ describeWithControlPlane(
       expect(end).toEqual({ code: 0, signal: null });
       const { created: made, writes } = await ledgerOf(plane(), { namespace: set });
       expect(made.size).toBeLessThan(COUNT);
-      // Each write that the server carried out got its response and was logged.
+      // Check that the daemon waited for the response to every write that it sent, and logged each create.
       expect(writes.filter(({ code }) => code !== 201)).toEqual([]);
       expect(keelson.countInLog(CREATED)).toBe(made.size);
     });

@@ -1,5 +1,5 @@
-// A daemon follows a real registry whose password expires every minute, as ECR's does every twelve hours, while one request
-// in ten fails. KEELSON_REGISTRY_MINUTES shortens the run.
+// Tests a daemon that pulls from a real registry. The registry's password expires every minute (ECR's expires every twelve
+// hours), and one request in ten fails. KEELSON_REGISTRY_MINUTES shortens the run.
 
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -39,7 +39,7 @@ function trust(...clients: readonly Certificate[]): void {
 }
 trust(OLD, NEW);
 
-/** Replaces the content of etcd or the credentials of a running daemon, without restarting it. */
+/** Restores etcd or replaces the daemon's credentials while the daemon keeps running. */
 describeWithControlPlane(
   "a control plane whose state or credentials are replaced",
   (plane) => {
@@ -128,7 +128,7 @@ describeWithControlPlane(
         `--kubeconfig=${plane().kubeconfigPath}`,
       );
 
-      // The daemon was started first, and has waited for this kubeconfig.
+      // The daemon was started before the kubeconfig existed. It must have waited for the file, and must converge now.
       expect(made).toMatch(new RegExp(`: ServiceAccount [a-z-]+/keelson-${set}, until `));
       await keelson.converged(admin, 1);
       const text = readFileSync(kubeconfig, "utf8");

@@ -30,7 +30,7 @@ const RULES = [{ apiGroups: [""], resources: ["configmaps"], verbs: ["get", "lis
 interface Attack {
   /** The permission under test, as named in the table in docs/reference/security.md. */
   readonly right: string;
-  /** Whether the victim becomes a prune candidate, which must then be held. */
+  /** Whether the attack makes the victim a prune candidate. If so, Keelson must hold that prune. */
   readonly isHeld?: true;
   /** Acts on the add-on, and on `victim`, an object that Keelson does not manage. */
   readonly act: (as: {

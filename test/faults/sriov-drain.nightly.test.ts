@@ -12,8 +12,8 @@ const CORDONED = "n3";
 const CURRENT = "sriovnetwork.openshift.io/current-state";
 const WRITE = /fieldManager=keelson-sriov-drain/;
 /**
- * How many writes each process makes before it is killed. A drain and its uncordon take six, so each process dies at a
- * different step.
+ * How many writes each operator process makes before it is killed. Draining and uncordoning a node take six writes, so each
+ * process dies at a different step of the drain.
  */
 const EACH_LIFE = 5;
 /** The maximum number of operator processes to start. Three drains need fewer. */
@@ -62,7 +62,8 @@ describeWithControlPlane(
             const now = await answers();
             for (const [name, node] of nodes) {
               if (now.get(name) !== "DrainComplete") continue;
-              // A node that was already cordoned needs fewer writes, so one process may finish its drain.
+              // Check for completed drains here too. A node that was already cordoned needs fewer writes, so its drain can
+              // complete before the process is killed.
               seen.add(name);
               await node.finish();
             }

@@ -55,7 +55,8 @@ export function startUpCases({ admin, proxy, start }: ProxiedFixture): void {
         env: { TEST_ADDON_CHECK_INTERVAL_SEC: "600" },
       });
       await keelson.statusWhere(admin(), "both ConfigMaps converged", ({ summary }) => summary.converged === 2);
-      // Ignore the last request, a lookup by name: it is not sent if the watch recovers first.
+      // Check that each fault was hit, except the last. That request, a lookup by name, is not sent if the watch recovers
+      // first.
       expect(REQUESTS.slice(0, -1).filter((_request, at) => faults[at]!.hits === 0)).toEqual([]);
 
       await admin().create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd(kind));

@@ -15,8 +15,8 @@ import {
 } from "./fixture/index.ts";
 
 /**
- * The API server rejects a CRD that drops a version in which objects may still be stored. If every object can be read
- * afterwards, none is stored in that version, because the server could no longer convert it.
+ * The API server rejects a CRD update that drops a version in which objects may still be stored. To check that no object
+ * remains stored in the dropped version, the tests read all objects: the server could no longer decode such an object.
  */
 describeWithControlPlane("a CRD that drops a version in which objects are stored", (plane) => {
   let admin: Admin;

@@ -120,8 +120,8 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
     const files = { "a.yaml": file(...names.map((name) => configMap(name))) };
     const keelson = start(context, through, { set, env, files, kubectlOptions: "--request-timeout=120s" });
     await keelson.converged(admin(), 2);
-    // Cause drift first. If a list lacks an object that has drifted before, the daemon reads the object instead of applying
-    // it at once.
+    // Cause drift on each object first. If an object has drifted before and is missing from a list, the daemon reads it
+    // with a GET instead of applying it at once.
     for (const name of names) {
       await admin().patch(configMapPath(name), { data: { a: "drift" } });
       await keelson.untilLogged(new RegExp(`${name} configured: drift`));
@@ -216,7 +216,7 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
     await admin().patch(configMapPath(`${set}-a`), { data: { a: "drift" } });
     await eventually("drift is still reverted", () => isAsDeclared(`${set}-a`), PATIENT);
 
-    // The repair must not come from the self-check, which would find the drift eventually.
+    // Check that the watch caused the repair, not the daemon's periodic self-check, which would also find the drift.
     expect(keelson.log()).not.toMatch(/self-check/);
     expect(keelson.isRunning).toBe(true);
   });

@@ -17,7 +17,7 @@ interface Helpers {
   readonly ended: (operator: Operator) => Promise<void>;
 }
 
-/** How the operands follow the fields of the config's spec. */
+/** Tests that operands are created and deleted when the SriovOperatorConfig's spec changes. */
 export function toggleCases(admin: () => Admin, { started, ended }: Helpers): void {
   it("removes the injector and the webhook, and restores them", async () => {
     const operator = await started();
@@ -144,7 +144,7 @@ export function toggleCases(admin: () => Admin, { started, ended }: Helpers): vo
     await operator.trigger();
     for (const [kind, name] of PROMETHEUS_OPERANDS) await operator.where(kind, name);
 
-    // Objects that are no longer rendered are deleted. The upstream operator leaves them.
+    // Check that Keelson deletes objects that are no longer rendered. The upstream operator would leave them behind.
     operator.environment.METRICS_EXPORTER_PROMETHEUS_OPERATOR_ENABLED = "false";
     await operator.trigger();
     for (const [kind, name] of PROMETHEUS_OPERANDS) await operator.gone(kind, name);

@@ -29,7 +29,7 @@ describeWithControlPlane(
     });
     afterAll(() => admin.close());
 
-    /** Starts an operator, creates the default config, and waits until it is reconciled. Both last until the test ends. */
+    /** Starts an operator that stops when the test ends. Creates the default config, and waits until it is reconciled. */
     async function started(options: { spec?: object; environment?: Record<string, string> } = {}): Promise<Operator> {
       const namespace = await createNamespace(admin);
       const operator = await startOperator(plane(), admin, { namespace, environment: options.environment ?? {} });

@@ -1,5 +1,4 @@
-// Whether a change needs a confirmation depends on how the API server tracks field managers, so these tests use the real
-// one.
+// These tests use the real API server, because its managedFields decide whether a change needs a confirmation.
 import { beforeAll, expect, it, onTestFinished } from "vitest";
 import {
   CONFIG_MAPS,

@@ -47,7 +47,10 @@ async function configured() {
   const edit = (spec: object): Promise<void> => cluster.apply(POLICIES, "a", policy(spec));
   await edit({});
   await settled(4);
-  /** Makes an edit that needs a drain. A Pod blocks the drain on one node, while the other node waits for the drain slot. */
+  /**
+   * Makes an edit that needs a drain on both nodes. A Pod blocks the first node's drain, so the second node waits for its
+   * turn.
+   */
   const block = async (): Promise<{ readonly blocked: string; readonly waiting: string }> => {
     for (const name of ["n1", "n2"]) await cluster.addVfPod(name, ["example.test/hold"]);
     await edit({ numVfs: 2 });

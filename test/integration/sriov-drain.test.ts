@@ -17,7 +17,10 @@ describeWithControlPlane("drains for config daemons", (plane) => {
     await eventually("Pods can be created", () => admin.get(account));
   });
 
-  /** Each test has its own Node, because Nodes are cluster-scoped and keep the Pods of earlier tests. */
+  /**
+   * Creates a Node with a name that is unique to the test. Nodes are cluster-scoped, and Pods from earlier tests would
+   * still be bound to a reused name.
+   */
   async function createNode(name: string, spec: object = {}): Promise<DrainedNode> {
     const node = new DrainedNode(admin, namespace, `${name}-${namespace}`);
     onTestFinished(() => node.delete());

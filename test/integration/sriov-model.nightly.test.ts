@@ -1,5 +1,6 @@
-// Random edits, applied to two clusters: one whose operator is killed, restarted and failed over between any two writes,
-// and one whose operator is left alone. KEELSON_SEED and KEELSON_SRIOV_SEQUENCES choose other and more sequences.
+// Applies the same random edits to two clusters. In one, the operator is killed, restarted or failed over between any two
+// writes. In the other, it runs undisturbed. KEELSON_SEED chooses other edits, and KEELSON_SRIOV_SEQUENCES sets the number
+// of sequences.
 import { expect, it, onTestFinished } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
 import {
@@ -34,7 +35,7 @@ function groupsOf(state: Live | undefined): Map<string, string> {
   );
 }
 
-/** A cluster with simulated config daemons, whose every change is checked against the invariants. */
+/** A cluster with simulated config daemons. The invariants are checked after every change to the cluster. */
 class Run {
   readonly violations: string[] = [];
   readonly cluster: SriovCluster;

@@ -1,6 +1,7 @@
-// The model of the drain handshake. Its invariants: no node reboots or loses VFs in use unless it was drained or disableDrain
-// is set, no more nodes are disrupted than the pool allows, and every node finishes once nothing blocks it.
-// KEELSON_SEED and KEELSON_SRIOV_REBOOT_SEQUENCES choose other and more sequences.
+// A randomized test of the drain handshake between the operator and the config daemons. It checks three invariants. A node
+// reboots or loses VFs in use only if it was drained or disableDrain is set. No more nodes are disrupted than the pool
+// allows. Every node finishes once nothing blocks it. KEELSON_SEED chooses other edits, and KEELSON_SRIOV_REBOOT_SEQUENCES
+// sets the number of sequences.
 import { expect, it } from "vitest";
 import { TEST_SEED } from "../seed.ts";
 import { Edits, type Intent } from "./sriov-reboots/edits.ts";
@@ -18,7 +19,8 @@ async function play(world: World): Promise<void> {
   for (let round = 0; round < ROUNDS && world.violations.length === 0; round += 1) {
     edits.beginRound();
     for (let count = 0; count < EDITS_PER_ROUND; count += 1) {
-      // Each edit arrives at a random step of a drain, or while the cluster is idle.
+      // Before each edit, run a random number of simulation steps, so that the edit arrives during a drain or while the
+      // cluster is idle.
       const steps = world.pick([0, 3, 10, 20, 30, 45, 70, undefined, undefined]);
       await (steps === undefined ? world.settle() : world.run(steps + world.pick([0, 1, 2, 3, 4, 5, 6, 7])));
       edits.next();

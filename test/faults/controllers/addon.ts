@@ -7,7 +7,7 @@ import type { Subject } from "./subject.ts";
 
 const INSTANCE = "keelson.dev/instance";
 
-/** An engine-based controller: the add-on controller on a directory with one ConfigMap. */
+/** The add-on controller, on a directory with one ConfigMap. It represents the controllers that use the apply engine. */
 export const addon: Subject = {
   name: "the add-on controller",
   async start({ name: set, plane, admin, kubeconfig, elector }) {

@@ -4,8 +4,8 @@ import type { Subject } from "./subject.ts";
 /** All cases share one namespace and one config, because cluster-scoped operands have fixed names. */
 const NAMESPACE = "frame-sriov";
 /**
- * The injector's webhook fails closed. The operator's webhook is disabled: without a backend, it would reject config
- * changes.
+ * The SriovOperatorConfig's spec. The feature gate makes the injector's webhook fail closed. The operator's webhook is
+ * disabled: without a backend, it would reject config changes.
  */
 const SPEC = {
   enableInjector: true,
@@ -14,7 +14,10 @@ const SPEC = {
   featureGates: { resourceInjectorMatchCondition: true },
 };
 
-/** A controller with both an engine and a reconciler: the one that deploys the SR-IOV operands. */
+/**
+ * The controller that deploys the SR-IOV operands. It represents controllers that use both the apply engine and their own
+ * reconcile function.
+ */
 export const sriovConfig: Subject = {
   name: "the SriovOperatorConfig controller",
   async start({ plane, admin, kubeconfig, elector }) {

@@ -17,7 +17,10 @@ import { policy, SriovCluster } from "../../integration/sriov-nodes/cluster.ts";
 import { startControllers } from "../../integration/sriov-nodes/replica.ts";
 import type { RunningSubject, Subject } from "./subject.ts";
 
-/** One controller in its own namespace. A case's node or MachineConfigPool is named after the namespace. */
+/**
+ * A test subject that runs only the SR-IOV controller `only`, in its own namespace. The test's node or MachineConfigPool
+ * has the same name as the namespace.
+ */
 function subject(
   only: string,
   prepare: (cluster: SriovCluster, name: string) => Promise<Omit<RunningSubject, "stop">>,

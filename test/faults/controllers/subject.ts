@@ -10,7 +10,7 @@ export interface Subject {
 }
 
 export interface SubjectFixture {
-  /** Used to name the controller's objects. A controller started with the same name finds its predecessor's state. */
+  /** Used to name the controller's objects. A controller that is restarted with the same name finds its earlier state. */
   readonly name: string;
   readonly plane: ControlPlane;
   readonly admin: Admin;

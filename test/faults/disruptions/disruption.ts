@@ -34,8 +34,8 @@ export interface Subject {
   /** The file with the offset of the program's wall clock, in milliseconds; undefined if the clock cannot be shifted. */
   readonly clockFile?: string;
   /**
-   * Whether the program uses watches. If so, `begin` waits until the program has hit the fault. It does not wait for a
-   * program that polls.
+   * Whether the program uses watches instead of polling. {@link Disruption.begin} waits for a program to hit the fault only
+   * if this is true.
    */
   readonly isWatching: boolean;
   /** The program's own proxy to the API server. The program connects as user `keelson`. */
@@ -71,7 +71,7 @@ export function forEach(begin: (subject: Subject, fixture: DisruptionFixture) =>
   };
 }
 
-/** Cuts a program's watches, and waits until `count` grows, which shows that it reconnected and hit the fault. */
+/** Waits until a program has hit a fault. Cuts its watches to force new requests, then waits until `count` increases. */
 export async function untilMet({ name, proxy, isWatching }: Subject, count: () => number): Promise<void> {
   if (!isWatching) return;
   const before = count();

@@ -56,8 +56,8 @@ export const machineDisruptions: readonly Disruption[] = [
     kind: "files",
     what: "the directory is gone",
     begin: forEach(async (subject) => {
-      // First wait until earlier file removals are processed. Once the whole folder is gone, a missing file does not count
-      // as removed.
+      // Wait until earlier file removals are pruned before moving the directory. While the whole directory is missing,
+      // Keelson treats no file as removed.
       await untilFollowed(subject);
       renameSync(subject.directory, `${subject.directory}.away`);
       return async () => renameSync(`${subject.directory}.away`, subject.directory);
@@ -72,7 +72,7 @@ export const machineDisruptions: readonly Disruption[] = [
       const paths = ["churn-0.tmp", "churn-1.tmp"].map((name) => join(subject.directory, name));
       const files = paths.map((path) => openSync(path, "w"));
       for (let change = 0; change < OVERFLOW; change += 1) futimesSync(files[change % 2] ?? 0, change, change);
-      // The notifications for these changes are dropped.
+      // Change the manifests now that the inotify queue is full, so that the notifications for these changes are lost.
       await subject.declared.change();
       for (const each of files) closeSync(each);
       for (const path of paths) rmSync(path);

@@ -7,7 +7,7 @@ import type { Declared, Subject } from "./disruption.ts";
 
 const PRELOAD = join(repositoryRoot, "test/faults/preload");
 
-/** The built program as a subject. The caller must stop it. */
+/** A running process of the built program, under test. The caller must stop it. */
 export interface Program extends Subject {
   readonly keelson: KeelsonProcess;
   stop(): Promise<void>;

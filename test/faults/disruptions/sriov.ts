@@ -82,7 +82,10 @@ class DeclaredNetworks implements Declared {
     await this.#admin.patch(NETWORK, { spec: { vlan: this.#changes } });
   }
 
-  /** Deletes a different operand each time, because repeated deletions of one operand count as a conflict. */
+  /**
+   * Deletes the NetworkAttachmentDefinition and one operand. Picks a different operand each time, because Keelson treats
+   * repeated deletions of the same object as a conflict with another controller.
+   */
   async disturb(): Promise<void> {
     const [kind, name] = OPERANDS[this.#disturbances % OPERANDS.length] ?? ["DaemonSet", "sriov-device-plugin"];
     this.#disturbances += 1;
@@ -113,7 +116,7 @@ class DeclaredNetworks implements Declared {
   }
 }
 
-/** Whether the node's NICs have this many VFs, and it is back in service. */
+/** Whether each NIC of the node has `numVfs` VFs, and the node's drain has ended. */
 function isConfigured({ metadata, status }: Live, numVfs: number): boolean {
   const nics: readonly { readonly numVfs?: number }[] = status?.interfaces ?? [];
   const isInUse = metadata.annotations?.["sriovnetwork.openshift.io/current-state"] === "Idle";

@@ -66,7 +66,7 @@ export class DrainedNode {
   }
 
   async ask(request: string): Promise<void> {
-    // A config daemon makes no request before the operator has set `Idle`.
+    // Wait for the operator to set `Idle` first, as a real config daemon does before it requests a drain.
     await this.answered("Idle");
     await this.require(request);
   }

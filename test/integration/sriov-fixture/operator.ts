@@ -12,7 +12,7 @@ import { type ControlPlane, eventually, repositoryRoot } from "../../control-pla
 import { type Admin, clientOf, type Live } from "../addon-fixture/admin.ts";
 import { collection, DEFAULT_OPERANDS, type Kind, pathTo } from "./paths.ts";
 
-/** The variables of an operator as it is deployed. */
+/** The environment variables of a deployed operator. */
 export const ENVIRONMENT: Readonly<Record<string, string>> = {
   RESOURCE_PREFIX: "openshift.io",
   SRIOV_NETWORK_CONFIG_DAEMON_IMAGE: "mock-image",
@@ -137,7 +137,7 @@ export class Operator {
     return this.#admin.patch(this.path("Config", "default"), { metadata: { labels: { trigger: `${Date.now()}` } } });
   }
 
-  /** The config, once it {@link isInSync}. */
+  /** Waits until the config satisfies {@link isInSync}, and returns it. */
   ready(timeoutMs = 10_000): Promise<Live> {
     return this.where("Config", "default", isInSync, timeoutMs);
   }

@@ -32,7 +32,10 @@ export function installNodeCrds(plane: ControlPlane): Promise<void> {
   return installDefinitions(plane, [NETWORK_ATTACHMENT, MACHINE_CONFIG, pool].map(definitionOf));
 }
 
-/** An operator namespace as a user sees it. Its config selects only the nodes that {@link addNode} creates. */
+/**
+ * Helpers that act as a user in the operator's namespace. The SriovOperatorConfig there selects only the nodes that {@link
+ * addNode} creates.
+ */
 export class SriovCluster {
   readonly client: KubeClient;
   readonly namespace: string;

@@ -38,9 +38,9 @@ export class Model {
   readonly nodes: Set<string> = new Set(WORKERS);
   rdmaMode: string | undefined;
   readonly maxUnavailable: number;
-  /** Policies from which a valid edit has taken VFs since the cluster last converged. */
+  /** Policies that have lost VFs through a valid edit since the cluster last converged. */
   readonly shrunk: Set<string> = new Set();
-  /** Policies whose MTU the NICs reject: their nodes never finish, and keep the drain slots. */
+  /** Policies whose MTU the NICs reject. Their nodes never finish configuring, and so keep other nodes from draining. */
   readonly #failing: Set<string> = new Set();
   readonly #invalidPolicies = new Set<string>();
   readonly #random: () => number;
@@ -53,8 +53,8 @@ export class Model {
   }
 
   /**
-   * Whether every config daemon can finish. An invalid pool prevents that, because it allows no drain. So can an invalid
-   * policy, because the node keeps that policy's previous MTU, which the NIC may reject.
+   * Whether every config daemon can finish. False if a NIC rejects a policy's MTU, or if the pool is invalid and so allows
+   * no drain. Also false if a policy is invalid: the node then keeps that policy's previous MTU, which the NIC may reject.
    */
   get canSettle(): boolean {
     return this.#failing.size + this.#invalidPolicies.size === 0 && !this.#isPoolInvalid;
@@ -182,7 +182,10 @@ export class Model {
   }
 }
 
-/** Deletes all node states, including those of nodes that are being drained. Recreating the config has the same effect. */
+/**
+ * Deletes all node states, including those of nodes that are being drained. This also happens in a real cluster if a user
+ * recreates the SriovOperatorConfig.
+ */
 export async function deleteNodeStates(cluster: SriovCluster): Promise<void> {
   for (const name of WORKERS) await cluster.delete(NODE_STATES, name);
 }

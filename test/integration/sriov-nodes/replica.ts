@@ -104,7 +104,7 @@ function informersOf(namespace: string) {
   };
 }
 
-/** An operator process that can be cut off between any two writes. It starts as a follower. */
+/** An operator replica that starts as a follower. A test can make it fail after a chosen number of writes. */
 export class Replica {
   readonly controllers: Controllers;
   readonly #elector = new ManualElector(FOLLOWING);

@@ -8,7 +8,7 @@ export interface Intent {
   readonly pfNames: readonly string[];
   readonly numVfs: number;
   readonly deviceType: string;
-  /** A second policy, for a Mellanox NIC on the nodes with the label `role: b`. */
+  /** The number of VFs in a second policy, which configures a Mellanox NIC on the nodes with the label `role: b`. */
   readonly mellanoxVfs: number;
   readonly rdmaMode: string | null;
 }
@@ -48,8 +48,8 @@ export class Edits {
   }
 
   /**
-   * Starts the next round from the current settings. It often combines a wrong edit with Pods that a
-   * PodDisruptionBudget protects.
+   * Starts the next round of edits from the current settings. A round often begins with a mistaken edit while a
+   * PodDisruptionBudget protects the Pods.
    */
   beginRound(): void {
     const world = this.#world;

@@ -39,7 +39,7 @@ const MERGE = "application/merge-patch+json";
 const DATA = await loadDataFile();
 const TYPES = new BuiltinTypes(DATA);
 
-/** Something that may happen next. */
+/** One action that the simulation may run next, such as a request or a watch event. */
 export interface Step {
   /** The actor that runs the step. A test can slow down all steps of one actor. */
   readonly actor: string;
@@ -89,7 +89,7 @@ export class SteppedCluster {
     return [...this.#steps];
   }
 
-  /** Runs `work` as a later step. */
+  /** Queues `work` as a step of `actor`, and resolves with its result once the test has run that step. */
   later<T>(actor: string, work: () => T): Promise<T> {
     return new Promise((resolve, reject) =>
       this.#queue(actor, () => {
@@ -113,8 +113,8 @@ export class SteppedCluster {
   }
 
   /**
-   * Creates an object or merges `parts` into it, without validation, field ownership or a new generation. That is much
-   * faster, and exact enough for Pods, statuses, labels and the daemon's annotations.
+   * Creates an object or merges `parts` into it, directly in the store. Skips validation, managedFields and the generation.
+   * This is much faster than a request, and accurate enough for Pods, statuses, labels and the daemon's annotations.
    */
   store(resource: ApiResource, name: string, parts: Loose): void {
     const { store } = this.#served;

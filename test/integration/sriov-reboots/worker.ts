@@ -25,8 +25,8 @@ export interface Incident {
   /** The Pods that are still on the node although a drain should have evicted them. */
   readonly victims: readonly string[];
   /**
-   * Whether the incident is allowed: the user has set `disableDrain`, or the config daemon has reused the DrainComplete of
-   * a real drain that it had just ended.
+   * Whether the incident is allowed. It is if the user has set `disableDrain`. It is also allowed if the config daemon
+   * acted on a stale DrainComplete, left from a drain that the daemon had just ended.
    */
   readonly isExcused: boolean;
 }
@@ -39,7 +39,10 @@ export class Worker {
   /** Whether the node stays down after a reboot. */
   staysDown = false;
   isDown = false;
-  /** True from a disruption that needs a drain slot until the config daemon has finished. */
+  /**
+   * Whether the node counts against the pool's limit of disrupted nodes. True from a disruption that needs a drain until
+   * the config daemon has finished.
+   */
   isDisrupted = false;
   onIncident: (incident: Incident) => void = () => {};
   readonly #cluster: SteppedCluster;
@@ -49,9 +52,9 @@ export class Worker {
   #isAnnotating = false;
   /** Whether the config daemon has a sync pending. A new generation, a changed annotation or its timer triggers one. */
   #isTriggered = true;
-  /** `disableDrain` has been set since the node was last idle. */
+  /** Whether `disableDrain` was set at any time since the node was last idle. */
   #wasDisabled = false;
-  /** The daemon's request when it got DrainComplete, and whether the node was really drained for it. */
+  /** What the config daemon had requested when it last got DrainComplete, and whether the node was really drained then. */
   #grant = { request: "Idle", isDrained: false };
   /** The node state's generation at the time the config daemon last requested Idle. */
   #finishedGeneration = 0;
@@ -97,14 +100,14 @@ export class Worker {
     ];
   }
 
-  /** The daemon's periodic check. */
+  /** Triggers a sync, as the config daemon's periodic timer does. */
   trigger(): void {
     this.#isTriggered = true;
   }
 
   /**
-   * Kills the config daemon, unless it has written only the first of its two annotations. The real daemon cannot recover
-   * from a kill at that point, whichever operator runs.
+   * Kills the config daemon. Does nothing and returns false if the daemon has written only the first of its two
+   * annotations, because the real daemon cannot recover from a kill at that point with any operator.
    */
   killDaemon(): boolean {
     if (this.#isAnnotating) return false;
@@ -203,8 +206,9 @@ export class Worker {
 
   #judge(kind: Disruption, { metadata: { annotations, generation } }: Loose): void {
     const { request, isDrained } = this.#grant;
-    // Detect a known flaw in upstream's protocol: a daemon that ends a sync and already has a newer spec reuses the
-    // previous drain's DrainComplete. No operator can prevent this, because it cannot write between the two syncs.
+    // Detect a known flaw in upstream's protocol. If a daemon finishes a sync and already has a newer spec, it starts the
+    // next sync at once and acts on the previous drain's DrainComplete. No operator can prevent this, because the operator
+    // has no time to write between the two syncs.
     const isReused =
       isDrained &&
       annotations[DESIRED_ANNOTATION] === "Idle" &&

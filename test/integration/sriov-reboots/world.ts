@@ -85,7 +85,10 @@ export class World {
     } while (this.cluster.steps.length > 0);
   }
 
-  /** Runs a number of steps. One actor, such as a watch or a daemon, lags behind the others. */
+  /**
+   * Runs `count` simulation steps. Slows down one random actor, such as a watch or a daemon, so that it lags behind the
+   * others.
+   */
   async run(count: number): Promise<void> {
     const daemons = this.workers.map(({ name }) => `daemon ${name}`);
     this.#slowActor = this.pick(["", "writes", NODES.kind, NODE_STATES.kind, POLICIES.kind, ...daemons]);
@@ -157,8 +160,8 @@ export class World {
   #onNode({ metadata }: Loose): void {
     if (metadata.labels.daemon === "yes") this.#left.delete(metadata.name);
     for (const worker of this.workers) {
-      // A node no longer counts as disrupted if it is uncordoned and the user has deselected it, provided that the node is
-      // up or its node state is gone.
+      // Stop counting a node as disrupted once it is uncordoned and no longer matches the config's selector. A node that is
+      // down still counts, unless its node state is gone.
       if (!worker.isSelected && !worker.isCordoned && (worker.state === undefined || !worker.isDown))
         worker.isDisrupted = false;
     }
