@@ -38,8 +38,8 @@ const RESOURCES: Readonly<Record<string, Resource>> = {
 export const DEFINITION = "customresourcedefinitions/widgets";
 
 /**
- * The keys of all objects that a sequence can use. There are only a few, so that files, users and restored copies often act
- * on the same object.
+ * The keys of all objects that a random test sequence can use. There are only a few, so that file edits, user actions and
+ * restores often affect the same object.
  */
 export const KEYS: readonly [string, ...string[]] = [
   "configmaps/a",
@@ -53,7 +53,7 @@ export const KEYS: readonly [string, ...string[]] = [
 
 export const isWidget = (key: string): boolean => key.startsWith("widgets/");
 
-/** Encodes a text as base64, which every kind accepts. */
+/** Encodes a value as base64, so that it is valid in every kind under test, including Secrets. */
 export function encoded(value: string): string {
   return Buffer.from(value).toString("base64");
 }
@@ -65,7 +65,7 @@ export function pathOf(key: string, namespace: string): string {
   return name === undefined ? collection : `${collection}/${nameOf(key, namespace)}`;
 }
 
-/** The key for a kind and name, as the API server and Keelson report them. */
+/** Builds an object's key, such as `configmaps/dns`, from the kind and name that the API server and Keelson report. */
 export function keyOf(kind: string, name: string): string {
   return `${kind.toLowerCase()}s/${kind === "CustomResourceDefinition" ? name.split(".")[0] : name}`;
 }

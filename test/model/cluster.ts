@@ -110,7 +110,10 @@ export class Cluster {
     return live?.metadata.deletionTimestamp === undefined ? live : undefined;
   }
 
-  /** Awaits a write. Returns undefined if the object is being deleted or is gone, because the write then does not count. */
+  /**
+   * Awaits a write and returns the written object. Returns undefined if the object is terminating or gone, so that the
+   * model ignores the write.
+   */
   async #inTime(key: string, work: Promise<Live>): Promise<Live | undefined> {
     try {
       const live = await work;

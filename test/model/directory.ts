@@ -20,7 +20,7 @@ interface Document {
 /** The ways in which a file can be corrupted. */
 export const FAULTS: readonly [string, ...string[]] = ["cut", "empty", "commented", "kind", "version", "label"];
 
-/** A directory of manifests, and what a user would expect it to declare. */
+/** A directory of manifests. Also tracks which objects a user would expect the directory to declare. */
 export class Directory {
   readonly root: string;
   readonly #namespace: string;
@@ -57,8 +57,8 @@ export class Directory {
   }
 
   /**
-   * Writes a file atomically, as editors and configuration management do. An empty file counts as corrupted, so it removes
-   * no object.
+   * Writes a file atomically, as editors and configuration management do. If `addons` is empty, the file counts as
+   * corrupted, so its former objects do not count as removed.
    */
   write(path: string, addons: readonly Addon[]): void {
     if (addons.length === 0) {
@@ -134,7 +134,8 @@ export class Directory {
       rmSync(this.root, { recursive: true });
       renameSync(copy, this.root);
       this.#files.clear();
-      // Reset `wasSeen`: Keelson has read other files since the save, so restored invalid documents do not prevent a prune.
+      // Reset `wasSeen`. Keelson has read other files since the save and no longer remembers these documents, so restored
+      // invalid documents do not protect their objects from a prune.
       for (const [path, documents] of files)
         this.#files.set(
           path,

@@ -1,4 +1,5 @@
-// Random life cycles of whole add-ons, as plain files and as packages. After each step the model knows exactly which objects exist.
+// Tests random life cycles of whole add-ons, as plain files and as packages. After each random operation, the model knows
+// exactly which objects must exist.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";

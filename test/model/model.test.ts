@@ -7,18 +7,18 @@ import { run } from "./sequence.ts";
 import { stepsOf } from "./steps.ts";
 
 /**
- * This file tests plain files, with a quarter of the sequences. Other files in this folder test packages, pins, overrides
- * and dependencies.
+ * The number of random sequences in this file: a quarter of the total. This file tests plain files. Other files in this
+ * folder test packages, pins, overrides and dependencies.
  */
 const COUNT = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 4);
-/** The number of concurrent sequences, which mostly wait. Lower it on a shared machine. */
+/** The number of sequences that run concurrently. They spend most of their time waiting. Lower it on a shared machine. */
 const LANES = Number(process.env.KEELSON_MODEL_LANES ?? "12");
 /** The time limit of one sequence on a busy machine. `SHRINKING_MS` is added to shrink a failing one. */
 const SEQUENCE_MS = 5_000;
 /** The number of failed sequences after which the rest is skipped. */
 const ENOUGH = 5;
 const SHRINKING_MS = 600_000;
-/** The fast-check options for one sequence. Shrink a failure, to show which steps matter, only if COUNT is 1. */
+/** The fast-check options for one sequence. A failing sequence is shrunk to its relevant operations only if COUNT is 1. */
 const ONE = { numRuns: 1, endOnFailure: COUNT > 1, interruptAfterTimeLimit: SHRINKING_MS };
 
 describeWithControlPlane(

@@ -35,7 +35,7 @@ export interface Seen {
   readonly listed: ReadonlySet<string>;
 }
 
-/** The promised behavior for one set. The model knows only the changes to the files and what users did. */
+/** A model of how Keelson is documented to behave for one set. Its only inputs are the file changes and the users' actions. */
 export class Model {
   readonly #directory: Directory;
   readonly #objects: Map<string, Known> = new Map();
@@ -60,7 +60,7 @@ export class Model {
   made(key: string, uid: string, own: Readonly<Record<string, string>>): void {
     const isNamed = this.#directory.about(key).kind !== "nothing";
     const known: Known = {
-      // A custom resource may still be deleted with a CRD that is being pruned.
+      // Do not protect a custom resource whose CRD may be pruned, because deleting the CRD deletes the resource too.
       uid: isWidget(key) && this.#isFree(DEFINITION) ? undefined : uid,
       maker: isNamed ? "either" : "person",
       mode: "either",
@@ -105,7 +105,10 @@ export class Model {
     };
   }
 
-  /** Records that the cluster matches the model. The objects that must stay have to keep their current uids. */
+  /**
+   * Call when the cluster matches the model. Records the uid of each object that must not be deleted, to detect a later
+   * recreation.
+   */
   settled({ objects }: Seen): void {
     this.#directory.seen();
     for (const [key, known] of this.#objects) {

@@ -14,7 +14,7 @@ export interface Targets {
 
 /** An operation that may happen at any time and in any order. */
 export interface Operation {
-  /** A clause that describes the operation and identifies it in a step. */
+  /** Describes the operation in a clause. A step of a test sequence refers to the operation by this text. */
   readonly what: string;
   /** Its relative frequency. Default: 1. */
   readonly weight?: number;
@@ -22,7 +22,7 @@ export interface Operation {
 }
 
 const PATHS: readonly [string, ...string[]] = ["a.yaml", "b.yaml", "c.yaml", "d/a.yaml", "d/b.yaml"];
-/** Pauses that are shorter and longer than the settle times and the interval. */
+/** Pause lengths. Some are shorter and some longer than the daemon's settle times and reconcile interval. */
 const PAUSES_MS: readonly [number, ...number[]] = [20, 60, 150, 400, 1_100];
 
 function addons(random: Random): readonly Addon[] {
@@ -134,5 +134,5 @@ export const WITHOUT_FILES: readonly Operation[] = [...CLUSTER, ...DAEMON, TIME]
 /** All operations. Add a new kind of fault here. */
 export const OPERATIONS: readonly Operation[] = [...FILES, ...WITHOUT_FILES];
 
-/** A step that waits until the cluster matches the model, and records that in the model. */
+/** The name of a special step of a test sequence. It waits until the cluster matches the model, then tells the model so. */
 export const SETTLE = "the cluster settles";

@@ -1,6 +1,9 @@
 import { TEST_SEED } from "../seed.ts";
 
-/** Plays `count` seeds, `lanes` at a time, and throws the failure of each lane. */
+/**
+ * Calls `play` for `count` seeds, with `lanes` concurrent workers. A worker stops at its first failure. Throws all failures
+ * together at the end.
+ */
 export async function playAll(count: number, lanes: number, play: (seed: number) => Promise<void>): Promise<void> {
   const seeds = Array.from({ length: count }, (_, index) => TEST_SEED + index);
   const lane = async () => {

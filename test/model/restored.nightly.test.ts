@@ -5,7 +5,7 @@ import { type Admin, adminOf } from "../faults/fixture/index.ts";
 import { ROUNDS_MS, sideBySide } from "./side-by-side.ts";
 import { stepsOf } from "./steps.ts";
 
-/** The steps before the backup, after it, and after the restore. */
+/** Three lists of random operations: before the etcd backup, between the backup and the restore, and after the restore. */
 const parts = fc.tuple(stepsOf(6), stepsOf(6), stepsOf(6));
 
 describeWithControlPlane(

@@ -7,8 +7,9 @@ import { ROUNDS_MS, sideBySide } from "./side-by-side.ts";
 import { stepsOf } from "./steps.ts";
 
 /**
- * The random steps of each phase. `before`: all nodes have the same files. `release`: only the first node gets the changes.
- * `lagging`: the node with the older files leads. `after`: the final steps.
+ * The random operations for each phase of a rolling upgrade. `before`: all nodes have the same files. `release`: only the
+ * first node gets the changes. `lagging`: the node with the older files is the leader. `after`: the upgrade is complete or
+ * reverted.
  */
 const parts = fc.record({
   before: stepsOf(4),

@@ -12,8 +12,8 @@ import { Model, type Seen } from "./model.ts";
 import { OPERATIONS, SETTLE, type Targets } from "./operations.ts";
 
 /**
- * An operation's description, and the seed for its random choices. Each step has its own seed, so that removing a step does
- * not change the others.
+ * One step of a test sequence: an operation's description, and the seed for its random choices. Each step has its own seed,
+ * so that removing a step does not change the others.
  */
 export type Step = readonly [what: string, seed: number];
 
@@ -38,7 +38,7 @@ export async function run(fixture: Fixture, name: string, steps: readonly Step[]
   }
 }
 
-/** One run of steps, with its own set, directory and namespace. */
+/** Runs one sequence of random operations, with its own set, directory and namespace. */
 export class Sequence {
   readonly #root: string;
   readonly #model: Model;
@@ -86,8 +86,8 @@ export class Sequence {
   }
 
   /**
-   * Fixes any corrupted files, and adds a node with a copy of the directory. Later file changes form a release that the new
-   * node lacks.
+   * Fixes any corrupted files, and adds a node with a copy of the directory. Later file changes reach only the first node,
+   * which simulates a release that the new node has not received yet.
    */
   async addNode(name: string): Promise<void> {
     const { daemon, directory } = this.#hands;
@@ -108,8 +108,8 @@ export class Sequence {
   }
 
   /**
-   * Breaks one file of the current node, and returns a function that fixes it. Does nothing if there is only one file: once
-   * a directory has declared nothing, later prunes need a confirmation.
+   * Breaks one file of the current node, and returns a function that fixes it. Does nothing if there is only one file,
+   * because the directory would then declare nothing, and later prunes would need a confirmation.
    */
   breakFile(seed: number): () => void {
     const { directory } = this.#hands.daemon;
@@ -220,8 +220,8 @@ function environmentOf(name: string): Readonly<Record<string, string>> {
 }
 
 /**
- * Restarts the daemon, as a kubelet would, if a SIGHUP early in its startup ended it. Throws if it exited for any other
- * reason.
+ * Restarts the daemon, as a kubelet would, if it was killed by a SIGHUP that arrived early in its startup. Throws if the
+ * daemon exited for any other reason.
  */
 async function supervise(daemon: KeelsonProcess): Promise<void> {
   daemon.signal("SIGCONT");

@@ -5,9 +5,9 @@ import { type Fixture, Sequence } from "./sequence.ts";
 /** Runs a function on all sequences concurrently. Rejects with the first failure, after all have finished. */
 export type Each<Parts> = (run: (sequence: Sequence, parts: Parts) => Promise<void>) => Promise<void>;
 
-/** The number of sequences that go through each cluster-wide event together. */
+/** The number of sequences that run together and share each cluster-wide event, such as an etcd restore. */
 const WIDTH = 8;
-/** The number of rounds. A run of a single seed, which is used for shrinking, has only one. */
+/** The number of rounds. It is 1 if the test runs only a single seed, which is how a failure is shrunk. */
 const ROUNDS = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 50);
 const ROUND_MS = 90_000;
 const SHRINKING_MS = 600_000;

@@ -43,7 +43,10 @@ export async function identities(cluster: Cluster): Promise<string> {
   return cluster.kubectl("get", kinds, "-A", "-l", label, "--sort-by=.metadata.name", "-o", `jsonpath=${path}`);
 }
 
-/** The Lease that the set's active instance has recorded on the status ConfigMap; "" if no instance is recorded. */
+/**
+ * The name of the Lease that the running Keelson instance uses, as recorded on the status ConfigMap. Returns "" if no
+ * instance is recorded there.
+ */
 export async function keptBy(cluster: Cluster): Promise<string> {
   const annotations = "jsonpath={.metadata.annotations}";
   const text = await cluster.kubectl("get", "configmap", "-n", "keelson-system", "keelson-status", "-o", annotations);

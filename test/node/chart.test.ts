@@ -27,7 +27,7 @@ describeWithNodes("the cluster's DNS as a chart", 1, (cluster) => {
     cluster().kubectl("get", ...what, "-n", "kube-system", "-o", `jsonpath={${path}}`);
   const pods = (field: string) => get(`.items[*].metadata.${field}`, "pods", "-l", "k8s-app=kube-dns");
 
-  /** Waits until only a Pod of this generation runs, and has answered queries. */
+  /** Waits until the only running DNS Pod has this `generation` annotation, and has answered queries. */
   async function serving(generation: number): Promise<void> {
     await eventually(
       "the rollout is done",

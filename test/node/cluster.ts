@@ -37,7 +37,7 @@ export class Cluster {
     return this.#enter("plane", "kubectl", ...args);
   }
 
-  /** Runs Keelson's command line as the administrator: `wait --for ready`. */
+  /** Runs a Keelson command, such as `wait --for ready`, as the administrator. */
   async keelson(command: string): Promise<string> {
     return this.#enter("plane", join(repositoryRoot, "bin/keelson"), ...command.split(" "));
   }
@@ -69,7 +69,7 @@ export class Cluster {
   }
 }
 
-/** Starts a cluster of that many nodes, `node-1` and on; {@link buildNode} must have been called. */
+/** Starts a cluster with `nodes` nodes, named `node-1`, `node-2` and so on. Call {@link buildNode} first. */
 export async function startCluster(nodes: number): Promise<Cluster> {
   const child = spawn(join(TOOLS, "start"), [String(nodes)], { stdio: ["pipe", "pipe", "pipe"] });
   const errors: string[] = [];

@@ -6,7 +6,7 @@ import { hasPrograms, Workstation } from "../delivery/programs.ts";
 import { ADDONS, lookups, PATIENT, PLACED, STATIC_POD, startClient } from "./add-ons.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
 
-/** The registry's address, on the node's loopback interface. The static Pod shares the node's network, so it can reach it. */
+/** The registry's address, on the node's loopback interface. Keelson's static Pod can reach it through the host network. */
 const REGISTRY = "127.0.0.1:5000";
 const KEYS = "/etc/kubernetes/addon-manager";
 
@@ -36,7 +36,7 @@ describeWithNodes("a node without add-on files", 1, (cluster) => {
     await onNode(
       `cosign sign --yes --key cosign.key --use-signing-config=false --tlog-upload=false ${REGISTRY}/addons@${digest}`,
     );
-    // Follow the instructions in the manifest's comments, except for the registry's credentials.
+    // Edit the static Pod manifest as its comments instruct. Skip the instruction about registry credentials.
     const pod = readFileSync(STATIC_POD, "utf8")
       .replace(/# (- \{ name: (?:ADDON_PATH|KEELSON_VERIFY_KEY|SOPS_AGE_KEY_FILE))/g, "$1")
       .replace(/oci:\/\/[^"]+/, `oci://${REGISTRY}/addons:v1`)

@@ -36,7 +36,7 @@ describeWithNodes("releases that fail on real kubelets", 2, (cluster) => {
     write(name, values, annotations);
     await until(`the upgrade of ${name} is healthy`, async () => ![before, undefined].includes(await healthy(name)));
   };
-  /** `TAG READY` for each Pod on node-1. */
+  /** Waits until the workload's Pods on node-1 match `expected`. Each entry has the form `TAG READY`. */
   const runs = (name: string, ...expected: string[]) =>
     until(`${name} runs ${expected}`, async () => {
       const path = '{range .items[*]}{.spec.containers[0].image} {.status.containerStatuses[0].ready}{"\\n"}{end}';

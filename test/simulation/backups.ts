@@ -34,8 +34,8 @@ export async function restoreState(world: World, older?: Backup): Promise<void> 
 }
 
 /**
- * Whether every add-on runs its source's version, without a pin or pause. Backups and restores are simulated only then,
- * because a restore would bring back old pins and pauses, and lose newer ones.
+ * Whether every add-on runs the version in the source, and none is pinned or paused. Backups and restores are simulated
+ * only in this state, because a restore would bring back old pins and pauses, and lose newer ones.
  */
 export function isPlain(simulation: Simulation): boolean {
   const { addons, source, beliefs } = simulation;

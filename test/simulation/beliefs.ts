@@ -8,13 +8,22 @@ export class Beliefs {
   /** Packages whose `keelson refresh` may still be pending, for example until a pause ends. */
   readonly refreshing: Set<string> = new Set();
   isSetPinned = false;
-  /** Add-ons whose objects a rollback of the set has deleted. That is no uninstall, so their return is an upgrade. */
+  /**
+   * Add-ons whose objects were deleted by a rollback of the whole set. This does not count as an uninstall, so restoring
+   * such an add-on is an upgrade.
+   */
   readonly deletedByRollback: Set<string> = new Set();
-  /** By add-on: the inputs, with their overrides, that were rolled back automatically. */
+  /** For each add-on, the versions that Keelson rolled back automatically. Each is recorded together with its override. */
   readonly rejected: Map<string, Set<string>> = new Map();
-  /** By add-on: the inputs that were applied since the last event other than an edit, oldest first. */
+  /**
+   * For each add-on, the versions that consecutive edits have applied, oldest first. Events such as a rollback reset the
+   * list.
+   */
   readonly lineage: Map<string, string[]> = new Map();
-  /** The newest revision number in each of the two runs, recorded at the same moments. */
+  /**
+   * Pairs of revision numbers that were current at the same moment: one from the undisturbed run, one from the disturbed
+   * run.
+   */
   readonly revisions: (readonly number[])[] = [];
 
   isPinned(id: string): boolean {

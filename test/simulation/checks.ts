@@ -1,4 +1,4 @@
-// The invariants that are checked after every step.
+// The invariants that are checked after every step of a simulated history.
 import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import { shortAddonName } from "../../src/controllers/addon/state/addon.ts";
 import { awaitsAdoption } from "./deletions.ts";
@@ -22,8 +22,8 @@ function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
 }
 
 /**
- * The changes of each object, and the successful hooks of each add-on, in order. Hook starts are left out, because the
- * number of retries depends on timers.
+ * Groups the effects into ordered lists: one for the changes of each object, and one for the successful hooks of each
+ * add-on. Omits hook starts, because the number of retries depends on timers.
  */
 function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
   const trails = new Map<string, string[]>();
@@ -35,7 +35,7 @@ function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
   return trails;
 }
 
-/** An add-on's state and stage, without the details that a disturbance is allowed to change. */
+/** An add-on's state and stage as text, for comparing the two runs. Omits details that may differ after a disturbance. */
 function comparableStatus(
   { beliefs, source, disturbed }: Simulation,
   addon: Addon,
@@ -43,14 +43,14 @@ function comparableStatus(
 ): string {
   if (entry === undefined) return "not listed";
   const [isPaused, { hasTypo }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
-  // A rollback of the set may remove the ConfigMap that a chart's files name.
+  // Ignore the state if a rollback of the set may have removed the ConfigMap from which the chart reads its values.
   const mayLackValues = beliefs.isSetPinned && disturbed.layoutOf(addon).values === "declared";
-  // Ignore the state of a pinned add-on with a typo too: Keelson cannot match a renamed folder to it if the files do not
-  // parse.
+  // Also ignore the state of a pinned add-on with a typo. If its files do not parse, Keelson cannot tell that a renamed
+  // folder still belongs to the same add-on.
   const isUnknown = mayLackValues || (hasTypo && (beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id)));
   // Ignore the state of a paused add-on: Keelson may need an apply to find out whether it is in sync, and the pause forbids
-  // that.
-  // Treat `broken` as `failed`: a kind that is no longer served gives either, depending on when discovery ran last.
+  // applies. Treat `broken` as `failed`: a kind that is no longer served can cause both states, depending on when API
+  // discovery last ran.
   const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state.replace("broken", "failed");
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
   // Treat the stage `failed` as `paused` during a pause: a new leader does not render a paused chart, so it never sees the
@@ -58,7 +58,10 @@ function comparableStatus(
   return `${state} (${isPaused && entry.stage === "failed" ? "paused" : entry.stage})`;
 }
 
-/** Checks the laws Undo, Independence, Layout and Writer: the disturbances must have made no difference. */
+/**
+ * Checks that the disturbed run has the same effects and status as the undisturbed run. This tests the laws Undo,
+ * Independence, Layout and Writer of docs/reference/laws.md.
+ */
 function compareRuns(simulation: Simulation, statuses: Statuses): void {
   const [calm, disturbed] = [
     trailsOf(simulation.comparedIn(simulation.calm)),
@@ -72,7 +75,8 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
     simulation.require(false, "Comparison/effects", `${key}: undisturbed ${rest(first)}; disturbed ${rest(second)}`);
   }
   for (const addon of simulation.addons) {
-    // Skip a renamed add-on with held objects, because they stay listed under the name of their former file.
+    // Skip a renamed add-on that has held prunes, because the status still lists those objects under the add-on's former
+    // name.
     const isRenamed = simulation.worlds.some((world) => world.nameOf(addon) !== addon.id);
     if (isRenamed && (entryOf(statuses[0], simulation.calm, addon)?.held ?? 0) > 0) continue;
     const [first, second] = simulation.worlds.map((world, at) =>
@@ -86,7 +90,7 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
   }
 }
 
-/** Whether nothing keeps the source's version of an add-on from running. */
+/** Whether Keelson should be able to apply the add-on's version in the source, because nothing blocks it. */
 function isFree(simulation: Simulation, addon: Addon): boolean {
   const { source, beliefs, addons } = simulation;
   const { isRemoved, hasTypo, release } = source.addons[addon.id]!;

@@ -106,7 +106,7 @@ export class Cluster {
     const [apiVersion, plural] = RESOURCES[kind];
     const { signal } = this.#stop;
     const watching = this.#client.watch(defineResource(apiVersion, kind, plural, { namespaced: true }), {
-      // Watch workloads in all namespaces, and core kinds only in the add-ons' namespace.
+      // Watch workloads in all namespaces. Watch `v1` kinds, such as ConfigMaps, only in the add-ons' namespace.
       ...(apiVersion === "v1" && { namespace: NAMESPACE }),
       resourceVersion: "",
       timeoutSeconds: 1_000_000,

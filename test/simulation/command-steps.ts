@@ -1,4 +1,5 @@
-// Commands that write, and other clients' changes to the cluster. These steps happen in both runs.
+// Simulation steps that run modifying Keelson commands, or change the cluster as another client. They happen in both the
+// undisturbed and the disturbed run.
 import { CRDS, pathOf, SYSTEM } from "./cluster.ts";
 import { awaitsAdoption, wasUninstalled } from "./deletions.ts";
 import { describeEffect } from "./effects.ts";
@@ -21,7 +22,7 @@ async function order(
   return code === 0;
 }
 
-/** The expected target of `rollback ADDON`. Undefined if a user could not know it. */
+/** The version that `keelson rollback ADDON` should return to. Undefined if a user could not predict it. */
 function rollbackTarget(simulation: Simulation, addon: Addon): string | undefined {
   const { source, beliefs } = simulation;
   const { isRemoved, hasTypo, release } = source.addons[addon.id]!;
@@ -29,7 +30,8 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
   const running = simulation.running(addon);
   if (isRemoved || hasTypo || beliefs.isHeld(addon.id) || addon.after !== undefined || lineage.at(-1) !== running)
     return undefined;
-  // A rollback skips a version that was rejected, even if a resume has applied it again.
+  // Make no prediction if the previous version may have been rolled back automatically. `rollback` skips such a version,
+  // even if a resume has applied it again.
   const mayBeRejected = has(addon, "auto-rollback") && releaseOf(lineage.at(-2) ?? "v0/good").flaw === "image";
   if (running === stampOf(source, addon.id)) return mayBeRejected ? undefined : lineage.at(-2);
   return release.flaw === "pre-fails" ? running : undefined;
@@ -39,8 +41,8 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   // Skip a pinned add-on that was once uninstalled: its earlier versions may have expired with the set's revisions.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
   if (simulation.beliefs.isPinned(addon.id) || has(addon, "capabilities")) {
-    // Skip the step if a dry run finds no usable target: only the last five versions are kept, and an old version may need
-    // an API that is gone.
+    // Skip the rollback if a dry run finds no usable target. Only the last five versions are kept, and an old version may
+    // need an API that is gone.
     const previews = await simulation.both((world) => world.keelson(["rollback", world.nameOf(addon), "--dry-run"]));
     const isExpired =
       simulation.beliefs.isPinned(addon.id) && previews.some(({ err }) => /expired|no earlier/.test(err));
@@ -74,7 +76,10 @@ async function rollbackSet(simulation: Simulation, back: number): Promise<void> 
   simulation.touch(...addons.map(({ id }) => id));
 }
 
-/** Rolls an add-on back to the oldest version that its history lists, if that is the same in both runs. */
+/**
+ * Rolls an add-on back to the oldest version that `keelson history` lists, provided that a dry run shows the same changes
+ * in both runs.
+ */
 async function rollbackFar(simulation: Simulation, addon: Addon): Promise<void> {
   const targets = await simulation.both(async (world) => {
     const { code, out } = await world.keelson(["history", world.nameOf(addon), "-o", "json"]);
@@ -93,7 +98,7 @@ async function rollbackFar(simulation: Simulation, addon: Addon): Promise<void> 
   simulation.touch(addon.id);
 }
 
-/** Checks that a retry repeats only the failed step. */
+/** Checks that a retry only restarts the failed hook, and has no other effect on the add-on. */
 async function checkRetry(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   await simulation.settle();
   const effects = simulation

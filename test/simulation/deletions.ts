@@ -1,4 +1,5 @@
-// Checks the laws Prediction and Truth for removed objects: the outcome in the status or a plan must match what happens.
+// Checks that a removed object is deleted or kept as the status or a plan said it would be (the laws Prediction and Truth
+// in docs/reference/laws.md).
 import type { HeldReport, StatusReport } from "../../src/controllers/addon/index.ts";
 import type { Simulation } from "./simulation.ts";
 import { type Addon, MOVABLES, type Source } from "./source.ts";
@@ -6,14 +7,14 @@ import type { World } from "./world.ts";
 
 type Outcome = "stays" | "needs a confirmation" | "will be deleted";
 
-/** The outcome that was reported for an object, and the source that it was reported for. */
+/** What Keelson reported would happen to a removed object, and the state of the source at that time. */
 interface Reported {
   readonly outcome: Outcome;
   readonly rules: readonly string[];
   readonly source: Source;
 }
 
-/** The waits that end once every add-on is applied and healthy. */
+/** The prune rules that delay a deletion only until every add-on is applied and healthy. */
 const WAITS_FOR_ADDONS = ["change-incomplete", "package-not-rendered", "upgrade-not-healthy", "doubtful-source"];
 
 /** The outcomes in a report by `Kind/name`, read as docs/reference/prune.md describes them. */
@@ -31,7 +32,7 @@ function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "o
 
 /**
  * Whether the add-on waits for `keelson adopt`, and the status message says so. Adoption is needed if an uninstall kept the
- * add-on's password and its input has changed since.
+ * add-on's password, and the chart or its values have changed since.
  */
 export function awaitsAdoption(world: World, addon: Addon, message = ""): boolean {
   const [{ effects }, { id }] = [world.cluster, addon];
@@ -48,7 +49,7 @@ export class Deletions {
     this.#simulation = simulation;
   }
 
-  /** Records the list from a status, or from a plan of the current source. */
+  /** Records the outcomes of removed objects, as reported by the status or by a plan of the current source. */
   note(world: World, held: HeldReport | undefined): void {
     const context = { source: this.#simulation.source };
     this.#reported.set(
@@ -107,7 +108,7 @@ export class Deletions {
     }
   }
 
-  /** Checks that each object that a plan does not delete gets the outcome that the plan predicted. */
+  /** Checks the objects that a plan said it would not delete: the status must later report the same outcome for each. */
   async checkPlan(world: World, planned: HeldReport): Promise<void> {
     const [before, after] = [outcomesIn(planned), outcomesIn((await world.cluster.status())?.held)];
     const ids = [...MOVABLES, ...this.#simulation.addons.map(({ id }) => id)];

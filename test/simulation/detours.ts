@@ -31,7 +31,10 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
   await disturbed.keelson(["unpause", name]);
 }
 
-/** Makes a mistake in a chart's descriptor, so that edits do not reach its objects. Then reverts the mistake and any edit. */
+/**
+ * Temporarily puts a mistake into a chart's descriptor (keelson.yaml), which keeps edits from being applied. Then reverts
+ * the mistake and any edit made meanwhile.
+ */
 async function misdescribe(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine, addons } = simulation;
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
@@ -51,7 +54,7 @@ async function misdescribe(simulation: Simulation, addon: Addon, how: string): P
   await disturbed.cluster.delete(`/api/v1/namespaces/${MISTYPED_NAMESPACE}`);
 }
 
-/** Makes a typo that blocks the source's version, but that Keelson could overlook. Checks that `keelson wait` then fails. */
+/** Makes an easily overlooked typo that keeps the source from being applied. Checks that `keelson wait` then fails. */
 async function mistype(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine } = simulation;
   const { release, isRemoved, hasTypo, replicas } = source.addons[addon.id]!;

@@ -1,4 +1,5 @@
-// Disturbances that, by one of the laws, must make no difference. These steps happen only in the disturbed run.
+// Disturbances: simulation steps that happen in only one of the two runs. By the laws in docs/reference/laws.md, they must
+// not change the result.
 import { restoreState } from "./backups.ts";
 import { NEIGHBOUR } from "./effects.ts";
 import { deliveryOf, tinyAddon } from "./files.ts";
@@ -24,8 +25,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
       await machine.sleep(3_000);
     }
   } else if (!simulation.beliefs.isSetPinned) {
-    // Skip this change while the set is pinned: a resume applies all pending changes as one, so it would no longer be
-    // independent of the add-ons under test.
+    // Make this change only if the set is not pinned. A resume applies all pending changes together, so this change would
+    // no longer be independent of the add-ons under test.
     const addon: Addon = { id: NEIGHBOUR, kind: "chart", traits: ["pre-hooks", "crds", "generated"] };
     const release = {
       version: fresh,
@@ -35,8 +36,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
     };
     const source = changed(simulation.source, addon.id, { release });
     neighbours.set("chart", deliveryOf(addon, source, disturbed.layoutOf(addon), String).files);
-    // If an add-on is pinned, follow this change with a harmless one. Keelson groups the deletions of a later resume with
-    // the newest change, which must not be this change.
+    // If an add-on is pinned, publish a harmless change after this one. When that add-on is resumed, Keelson treats its
+    // deletions as part of the newest change, and they must not depend on this change.
     if (simulation.addons.some(({ id }) => simulation.beliefs.isPinned(id))) {
       await simulation.publish(disturbed);
       await machine.sleep(3_000);
@@ -48,8 +49,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
 
 function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) => Partial<Layout>): Promise<void> {
   const { disturbed, machine, source } = simulation;
-  // Keelson recognizes a renamed add-on by its descriptor or objects. Skip the change if neither is readable, because it
-  // would look like a new add-on.
+  // Change the layout only if Keelson can still recognize the add-on by its descriptor or its objects. If neither is
+  // readable, a renamed add-on would look like a new one.
   const { isRemoved, hasTypo } = source.addons[addon.id]!;
   if (!hasTypo && (isPackage(addon) || !isRemoved))
     disturbed.layouts.set(addon.id, { ...disturbed.layoutOf(addon), ...change(Math.floor(machine.now() / 1000)) });
@@ -68,8 +69,8 @@ async function crash(world: World, n: number): Promise<void> {
 }
 
 /**
- * Takes a follower down. If a node is already down, it returns with its old files instead, and leads for a while before it
- * gets the new files.
+ * Stops a follower node. If a node is already down, restarts that node instead and makes it the leader while it still has
+ * its old files. It gets the new files later.
  */
 async function lag(simulation: Simulation, n: number): Promise<void> {
   const { disturbed: world } = simulation;
@@ -146,8 +147,9 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     };
   return async () => {
     const up = world.nodes.filter(({ isDown }) => !isDown);
-    // Deliver a revert normally if a node is down. If no running daemon saw the revert, it would look like lag for as long
-    // as the stopped node has the newer files.
+    // If the change is a revert and a node is down, publish it without stopping the daemons. A running daemon must see the
+    // revert. Otherwise Keelson would treat the reverted files as outdated, because the stopped node still has the newer
+    // files.
     const isRevert = simulation.sources.slice(0, -1).some((each) => isSameSource(each, simulation.source));
     if (isRevert && up.length < world.nodes.length) return simulation.publish(world);
     await Promise.all(up.map((node) => world.stop(node)));

@@ -2,15 +2,18 @@ import type { Live } from "../integration/addon-fixture/admin.ts";
 import { ADDON, STAMP } from "./files.ts";
 import { MOVABLES } from "./source.ts";
 
-/** Something that happened in the cluster. It names no uid and no generated value, so two runs can be compared. */
+/**
+ * A change to an object in the cluster, or a hook event. It contains no uids or generated values, so that the effects of
+ * two runs can be compared.
+ */
 export interface Effect {
   /** The object's kind and name, such as `Deployment/db`. */
   readonly key: string;
-  /** Empty for an object that moves between add-ons. */
+  /** The add-on that the object belongs to. Empty for an object that moves between add-ons. */
   readonly addon: string;
-  /** `started` and `succeeded` are about hooks. */
+  /** What happened. `started` and `succeeded` are used only for hooks. */
   readonly what: "created" | "updated" | "deleted" | "started" | "succeeded";
-  /** The input that the object came from, if it has a stamp. */
+  /** The object's stamp annotation, if any. It identifies the version of the add-on that the object came from. */
   readonly stamp: string | undefined;
   readonly content: string;
 }
@@ -29,9 +32,9 @@ export const describeEffect = ({ key, what, stamp, content }: Effect): string =>
 
 /** Records the effects on the add-ons under test from watch events. */
 export class Effects {
-  /** In order. */
+  /** All effects so far, in order. */
   readonly all: Effect[] = [];
-  /** When the last effect happened. */
+  /** The time of the last effect. */
   lastAt = 0;
   readonly #objects: Map<string, Live> = new Map();
   readonly #passwords: Map<string, string[]> = new Map();
@@ -48,8 +51,8 @@ export class Effects {
   }
 
   /**
-   * The stamp of the add-on's running input. Undefined if the add-on is not running, or if its objects have different
-   * stamps.
+   * The stamp annotation that identifies the add-on's running version. Undefined if the add-on is not running, or if its
+   * objects have different stamps.
    */
   running(id: string): string | undefined {
     const [first, second] = [`Deployment/${id}`, `ConfigMap/${id}-config`].map((key) => stampIn(this.live(key)));

@@ -6,8 +6,8 @@ import { VirtualMachine } from "./machine/virtual-machine.ts";
 import { play, STEPS } from "./play.ts";
 
 /**
- * The ordinary steps that are mixed with the environment steps here. `tools/simulate --environments` uses all kinds of
- * steps.
+ * The ordinary kinds of simulation steps that this test mixes with the steps that disturb environments. `tools/simulate
+ * --environments` uses all kinds.
  */
 const BESIDE = ["edit", "override", "failover", "node-down-or-leads", "next-change-by"];
 

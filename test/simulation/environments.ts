@@ -1,4 +1,4 @@
-// Histories in which both runs keep their overrides in environments, and the disturbances of those environments.
+// Runs the simulation with its overrides stored in environments, and defines the disturbances that affect environments.
 
 import { pathOf } from "./cluster.ts";
 import { DETOUR } from "./detours.ts";
@@ -26,7 +26,10 @@ const arrangements = new WeakMap<World, Arrangement>();
 const replicas = (id: string, count: number): string =>
   `---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: ${id}, namespace: ${NAMESPACE}}\nspec: {replicas: ${count}}\n`;
 
-/** Overrides that set 9 replicas. No history uses that number, so the runs differ if these overrides are ever applied. */
+/**
+ * Overrides that must never be applied. They set 9 replicas, which nothing else uses, so applying them makes the two runs
+ * differ.
+ */
 const wrongOverrides = ({ addons }: Simulation): string => addons.map(({ id }) => replicas(id, 9)).join("");
 
 /**
@@ -73,8 +76,8 @@ const arrangementOf = ({ disturbed }: Simulation): Arrangement => arrangements.g
 async function productionAway(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, disturbed, machine } = simulation;
   const own = arrangementOf(simulation);
-  // Publish no new release for an add-on with `valuesFrom`: values in the cluster take effect even while the source is
-  // rejected.
+  // Publish a new release too, unless the add-on uses `valuesFrom`. Those values are stored in the cluster, so they would
+  // take effect even while Keelson rejects the source.
   const release = disturbed.layoutOf(addon).values === "valuesFrom" ? undefined : source.addons[addon.id]!.release;
   own.isProductionAway = true;
   await simulation.publish(

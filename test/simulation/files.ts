@@ -9,7 +9,7 @@ export const ADDON = "example.test/addon";
 export const STAMP = "example.test/stamp";
 /** An API group that is added and removed during a history. Charts test whether it is served. */
 export const MONITORING = "monitoring.example.test";
-/** A value of every chart, which must be masked once it is encrypted. */
+/** A secret that every chart has among its values. Keelson must mask it if the values file is encrypted. */
 export const TOKEN = "correct-horse-battery";
 export const ROLLBACK_AFTER_MS = 8_000;
 
@@ -47,7 +47,10 @@ function head(addon: Addon, type: string, name: string, annotations: readonly st
 const rollbackAfter = `keelson.dev/rollback-after: ${ROLLBACK_AFTER_MS / 1000}s`;
 const podSpec = (image: string): string => `containers: [{name: main, image: "registry.test/${image}"}]`;
 
-/** The annotations that identify an object's add-on and input. In a chart, the stamp reads `note` from the values. */
+/**
+ * The annotations that identify an object's add-on and the add-on's version (the stamp). In a chart, the stamp includes the
+ * Helm value `note`.
+ */
 function marksOf(addon: Addon, source: Source): string[] {
   const { release } = source.addons[addon.id]!;
   const note = addon.kind === "chart" ? "{{ .Values.note }}" : release.note;
@@ -132,7 +135,7 @@ function declaredValues(name: string, values: string): string {
   return `${JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { "values.yaml": values } })}\n`;
 }
 
-/** The chart, its values in the place that the layout names, and the `spec` of its descriptor. */
+/** Builds the files of a chart package, and the `spec` of its descriptor. `layout` decides where the values are stored. */
 function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (text: string) => string) {
   const { id } = addon;
   const folder = `addons/${layout.folder}`;

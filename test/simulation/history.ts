@@ -1,15 +1,21 @@
 import { Random } from "../random.ts";
 import { type Addon, canHave, type Flaw, isPackage, KINDS, TRAITS } from "./source.ts";
 
-/** One step of a history. A step whose preconditions are not met is skipped, so any subset of a history is valid too. */
+/**
+ * One action in a history, the random sequence of actions that the simulation plays. A step is skipped if its preconditions
+ * are not met, so any subset of a history is valid too.
+ */
 export interface Step {
   readonly do: string;
   readonly addon: string;
-  /** One of the `variants` of its kind. */
+  /** Which variant of the action to run: one of {@link Choice.variants}. */
   readonly how?: string;
   /** A number that selects among options that are only known when the step runs, such as earlier states. */
   readonly n?: number;
-  /** For a change of the source: a command whose output is compared with what the cluster does. */
+  /**
+   * If the step changes the source: a Keelson command to run as well. Its output is compared with what happens in the
+   * cluster.
+   */
   readonly probe?: "plan" | "wait";
 }
 
@@ -19,7 +25,7 @@ export interface History {
   readonly nodes: number;
   /** `--revisions`. */
   readonly revisions: number;
-  /** The overrides are in environments: see environments.ts. */
+  /** Set if the overrides are stored in environments: see environments.ts. */
   readonly hasEnvironments?: true;
   readonly addons: readonly Addon[];
   readonly steps: readonly Step[];
@@ -32,8 +38,8 @@ export interface Choice {
   readonly hasNumber?: boolean;
   readonly changesSource?: boolean;
   /**
-   * True if repeating the step reverts it. The generator tends to repeat such a step soon, because most other steps are
-   * skipped until then.
+   * True if running the step a second time undoes it. The generator tends to repeat such a step soon, because most other
+   * steps are skipped until it is undone.
    */
   readonly isToggle?: boolean;
   /** Whether the step applies to an add-on. Default: true for every add-on. */
@@ -52,8 +58,9 @@ export const FLAWS: readonly string[] = [
 ];
 
 /**
- * Generates a history. It uses a random subset of the step kinds and their variants, and prefers the add-on of the previous
- * step. That makes rare combinations far more likely than uniform choices would.
+ * Generates a history: a random sequence of steps to simulate. It uses a random subset of the step kinds and their
+ * variants, and prefers the add-on of the previous step. That makes rare combinations far more likely than uniform choices
+ * would.
  */
 export function generate(seed: number, choices: Readonly<Record<string, Choice>>, length?: number): History {
   const random = new Random(seed);

@@ -20,7 +20,7 @@ const condition = (type: string, reason: string, status = "True") => ({
 export class Kubelet {
   readonly #machine: Machine;
   readonly #report: Report;
-  /** The generation that each object was last started in, by uid. */
+  /** By uid, the last `metadata.generation` for which this kubelet has started the workload. */
   readonly #started: Map<string, number> = new Map();
   /** The uids of the Deployments that have ready Pods. */
   readonly #serving: Set<string> = new Set();
@@ -78,7 +78,7 @@ export class Kubelet {
   }
 
   async #runJob(job: Live, tag: string): Promise<void> {
-    // A hook that hangs has a Pod that never starts.
+    // Report a hanging or slow hook Job as active. The Pod of a hanging hook never becomes ready.
     if (tag === "hangs" || tag === "slow")
       await this.#report(job, { startTime: AT, active: 1, ready: tag === "slow" ? 1 : 0 });
     if (tag === "hangs") return;

@@ -8,7 +8,10 @@ import { describeFailure, shrink } from "./shrink.ts";
 
 const COUNT = Number(process.env.KEELSON_HISTORIES ?? "100");
 
-/** Minimized histories that once broke a law. Each key describes the expected behavior. */
+/**
+ * Regression tests: minimized step sequences that once broke a law of docs/reference/laws.md. Each key describes the
+ * expected behavior.
+ */
 const REGRESSIONS: Record<string, History> = JSON.parse(
   readFileSync(new URL("regressions.json", import.meta.url), "utf8"),
 );

@@ -1,4 +1,5 @@
-// Checks the laws Prediction and Truth: the output of a command must match what happens in the cluster.
+// Checks that the output of a command matches what happens in the cluster (the laws Prediction and Truth in
+// docs/reference/laws.md).
 import type { HeldReport } from "../../src/controllers/addon/index.ts";
 import { describeEffect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
@@ -111,8 +112,8 @@ export async function checkPlan(
     "Prediction/unplanned",
     `${world.name}: the plan lacks ${unplanned.map(describeEffect).join(", ")}`,
   );
-  // Check planned updates only for Deployments. An update of another kind may change only Keelson's own labels, which is
-  // not recorded as an effect.
+  // Check that each planned change happened. Check updates only for Deployments: an update of another kind may change only
+  // Keelson's own labels, which the simulation does not record.
   const undone = due
     .filter((line) => !line.endsWith("updated") || line.startsWith("Deployment/"))
     .filter((line) => !effects.some(({ key, what }) => line === `${key} ${what}`));

@@ -25,14 +25,17 @@ export const ALL_STEPS: Readonly<Record<string, StepKind>> = { ...STEPS, ...ENVI
 export interface Failure {
   readonly check: string;
   readonly message: string;
-  /** How many steps had begun. */
+  /** The number of steps that had started when the failure occurred. */
   readonly steps: number;
 }
 
-/** The laws set no time limit, so a difference counts only if it remains after these waits. */
+/**
+ * Extra waits before a failed check is reported. The laws set no time limit, so a difference counts only if it remains
+ * after all of these waits.
+ */
 const PATIENCE_MS = [15_000, 35_000, 70_000];
 
-/** Plays a history twice, with and without its disturbances. Undefined if it breaks no law. */
+/** Simulates a history twice, with and without its disturbances. Returns the failure, or undefined if all laws hold. */
 export function play(options: SimulationOptions): Promise<Failure | undefined> {
   const { machine, history, log } = options;
   return machine.run(history.seed, async () => {

@@ -75,7 +75,7 @@ function requireOneUpgrade(simulation: Simulation, addon: Addon): void {
 
 type Race = (simulation: Simulation, addon: Addon, step: Step) => Promise<void>;
 
-/** The command `verb` interrupts the upgrade, and `undo` lets it go on. */
+/** Builds a race in which the Keelson command `verb` interrupts an upgrade, and the command `undo` then lets it continue. */
 const interruptedBy =
   (verb: "rollback" | "pause", flag: string, undo: string): Race =>
   async (simulation, addon, step) => {
@@ -118,7 +118,8 @@ async function race(simulation: Simulation, addon: Addon, step: Step): Promise<v
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
   if (beliefs.isHeld(addon.id)) return;
-  // Skip a revert while a prune is held: plain files must then settle before they are stored as a revision.
+  // Skip a revert while a prune is held. Keelson then waits for plain files to settle before it stores a revision, so a
+  // quickly reverted upgrade might never be stored.
   if (step.how === "revert" && (await simulation.calm.status())?.held.objects.length) return;
   await RACES[step.how!]!(simulation, addon, step);
   beliefs.lineage.delete(addon.id);

@@ -6,7 +6,7 @@ export interface Failed {
   readonly failure: Failure;
 }
 
-/** Removes steps, add-ons and traits for as long as the same check fails. */
+/** Minimizes a failing history: removes steps, add-ons and add-on traits for as long as the same check still fails. */
 export async function shrink(first: Failed, play: (history: History) => Promise<Failure | undefined>): Promise<Failed> {
   const cut = ({ history, failure }: Failed): Failed => ({
     history: { ...history, steps: history.steps.slice(0, failure.steps) },

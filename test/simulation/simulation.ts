@@ -17,7 +17,7 @@ export class Violation extends Error {
   }
 }
 
-/** A kind of step. */
+/** A kind of action that the simulation can take, such as an edit or a failover. */
 export interface StepKind extends Choice {
   /**
    * Set if the step is a disturbance, which happens only in the disturbed run. Names the law by which the disturbance must
@@ -41,7 +41,7 @@ export interface SimulationOptions {
  */
 const QUIET_MS = ROLLBACK_AFTER_MS + 5_000;
 
-/** The two runs of a history, side by side on one clock. */
+/** Plays one history (a sequence of steps) in two runs on the same clock: one undisturbed, and one with disturbances. */
 export class Simulation {
   readonly machine: Machine;
   readonly addons: readonly Addon[];
@@ -55,7 +55,7 @@ export class Simulation {
   readonly deletions: Deletions = new Deletions(this);
   /** The add-ons on which the current step may have an effect. */
   readonly touched: Set<string> = new Set();
-  /** How the next change reaches the disturbed run, if not in the ordinary way. */
+  /** If set, this function delivers the next source change to the disturbed run, in place of the normal file copy. */
   delivery: (() => Promise<void>) | undefined;
   readonly #options: SimulationOptions;
   readonly #marks: Map<World, number> = new Map();
@@ -106,7 +106,8 @@ export class Simulation {
   }
 
   /**
-   * Excludes earlier effects from the comparison. After a race, the runs may have reached the same state in different ways.
+   * Excludes all effects so far from the comparison of the two runs. Call it after a race, because the runs may have
+   * reached the same state in different ways.
    */
   compareFromHere(): void {
     for (const world of this.worlds) this.#compared.set(world, world.cluster.effects.all.length);
@@ -117,7 +118,7 @@ export class Simulation {
     return world.cluster.effects.all.slice(this.#compared.get(world));
   }
 
-  /** The stamp of the add-on's running input in the undisturbed run. */
+  /** The stamp annotation that identifies the add-on's running version in the undisturbed run. */
   running({ id }: Addon): string | undefined {
     return this.calm.cluster.effects.running(id);
   }
@@ -128,7 +129,7 @@ export class Simulation {
     for (const { id, after } of this.addons) if (this.touched.has(after ?? "")) this.touched.add(id);
   }
 
-  /** Brings a source to the nodes of one run. */
+  /** Writes the source's files to the nodes of one run. */
   async publish(world: World, source: Source = this.source): Promise<void> {
     await world.storeValues(world.commit(this.addons, source));
     world.deliver();

@@ -35,8 +35,8 @@ export async function change(
   }
   simulation.sources.push(next);
   simulation.delivery = undefined;
-  // Plan in the undisturbed run if `valuesFrom` is used, because values in the cluster take effect before a plan can be
-  // made.
+  // Choose the run in which to plan. Use the undisturbed run if the disturbed run has `valuesFrom`, because those values
+  // are stored in the cluster and take effect before a plan can be made.
   const planned = addons.some((each) => disturbed.layoutOf(each).values === "valuesFrom") ? calm : disturbed;
   if (probe === "plan") planned.commit(addons, next);
   const plan = probe === "plan" ? await planIn(planned) : undefined;
@@ -69,7 +69,8 @@ const edit: StepKind["play"] = (simulation, addon, step) =>
   );
 
 /**
- * Publishes a flawed release. If its image is missing, checks that a healthy add-on with automatic rollback is rolled back.
+ * Publishes a broken release. If the release's image is missing, and the add-on was healthy and has automatic rollback,
+ * checks that it is rolled back.
  */
 const breakRelease: StepKind["play"] = async (simulation, addon, step) => {
   const { source, beliefs } = simulation;
@@ -114,8 +115,8 @@ async function editHookAndRollBack(simulation: Simulation, addon: Addon): Promis
 }
 
 /**
- * Removes or restores an add-on. Passwords that an uninstall kept with the volume must stay the same if the same input
- * returns.
+ * Removes or restores an add-on. An uninstall keeps the passwords together with the volume, so they must be unchanged if
+ * the same version is restored.
  */
 const removeOrRestore: StepKind["play"] = async (simulation, addon, step) => {
   const { id } = addon;
@@ -134,7 +135,8 @@ const removeOrRestore: StepKind["play"] = async (simulation, addon, step) => {
 };
 
 /**
- * Checks the law Undo: reverts the source to the running input, and ends any pin or pause. This must not change the add-on.
+ * Reverts the source to the add-on's running version, and ends any pin or pause. Checks that this does not change the
+ * add-on (the law Undo).
  */
 async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, beliefs, calm } = simulation;
@@ -145,10 +147,11 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   // its objects.
   if (wasUninstalled(calm, addon) && beliefs.isPinned(id)) return;
   const release = releaseOf(stamp);
-  // Skip the step if an object has moved since, or if the running version is flawed and so still has work to do.
+  // Skip the undo if an object has moved between add-ons since this version was applied. Also skip it if the running
+  // version is broken, because Keelson is then still trying to apply it.
   if (stampOf(source, id, release) !== stamp || (release.flaw !== undefined && release.flaw !== "slow-hook")) return;
-  // Sometimes keep the newer override in place. That is still an undo, because overrides of objects are not part of the
-  // input.
+  // Sometimes leave the newer override in the source. That still counts as an undo, because overrides of objects are not
+  // part of a chart's input (its files and values).
   const keepsOverride = simulation.sources.length % 2 === 0 && beliefs.pinned.has(id) && addon.kind === "chart";
   const { replicas } = keepsOverride ? source.addons[id]! : calm.cluster.effects.live(`Deployment/${id}`)!.spec;
   await change(simulation, changed(source, id, { release, replicas, isRemoved: false, hasTypo: false }), addon);
@@ -189,7 +192,7 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
   },
   typo: { weight: 3, changesSource: true, isToggle: true, play: toggle("hasTypo") },
   "remove-or-restore": { weight: 4, changesSource: true, isToggle: true, play: removeOrRestore },
-  // An upgrade that changes only a hook must still count as a version that can be rolled back.
+  // Checks that an upgrade which changes only a hook is still stored as its own version, and can be rolled back.
   "edit-hook-and-roll-back": {
     weight: 1,
     fits: (addon) => has(addon, "pre-hooks") && !has(addon, "generated") && addon.after === undefined,

@@ -35,10 +35,10 @@ export type Flaw =
   | "post-fails"
   | "slow-render";
 
-/** An add-on's input. */
+/** One version of an add-on in the source. docs/reference/laws.md calls this the add-on's input. */
 export interface Release {
   readonly version: number;
-  /** In a chart, `note` is a Helm value, while the other fields change the chart's files. */
+  /** A text that edits can change. In a chart it is a Helm value, whereas the other fields change the chart's files. */
   readonly note: string;
   /** Whether the release has an extra ConfigMap. */
   readonly extra: boolean;
@@ -47,10 +47,10 @@ export interface Release {
 
 export interface AddonSource {
   readonly release: Release;
-  /** A value other than 1 is set by an override. */
+  /** The Deployment's replica count. Any value other than 1 comes from an override. */
   readonly replicas: number;
   readonly isRemoved?: boolean;
-  /** A file does not parse. */
+  /** If true, one of the add-on's files does not parse. */
   readonly hasTypo?: boolean;
 }
 
@@ -78,7 +78,7 @@ export interface Layout {
    * mistyped.
    */
   readonly mistake?: "name" | "namespace" | "mode" | "override" | "label" | undefined;
-  /** A chart has one more pre-upgrade hook. Unlike the rest of a layout, this changes its input. */
+  /** If true, the chart has one more pre-upgrade hook. Unlike the other layout fields, this changes the chart's content. */
   readonly hasOtherHook?: boolean;
   /** If true, the add-on's extra ConfigMap is moved into a separate package. Not for charts. */
   readonly lendsExtra?: boolean;
@@ -91,7 +91,7 @@ export const isPackage = ({ kind }: Addon): boolean => kind !== "file" && kind !
 export const has = (addon: Addon, trait: Trait): boolean =>
   addon.traits.includes(trait) && (addon.kind === "chart" || trait === "auto-rollback");
 
-/** Whether an add-on has the part that this flaw breaks. */
+/** Whether this flaw is possible for the add-on. For example, only a chart with hooks can have a failing hook. */
 export function canHave(addon: Addon, flaw: Flaw | undefined): boolean {
   if (flaw === undefined || flaw === "image" || flaw === "invalid") return true;
   if (flaw === "render" || flaw === "slow-render") return addon.kind === "chart";
@@ -100,7 +100,10 @@ export function canHave(addon: Addon, flaw: Flaw | undefined): boolean {
 
 export const ownedBy = (source: Source, id: string): Movable[] => MOVABLES.filter((each) => source.owners[each] === id);
 
-/** Names an add-on's input. Its objects and hooks carry this stamp, so the cluster shows which input they came from. */
+/**
+ * Builds a stamp: a string that identifies one version of an add-on. The add-on's objects and hooks carry the stamp in an
+ * annotation, so the cluster shows which version they came from.
+ */
 export function stampOf(source: Source, id: string, release: Release = source.addons[id]!.release): string {
   const { version, flaw = "good", extra, note } = release;
   return [`v${version}`, flaw, extra ? "extra" : "bare", ownedBy(source, id).join("+") || "none", note].join("/");

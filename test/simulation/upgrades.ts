@@ -1,4 +1,5 @@
-// During an upgrade of Keelson, the previous release may lead at any time. It drops the stored fields that it does not know.
+// Simulates an upgrade of Keelson itself. The previous Keelson release may become the leader at any time, and drops any
+// fields of the stored state that it does not know.
 import { isPlain } from "./backups.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";

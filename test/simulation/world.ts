@@ -14,12 +14,12 @@ export interface Ran {
   readonly err: string;
 }
 
-/** A control-plane node, or the operator's checkout. */
+/** A machine with a copy of the files: a control-plane node, or the administrator's Git checkout. */
 export interface Node {
   readonly name: string;
   /** The files on its disk. */
   files: Readonly<Record<string, string>>;
-  /** A node that is down gets no files. */
+  /** Whether the node is down. It then receives no file updates. */
   isDown: boolean;
   daemon?: { readonly stop: AbortController; readonly cut: () => void; readonly ended: Promise<unknown> } | undefined;
 }
@@ -32,7 +32,10 @@ export interface WorldOptions {
   readonly log: (line: string) => void;
 }
 
-/** One run of a history: a cluster, its control-plane nodes with their daemons, and the operator's checkout. */
+/**
+ * One of the simulation's two runs: a cluster, its control-plane nodes with their daemons, and the administrator's Git
+ * checkout.
+ */
 export class World {
   readonly name: string;
   readonly cluster: Cluster;
@@ -40,8 +43,8 @@ export class World {
   readonly checkout: Node = { name: "checkout", files: {}, isDown: false };
   readonly layouts: Map<string, Layout> = new Map();
   /**
-   * The name in the status for each removed add-on, and for every add-on while the set is pinned. It may be a former name
-   * that a rollback has restored.
+   * By add-on id, the name under which the status lists the add-on. Set for removed add-ons, and for all add-ons while the
+   * set is pinned. It may be a former name that a rollback has restored.
    */
   readonly removedAs: Map<string, string> = new Map();
   /** The files of add-ons that only this run has. The keys are arbitrary. */
@@ -53,7 +56,7 @@ export class World {
   leader: Node;
   /** Called after each write request of a daemon. */
   onWrite: ((node: Node) => void) | undefined;
-  /** Changes the files of each commit, and the variables of each process. */
+  /** Hooks with which a test can change the files of each commit, and the environment variables of each process. */
   arrange: (files: Node["files"]) => Node["files"] = (files) => files;
   variablesOf: (node: Node) => Record<string, string> = () => ({});
   readonly #options: WorldOptions;
@@ -183,7 +186,7 @@ export class World {
     await daemon?.ended;
   }
 
-  /** SIGKILL: the daemon keeps running until it exits, but none of its requests reach the cluster. */
+  /** Simulates SIGKILL: cuts the daemon off from the cluster at once, then stops it in the background. */
   kill(node: Node): void {
     this.#options.log(`${node.name} is killed`);
     node.daemon?.cut();
@@ -212,7 +215,10 @@ export class World {
     return { code, out, err };
   }
 
-  /** The status as `keelson status` reports it. That is usually the stored one, which is cheaper to read. */
+  /**
+   * The status as `keelson status` reports it. Reads the status ConfigMap directly, which is cheaper, and runs the command
+   * only if the stored status is truncated.
+   */
   async status(): Promise<StatusReport | undefined> {
     const stored = await this.cluster.status();
     return stored?.leftOut === undefined ? stored : JSON.parse((await this.keelson(["status", "-o", "json"])).out);

@@ -20,7 +20,7 @@ const MINUTE_MS = 60_000;
 const CHURN_MS = 1_000;
 /** The longest that a fault lasts after the programs have noticed it. */
 const LONGEST_MS = 15_000;
-/** The number of objects that only Keelson writes. They must keep their uids throughout. */
+/** The number of objects that the test never changes. Keelson must never recreate them, so their uids must stay the same. */
 const STILL = 50;
 /**
  * Peak memory in the second half of the run may be at most this multiple of the peak in the first half. Garbage collection
@@ -113,7 +113,7 @@ describeWithControlPlane(
       await Promise.all([...subjects, { ...addons, declared: still }].map(untilInSync));
 
       await expectSurvival(admin, before);
-      // Throws if a line of the journal is missing.
+      // Verify the audit journal. The command throws if a line is missing.
       addons.keelson.run("audit", "verify");
       const half = Math.ceil(rounds.length / 2);
       for (const at of subjects.keys()) {

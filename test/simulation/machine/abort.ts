@@ -10,7 +10,7 @@ class Signal {
   aborted = false;
   reason: unknown;
   readonly listeners: Set<Listener> = new Set();
-  /** The results of `AbortSignal.any`. */
+  /** The signals that `AbortSignal.any` has derived from this signal. */
   readonly dependents: Signal[] = [];
 
   addEventListener(_: "abort", listener: Listener): void {

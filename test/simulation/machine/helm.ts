@@ -44,8 +44,9 @@ function templateOf(name: string, text: string): Template {
 }
 
 /**
- * `helm version` and `helm template`, for charts without subcharts, helpers or nested values. `lookup` finds core kinds.
- * The value `renderSeconds` makes a render slow. programs.test.ts compares the output with Helm's.
+ * Simulates `helm version` and `helm template`, for charts without subcharts, helpers or nested values. `lookup` supports
+ * only core kinds. The chart value `renderSeconds` makes a render slow. programs.test.ts compares the output with real
+ * Helm's.
  */
 export async function helm(args: readonly string[], cwd: string, around: Surroundings): Promise<string> {
   if (args[0] === "version") return "v4.0.0\n";
@@ -75,7 +76,10 @@ export async function helm(args: readonly string[], cwd: string, around: Surroun
   return "";
 }
 
-/** Runs the template again until every object that it asks for has been fetched. */
+/**
+ * Renders a template. Templates run synchronously, so this fetches the objects that `lookup` asked for and renders again,
+ * until none is missing.
+ */
 async function execute(
   template: Template,
   data: TemplateData,

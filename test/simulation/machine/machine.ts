@@ -19,7 +19,7 @@ export interface Plane {
   close(): Promise<void>;
 }
 
-/** Everything outside Keelson that a history needs: time, files, programs and clusters. Virtual or real. */
+/** The environment in which the simulation runs Keelson: time, files, programs and clusters. It can be virtual or real. */
 export interface Machine {
   readonly program: Program;
   /** Undefined if this machine cannot run the previous release. */

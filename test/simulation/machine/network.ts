@@ -20,7 +20,7 @@ class Incoming extends EventEmitter {
   destroy: () => void = () => {};
 }
 
-/** One request and its response. The server writes to this object as to a `ServerResponse`. */
+/** One request and its response. The server uses this object as its `ServerResponse`. */
 class Connection extends EventEmitter {
   /** The client's `ClientRequest`. */
   readonly outgoing: EventEmitter = new EventEmitter();

@@ -16,7 +16,10 @@ const CONTROLLER_MANAGER = [
   "--controllers=namespace,garbagecollector,serviceaccount,pvc-protection",
 ];
 
-/** A machine with real time, files, servers, Helm, kustomize and sops. Killing a daemon only stops it gracefully here. */
+/**
+ * A machine with real time, files, servers, Helm, kustomize and sops. It cannot simulate SIGKILL: a killed daemon stops
+ * gracefully.
+ */
 export class RealMachine implements Machine {
   readonly root: string = join(tmpdir(), `keelson-simulation-${process.pid}`);
   readonly environment: Readonly<Record<string, string>> = {
@@ -62,7 +65,10 @@ export class RealMachine implements Machine {
     return execFileSync("sops", ["encrypt", "--age", recipient, "--encrypted-regex", "^token$", file]).toString();
   }
 
-  /** The first cluster is the embedded API server, so that a comparison of two runs also compares the two servers. */
+  /**
+   * Starts a cluster. The first call uses the embedded API server and later calls a real control plane, so that comparing
+   * the two runs also compares the two servers.
+   */
   async startPlane(): Promise<Plane> {
     if (++this.#planes === 1) {
       const server = await startApiServer();

@@ -15,7 +15,10 @@ import { VirtualTime } from "./time.ts";
 const real = createRequire(import.meta.url);
 const BUILTIN_KINDS = readFileSync("src/apiserver/data/builtin.json");
 
-/** A module in which every function without a replacement throws, so that nothing reaches a real disk or socket. */
+/**
+ * Builds a stand-in for a Node.js module. Any function that is not in `replacements` throws, so that nothing reaches a real
+ * disk or socket.
+ */
 function only(name: string, replacements: Record<string, unknown>): Record<string, unknown> {
   const refused = (key: string) => () => {
     throw new Error(`${name}.${key} is not simulated: add it in test/simulation/machine`);
@@ -29,8 +32,8 @@ function only(name: string, replacements: Record<string, unknown>): Record<strin
 }
 
 /**
- * Caches a zlib function. Each call sets up a stream, which is slow, and all processes of a history read the same few
- * Secrets.
+ * Caches the results of a zlib function. zlib calls are slow because each sets up a stream, and all simulated processes
+ * read the same few Secrets.
  */
 function cached(work: (input: Buffer, options: object) => Buffer): typeof work {
   const outputOf = memoizeByText((key) => {
@@ -151,7 +154,8 @@ export class VirtualMachine implements Machine {
       events: { ...real("node:events"), setMaxListeners },
       zlib: { ...zlib, gzipSync, gunzipSync, gzip: later(gzipSync), gunzip: later(gunzipSync) },
       crypto: { ...real("node:crypto"), randomBytes, randomUUID: () => [4, 2, 2, 2, 6].map(hex).join("-") },
-      // Keelson uses `vm` to limit a parser's CPU time. That costs a thread for each file, so run the parser directly.
+      // Replace `vm` with a direct call. Keelson uses `vm` to limit a parser's CPU time, which costs a thread for each
+      // file.
       vm: {
         createContext: () => {},
         Script: class {
