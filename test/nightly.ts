@@ -6,7 +6,10 @@ export function firstOrAll<T>(count: number, cases: readonly T[]): readonly T[] 
   return IS_NIGHTLY ? cases : cases.slice(0, count);
 }
 
-/** By vitest project: the variables that shorten repeated tests. Each test file has its full size as the default. */
+/**
+ * For each vitest project, the environment variables that reduce the repetitions of its tests. Without them, tests run at
+ * their full size.
+ */
 const SHORT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   conformance: { KEELSON_DIFFERENTIAL_SEQUENCES: "200" },
   crashes: { KEELSON_CRASH_RUNS: "1" },
@@ -21,7 +24,7 @@ const SHORT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   templates: { KEELSON_TEMPLATES: "1000" },
 };
 
-/** The variables to add to the environment of a project. A variable that the user has set wins. */
+/** The environment variables that shorten a vitest project's tests. Omits variables that the user has already set. */
 export function sizes(project: string): Readonly<Record<string, string>> {
   const short = IS_NIGHTLY ? {} : (SHORT[project] ?? {});
   return Object.fromEntries(Object.entries(short).filter(([name]) => !process.env[name]));

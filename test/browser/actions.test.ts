@@ -152,7 +152,8 @@ if (chromium.kind === "missing") {
       await page.getByRole("button", { name: "Confirm prune of 1…" }).click();
       await dialog(page).getByText("default/c").waitFor();
 
-      // Edit the broken file too, because a file whose error has not changed does not block the prune of later removals.
+      // Edit the broken file again before removing `d`. A broken file blocks the prune of a later removal only if its error
+      // has changed.
       daemon.write("broken.yaml", "b: [\n");
       daemon.remove("old/d.yaml");
       await eventually("two are held", async () => (await daemon.get<Overview>("/overview")).held.confirmable === 2);
@@ -185,7 +186,7 @@ if (chromium.kind === "missing") {
       ).toBeGreaterThanOrEqual(400);
       expect(await ask({ ...own, origin: "https://elsewhere.example" })).toBe(403);
       expect(await ask(own, '{"request":{"kind":"pause"}}')).toBe(400);
-      // A same-origin request that matches no preview.
+      // A valid same-origin request passes these checks, and fails only because its digest matches no preview.
       expect(await ask(own)).toBe(409);
     });
 

@@ -26,7 +26,7 @@ spec:
   backoffLimit: 0
   template: {spec: {restartPolicy: Never, containers: [{name: main, image: migrate}]}}`;
 
-/** A delete hook makes Keelson hold the removal of its package. */
+/** A Helm pre-delete hook. If a package with this hook is removed, Keelson holds the prune of its objects. */
 const DELETE_HOOK =
   "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: farewell, annotations: {helm.sh/hook: pre-delete}}";
 
@@ -176,7 +176,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       expect(await page.locator(".facts").textContent()).toMatch(
         /Active version\s*tiny 1.0.0.*Pending version\s*tiny 2.0.0/s,
       );
-      // Ignore earlier log requests: the daemon has already read the log once, to store its last lines.
+      // Remember the log requests so far, to ignore them. The daemon has already read the log once, to store its last
+      // lines.
       const before = [...kubelet.asked];
       await signIn(page, "someone");
       await hooks.getByText("Not allowed").waitFor();
@@ -212,8 +213,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
           const { addons = [] } = JSON.parse(daemon.run("status", "-o", "json")) as StatusReport;
 
           expect([shown.length, addons.length]).toEqual([25, 25]);
-          // Ignore `failedPods`: only the command reports these stored log lines, which it reads with the user's
-          // permissions.
+          // Ignore `failedPods`, the stored log lines of failed Pods. Only `keelson status` reports them, because it can
+          // read them with the user's permissions.
           const stored = addons.map((addon) => ({ ...addon, failedPods: undefined }));
           expect(shown.map(({ status }) => status)).toEqual(expect.arrayContaining(stored));
           expect(shown.find(({ path }) => path === "ingress")?.state).toBe("failed");

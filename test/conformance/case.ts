@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { eventually } from "../control-plane/index.ts";
 import type { Call, Json, Reply, Target } from "./target.ts";
 
-/** The context of a case: one server, and its own namespace. */
+/** The context of a test case: the server under test, and a namespace that only this case uses. */
 export interface CaseContext {
   readonly target: Target;
   readonly namespace: string;

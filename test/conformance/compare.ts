@@ -1,7 +1,7 @@
 import { collectionOf, type Sequence, type Step } from "./sequence.ts";
 import type { Json, Reply, Target } from "./target.ts";
 
-/** One server's result for one step, without the values that always differ between servers. */
+/** One server's result for one request of a sequence, without the values that always differ between servers. */
 export interface Observed {
   readonly status: number;
   readonly reason: string;
@@ -14,7 +14,7 @@ export interface Observed {
   readonly written: boolean;
 }
 
-/** Runs a sequence on one server, and observes each step. */
+/** Sends a sequence's requests to one server, and returns the result of each. */
 export async function runSequence(target: Target, sequence: Sequence): Promise<readonly Observed[]> {
   const out: Observed[] = [];
   const path = `${collectionOf(sequence.spec)}/${sequence.name}`;
@@ -108,7 +108,7 @@ function sortedKeys(value: Json): Json {
   );
 }
 
-/** The first step of a sequence in which two servers differ, and how. */
+/** The first request of a sequence for which the two servers' results differ, and the paths at which they differ. */
 export interface Difference {
   readonly step: Step;
   readonly index: number;

@@ -7,7 +7,7 @@ import { NAMESPACE, type Sequence, sequenceOf } from "./sequence.ts";
 import { type Embedded, realTarget, startEmbedded } from "./servers.ts";
 import type { Target } from "./target.ts";
 
-/** The number of sequences. Raise it for a longer run. */
+/** The number of random request sequences to compare. Raise it for a longer run. */
 const COUNT = Number(process.env.KEELSON_DIFFERENTIAL_SEQUENCES ?? 2000);
 /** The seed of the first sequence. Later sequences count up from it. A failing sequence prints its seed. */
 const FIRST_SEED = Number(process.env.KEELSON_DIFFERENTIAL_SEED ?? 1);

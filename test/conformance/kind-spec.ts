@@ -1,7 +1,7 @@
 import type { Random } from "../random.ts";
 import type { Json } from "./target.ts";
 
-/** A kind that sequences are generated for. */
+/** Describes how to generate random objects and changes of one kind, for the differential test. */
 export interface KindSpec {
   readonly apiVersion: string;
   readonly kind: string;
@@ -11,7 +11,7 @@ export interface KindSpec {
   readonly content: (random: Random) => Json;
   /** Random changes, for patches and updates. */
   readonly edits: (random: Random) => Json;
-  /** A status, if the kind has the subresource. */
+  /** Generates a random status. Set only if the kind has a status subresource. */
   readonly status?: (random: Random) => Json;
   readonly scale?: boolean;
   readonly custom?: boolean;

@@ -4,16 +4,16 @@ import type { KindSpec } from "./kind-spec.ts";
 import { BUILTIN_KINDS } from "./kinds.ts";
 import type { Call, Json } from "./target.ts";
 
-/** One step: a call that may depend on the stored object. */
+/** One request of a sequence. Its content may depend on the live object. */
 export interface Step {
   readonly what: string;
-  /** Whether the response is the current object (not a dry run, deletion or subresource). */
+  /** Whether the response contains the live object. False for a dry run, a deletion or a request to a subresource. */
   readonly changes: boolean;
-  /** Builds the call from the live object on the server that the call goes to. `live` is undefined if there is no object. */
+  /** Builds the request from the target server's live object. `live` is undefined if the object does not exist. */
   readonly call: (live: Json | undefined) => Call;
 }
 
-/** A generated sequence on one object. */
+/** A random sequence of API requests on one object. */
 export interface Sequence {
   readonly seed: number;
   readonly spec: KindSpec;
@@ -77,8 +77,8 @@ function objectOf(spec: KindSpec, name: string, random: Random): Json {
 }
 
 /**
- * Drops empty labels, annotations and finalizers. For custom resources, it depends on timing whether these empty fields
- * change the resourceVersion.
+ * Drops empty labels, annotations and finalizers. On a custom resource, sending these empty fields changes the
+ * resourceVersion only sometimes, depending on timing, so the results could not be compared.
  */
 function clean(object: Json): Json {
   for (const field of ["labels", "annotations", "finalizers"]) {
@@ -105,7 +105,7 @@ function withoutNulls(value: Json): Json {
 
 type Maker = (spec: KindSpec, name: string, random: Random) => Omit<Step, "changes">;
 
-/** The step generators whose response is the live object. */
+/** The generators of those requests that return the live object. */
 const CHANGING = (): ReadonlySet<Maker> => new Set([create, reapply, update, mergePatch, jsonPatch, strategicPatch]);
 
 const create: Maker = (spec, name, random) => {

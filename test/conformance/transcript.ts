@@ -6,7 +6,7 @@ export interface Command {
   readonly input?: string;
   /** A shell command that takes the place of the editor. */
   readonly editor?: string;
-  /** Commands to run once this command has printed a line, to create events for a watch. */
+  /** Commands to run after this command has printed its first line. They cause the events that a `--watch` command prints. */
   readonly meanwhile?: readonly Command[];
   /** Removes the output that always differs between servers; default: {@link normalize}. */
   readonly keep?: (output: string) => string;

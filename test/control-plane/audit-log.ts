@@ -14,7 +14,7 @@ export interface AuditedRequest {
   readonly uri: string;
   /** The response's status code. */
   readonly code: number;
-  /** User name, as in the plane's token file. */
+  /** The user name from the control plane's token file. */
   readonly user: string;
   readonly userAgent: string;
   /** The time at which the server received the request, in RFC 3339 with microseconds. */
@@ -62,7 +62,7 @@ export class AuditLog {
     this.#path = path;
   }
 
-  /** All requests so far, in the order of their first response. A watch is one request. */
+  /** All requests so far, ordered by the start of their responses. A watch is logged twice, but appears here only once. */
   read(): readonly AuditedRequest[] {
     for (const line of this.#appended().split("\n")) {
       if (line === "") continue;

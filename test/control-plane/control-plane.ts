@@ -74,7 +74,7 @@ export class ControlPlane {
   /** Base URL of the API server, without a slash at the end. */
   readonly serverUrl: string;
   readonly port: number;
-  /** The administrator's kubeconfig. It exists once the API server has been ready. */
+  /** Path of the administrator's kubeconfig. The file is written when the API server first becomes ready. */
   readonly kubeconfigPath: string;
   /** A temporary folder for kubeconfigs and similar files, removed when the control plane stops. */
   readonly directory: string;
@@ -140,8 +140,9 @@ export class ControlPlane {
   }
 
   /**
-   * Reads from the audit log the requests that the API server has responded to, including open watches. Needs the option
-   * `auditLog`. If `filter.user` is set, returns only that user's requests. Never returns this method's own requests.
+   * Returns the requests that the API server has responded to, including open watches. They come from the audit log, so the
+   * option `auditLog` must be set. If `filter.user` is set, returns only that user's requests. Omits this method's own
+   * requests.
    */
   async requests(filter: { readonly user?: User | (string & {}) } = {}): Promise<readonly AuditedRequest[]> {
     const log = this.#auditLog;
@@ -174,7 +175,7 @@ export class ControlPlane {
     if (!existsSync(this.kubeconfigPath)) this.kubeconfigFor("admin");
   }
 
-  /** Kills the API server, as a crash would, unless another signal is given. */
+  /** Stops the API server with `signal`. The default, SIGKILL, simulates a crash. */
   async stopApiServer(signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
     await this.#apiServer.stop(signal);
   }
@@ -262,7 +263,7 @@ export class ControlPlane {
   }
 
   async #isApiServerReady(): Promise<boolean> {
-    // The server makes its certificate before it listens.
+    // The API server writes its certificate before it listens, so it cannot be ready if that file is missing.
     if (!existsSync(this.caPath)) return false;
     const ca = readFileSync(this.caPath, "utf8");
     return (await statusOf({ url: `${this.serverUrl}/readyz`, ca, token: this.tokenFor("admin") })) === 200;
@@ -278,7 +279,7 @@ export class ControlPlane {
     return account?.status === 200;
   }
 
-  /** The holder of kube-controller-manager's Lease. Each start has a new identity. */
+  /** The holder of kube-controller-manager's Lease. kube-controller-manager uses a new identity each time it starts. */
   async #controllerManagerHolder(): Promise<string | undefined> {
     const path = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-controller-manager";
     const lease = await this.#get(path).catch(() => undefined);

@@ -4,8 +4,8 @@ export interface EventuallyOptions {
   /** Deadline; 20,000 ms by default. */
   readonly timeoutMs?: number;
   /**
-   * The pause between two attempts. Defaults to the duration of the last attempt, clamped to 25–250 ms. This keeps a probe
-   * that starts a program from taking a whole core away from the servers.
+   * The pause between two attempts. Defaults to the duration of the last attempt, clamped to 25–250 ms. An expensive probe,
+   * such as one that starts a program, then leaves CPU time for the servers.
    */
   readonly intervalMs?: number;
 }

@@ -23,7 +23,7 @@ interface Exchange {
   readonly request: ProxiedRequest;
 }
 
-/** Starts a proxy on a free loopback port. `ControlPlane.startFaultProxy` does it for a plane. */
+/** Starts a proxy on a free loopback port. For a control plane's API server, use `ControlPlane.startFaultProxy`. */
 export async function startFaultProxy(options: FaultProxyOptions): Promise<FaultProxy> {
   const proxy = new FaultProxy(options);
   await proxy.start();
@@ -154,7 +154,7 @@ export class FaultProxy {
     this.#isDropping = false;
   }
 
-  /** Breaks every open watch in the middle, and returns how many there were. */
+  /** Aborts every open watch, as a network failure would. Returns the number of aborted watches. */
   cutWatches(): number {
     const open = [...this.#watches];
     for (const watch of open) watch.destroy();

@@ -5,15 +5,21 @@ export interface FaultMatch {
   readonly path?: RegExp;
   /** Tested against the query without its question mark; "" if there is none. */
   readonly query?: RegExp;
-  /** Selects connections by their number, from 1. Simulates a load balancer that sends some of them to a broken server. */
+  /**
+   * Selects connections by their sequence number, starting at 1. Use it to simulate a load balancer that sends some
+   * connections to a broken server.
+   */
   readonly connection?: (number: number) => boolean;
-  /** The first matching request that is affected, counted from 1; default 1. */
+  /** The fault starts with the nth matching request, counted from 1; default 1. */
   readonly nth?: number;
-  /** How many matching requests are affected from there on; default all. */
+  /** The number of matching requests that the fault affects once it has started; default all. */
   readonly times?: number;
 }
 
-/** What happens to a request. `before`: the API server never sees it. `after`: the API server has fully executed it. */
+/**
+ * What the proxy does to a request. With `when: "before"`, the API server never sees the request. With `when: "after"`, the
+ * API server executes it first.
+ */
 export type FaultAction =
   | {
       readonly kind: "respond";

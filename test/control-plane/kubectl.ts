@@ -18,7 +18,7 @@ export interface KubectlResult {
   readonly exitCode: number;
 }
 
-/** kubectl's arguments, then perhaps options: `kubectl("apply", "-f", "-", { input })`. */
+/** kubectl's arguments, optionally followed by an options object: `kubectl("apply", "-f", "-", { input })`. */
 export type KubectlArguments = readonly [...string[], string | KubectlOptions];
 
 export interface KubectlSetting {

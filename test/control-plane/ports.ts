@@ -1,11 +1,12 @@
 import { createServer } from "node:net";
 import { FixtureError } from "./errors.ts";
 
-// Below the ephemeral port range (from 32768 on Linux), so that a stopped server's port is still free when it restarts.
+// Use ports below the ephemeral range (32768 and up on Linux), so that a stopped server's port is still free when the
+// server restarts.
 const firstPort = 20_000;
 const portCount = 12_000;
 
-/** Picks `count` different loopback ports that nothing listens on now. Another process may still take one. */
+/** Picks `count` different loopback ports that are free now. They are not reserved, so another process may still take one. */
 export async function findFreePorts(count: number): Promise<readonly number[]> {
   const free = new Set<number>();
   for (let tries = 0; free.size < count; tries += 1) {

@@ -12,7 +12,7 @@ export interface ServerResponse {
   readonly body: string;
 }
 
-/** One GET on a new connection, independent of the client under test. Rejects without a response in 10 s. */
+/** Sends one GET on a new connection, without using the client under test. Rejects if there is no response within 10 s. */
 export function get({ url, ca, token }: ServerRequest): Promise<ServerResponse> {
   const send = url.startsWith("https:") ? httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 
 // The watchdog script reads "add PID" and "remove PID" lines. When the test process closes the pipe or dies, the script
-// kills the remaining process groups and removes the folder. It is written in shell because every control plane has its own
-// watchdog.
+// kills the remaining process groups and removes the folder. It is a shell script to keep it light, because every control
+// plane starts its own watchdog.
 const script = `
 groups=
 while read -r action pid; do
@@ -15,7 +15,7 @@ for group in $groups; do kill -s KILL -- "-$group"; done 2>/dev/null
 rm -rf -- "$1"
 `;
 
-/** Ends process groups and removes a folder when this process is gone, even by SIGKILL. */
+/** Kills a control plane's process groups and removes its folder when the test process ends, even if it ends by SIGKILL. */
 export class Watchdog {
   readonly #process: ChildProcess;
   readonly #ended: Promise<void>;
@@ -30,7 +30,7 @@ export class Watchdog {
       this.#process.once("exit", () => resolve());
       this.#process.once("error", () => resolve());
     });
-    // Writes fail if the watchdog was killed. The control plane then just runs without it.
+    // Ignore write errors. They occur if the watchdog was killed, and the control plane can run without it.
     this.#process.stdin?.on("error", () => undefined);
   }
 

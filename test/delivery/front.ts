@@ -50,7 +50,10 @@ export class Front {
   }
 }
 
-/** The response of the registry at `host` to a GET. The server drops the body for a HEAD. */
+/**
+ * Forwards a GET to the registry at `host` and returns the response. Also usable for a HEAD: the HTTP server drops the
+ * body.
+ */
 export async function passOn(host: string, path: string): Promise<Exclude<Answer, "reset"> & { body: Buffer }> {
   const response = await fetch(`http://${host}${path}`);
   const headers = [...response.headers].filter(([name]) => name === "content-type" || name.startsWith("docker-"));

@@ -59,22 +59,23 @@ export function dockerConfig({ login, key, decoy }: Habits, host: string, reposi
   return { auths: { ...decoys[decoy], [key.replace("HOST", host).replace("REPOSITORY", repository)]: entry } };
 }
 
-/** The hosts of one experiment. */
+/** The hosts of the real registry and of the blob storage that a simulated registry uses. */
 export interface Hosts {
   readonly real: string;
   readonly storage: string;
 }
 
 /**
- * A registry that behaves as `habits` specifies. Create a separate registry for each client, because a registry remembers
- * which requests it has already failed.
+ * Returns a request handler that behaves like a registry with these `habits`. Create a separate handler for each client,
+ * because a handler remembers for which requests it has already simulated a failure.
  */
 export function registryWith(habits: Habits, hosts: Hosts): (asked: Asked) => Promise<Answer> {
   const failed = new Set<string>();
   return async (asked) => {
     const { transient } = habits;
     const request = `${asked.method} ${asked.url.pathname}`;
-    // Fail only one token, manifest and blob request each, so that the real programs' retry delays stay short.
+    // Fail only the first request of each type (token, manifest, blob), so that the real programs spend little time on
+    // retry delays.
     const sort = /token|manifests|blobs/.exec(request)?.[0];
     if (transient !== "none" && sort !== undefined && !failed.has(sort)) {
       failed.add(sort);
@@ -86,7 +87,7 @@ export function registryWith(habits: Habits, hosts: Hosts): (asked: Asked) => Pr
   };
 }
 
-/** Storage with signed URLs, which rejects a request with credentials. */
+/** Returns a request handler that imitates blob storage with signed URLs. It rejects requests that carry credentials. */
 export function storageOf(real: string): (asked: Asked) => Answer | Promise<Answer> {
   return ({ url, headers }) =>
     headers.authorization !== undefined || url.search !== "?sig=a%2Bb" ? { status: 400 } : passOn(real, url.pathname);

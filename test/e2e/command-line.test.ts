@@ -214,7 +214,8 @@ describe("the process", () => {
     await started(daemon);
 
     daemon.child.stdout?.destroy();
-    // The retries against the API server write further log lines. The process must survive them and handle a signal.
+    // The daemon keeps retrying the API server, so it logs to the closed pipe. It must survive that and still handle
+    // SIGTERM.
     await eventually("the daemon still runs", () => daemon.child.exitCode === null);
     daemon.child.kill("SIGTERM");
 

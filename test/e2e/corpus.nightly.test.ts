@@ -116,8 +116,8 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
   }
 
   /**
-   * Whether this is the first document seen for its object. The directory declares some objects twice, and the addon
-   * manager then applies the last Reconcile document, or the first document if none is Reconcile.
+   * Whether this is the first document seen for its object. The directory declares some objects twice. In that case
+   * kube-addon-manager applies the last document in Reconcile mode or, if there is none, the first document.
    */
   function isFirst(text: string, seen: Set<string>): boolean {
     const kind = /^kind: (.+)$/m.exec(text)?.[1];
@@ -164,7 +164,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
 
   it("adopts kubectl's objects without changing a field or restarting a Pod, and kubectl can still apply them", async () => {
     const flags = ["--kubeconfig", theirs.kubeconfigFor("keelson")];
-    // Each rollout of a workload creates a ReplicaSet or a ControllerRevision.
+    // Detect rollouts by listing ReplicaSets and ControllerRevisions, because each rollout creates one.
     const rollouts = async () =>
       (await theirs.kubectl("get", "replicasets,controllerrevisions", "-A", "-o", "name")).stdout;
     const [before, rolledOut] = [await live(theirs), await rollouts()];
@@ -201,15 +201,15 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     const second = (await keelson("apply", [])) as Report;
 
     const after = await live(ours);
-    // Expect no `apply` step. The plan omits an apply that changes nothing, and only checks whether two notations of a
-    // value are equal.
+    // Expect no `apply` step in the plan. Keelson may still send a no-op apply to check whether two notations of a value
+    // are equal, but the plan does not list it.
     expect(second.steps.filter(({ action }) => action === "apply")).toEqual([]);
     expect(moved(before, after)).toEqual([]);
     const made = (await ours.requests({ user: "keelson" })).slice(from);
     const patches = made
       .filter(({ verb, name }) => verb === "patch" && name !== "keelson-status")
       .map(({ name }) => name);
-    // The rejected webhook configuration is retried until the pass ends.
+    // Only the webhook configuration is patched: the API server rejects it, so Keelson retries it until the pass ends.
     expect([...new Set(patches)].sort()).toEqual(["cloud-pvl-admission.k8s.io"]);
   });
 
@@ -273,7 +273,8 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
 });
 
 /**
- * The fields to compare: all but those that differ between any two clusters, and the metadata that the two tools add.
+ * The object's content, for comparison. Omits fields that differ between any two clusters, and the metadata that Keelson or
+ * kubectl adds.
  */
 function content(object: ApiObject | undefined): unknown {
   if (object === undefined) return undefined;
@@ -311,8 +312,8 @@ function sorted(value: unknown): unknown {
 }
 
 /**
- * Keelson's objects that changed between the snapshots. A new resourceVersion alone counts too, except for the kinds whose
- * controllers write their status.
+ * Keelson's objects that changed between the snapshots. A new resourceVersion counts as a change, unless a controller
+ * writes the status of that kind.
  */
 function moved(before: ReadonlyMap<string, ApiObject>, after: ReadonlyMap<string, ApiObject>): readonly string[] {
   const keys = [];

@@ -29,7 +29,7 @@ async function fixture(): Promise<{ readonly url: string; readonly project: stri
   const work = mkdtempSync(join(tmpdir(), "keelson-git-"));
   onTestFinished(() => rmSync(work, { recursive: true }), 60_000);
   const [origin, project] = [join(work, "origin"), join(work, "project")];
-  // A repository of the working tree, so that uncommitted changes are tested too.
+  // Copy the working tree into a new git repository, so that uncommitted changes are tested too.
   for (const file of (await run(repositoryRoot, "git", "ls-files", "-z")).split("\0")) {
     if (file !== "" && existsSync(join(repositoryRoot, file))) cpSync(join(repositoryRoot, file), join(origin, file));
   }
@@ -66,7 +66,8 @@ it("npm installs the program, the library and its types from a git URL", { timeo
   expect(await run(project, "node", "main.js")).toMatch(/200/);
 });
 
-// A global install is a special case: npm passes --global on to the install in its clone, so the clone gets no build tools.
+// A global install needs its own test. npm clones the repository and runs a nested install, which inherits --global and
+// therefore puts no build tools into the clone.
 it("npm installs the program globally from a git URL", { timeout: 600_000 }, async () => {
   const { url, project } = await fixture();
 

@@ -7,7 +7,7 @@ const corpus = process.env.KEELSON_CORPUS;
 if (corpus === undefined)
   console.warn("skipped: the rollback of real add-ons reads them from KEELSON_CORPUS, which is not set");
 
-/** The rollback of the real add-ons in KEELSON_CORPUS. */
+/** Tests a rollback with the real add-ons in KEELSON_CORPUS. */
 export function corpusCases(suite: Suite): void {
   const { plane } = suite;
 

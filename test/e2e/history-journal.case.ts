@@ -6,7 +6,7 @@ import { eventually } from "../control-plane/index.ts";
 import { type Admin, configMap, configMapPath, file, PATIENT } from "../faults/fixture/index.ts";
 import { Fixture, type Line, type Suite } from "./history-fixture.case.ts";
 
-/** The journal, as `keelson audit` reads it. */
+/** Tests the audit journal by reading it with `keelson audit`. */
 export function journalCases(
   suite: Suite,
   admin: () => Admin,
@@ -67,7 +67,8 @@ export function journalCases(
     const root = mkdtempSync(join(tmpdir(), "keelson-history-"));
     context.onTestFinished(() => rmSync(root, { recursive: true, force: true }));
     const blocked = join(root, "state");
-    // Simulates a full or read-only disk: no file can be created below this path.
+    // Put a regular file at the state directory's path, so that nothing can be created in it. This simulates a full or
+    // read-only disk.
     writeFileSync(blocked, "");
     const fixture = new Fixture(suite, context, "blocked", { env: { KEELSON_STATE_DIR: blocked } });
     const { daemon, set } = fixture;

@@ -51,7 +51,7 @@ describeWithControlPlane(
       ["kube-system", "kube-system"],
       ["keelson-system", "base"],
     ])("0.1.0 in %s", (namespace, overlay) => {
-      /** Holds the Lease as the running daemon would, then upgrades. */
+      /** Creates the leader election Lease as a running daemon would, then runs `upgrade`. */
       async function expectUpgradeInPlace(upgrade: () => Promise<unknown>): Promise<void> {
         const metadata = { name: "keelson-addon", namespace: "kube-system" };
         const input = JSON.stringify({

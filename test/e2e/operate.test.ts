@@ -8,7 +8,7 @@ import { planCases } from "./operate/plan.case.ts";
 import { statusCases } from "./operate/status.case.ts";
 import { waitingCases } from "./operate/waiting.case.ts";
 
-// Runs the built program as a user or a pipeline does. kubectl makes all other changes.
+// Runs the built program as a user or a pipeline does. The tests use kubectl for their own changes to the cluster.
 
 describeWithControlPlane("operating a cluster with keelson", (plane) => {
   const fixture = useFixture(plane);

@@ -87,7 +87,10 @@ describeWithControlPlane(
           await keelson("pause", target);
           await status("is paused", ({ pauses }) => pauses !== undefined);
         },
-        /** Saves the override, deletes the object, and checks that Keelson recreates the object with the edit. */
+        /**
+         * Saves the override and waits until it is applied. Then deletes the object, and checks that Keelson recreates it
+         * with the edit.
+         */
         expectRoundTrip: async (override: string, path: string, edited: Live) => {
           const digest = async () => (await admin.get(path))?.metadata.annotations["keelson.dev/applied"];
           const before = await digest();

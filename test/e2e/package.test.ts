@@ -32,7 +32,7 @@ describe("the package", () => {
   let project: string;
   let packed: Packed;
 
-  // An empty home and cache, and no network, so that the tarball must contain everything.
+  // Run with an empty home and npm cache, and without network access, so that the tarball must contain everything.
   const run = (program: string, args: readonly string[], cwd = project): SpawnSyncReturns<string> =>
     spawnSync(program, args, {
       cwd,

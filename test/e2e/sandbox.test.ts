@@ -165,7 +165,7 @@ describe("keelson sandbox", () => {
   });
 });
 
-/** A cluster of Deployments, each with managedFields as an apply leaves them. */
+/** A cluster snapshot with many Deployments. Each has the managedFields that a server-side apply would create. */
 function manyObjects(): object {
   const container = { name: "main", image: "registry.test/app:1", ports: [{ containerPort: 80, protocol: "TCP" }] };
   const fieldsV1 = {
@@ -217,7 +217,7 @@ describe("keelson plan --offline", () => {
     const other = keelson("plan", changed, "--offline", "--snapshot", state);
 
     expect(applied.status).toBe(0);
-    // The MaintenanceWindow's CRD is in the same directory, so the object waits and is not an error.
+    // The plan lists the MaintenanceWindow as `wait` instead of an error, because its CRD is in the same directory.
     expect([empty.status, same.status, other.status]).toEqual([1, 0, 1]);
     expect(JSON.parse(empty.stdout).summary).toMatchObject({ create: 8, ensure: 1, wait: 1 });
     expect(other.stdout).toContain("ConfigMap intranet/banner (banner.yaml:2)");

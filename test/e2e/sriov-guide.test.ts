@@ -27,7 +27,8 @@ it("follows every section of the SR-IOV guide that has commands", () => {
   expect([...SECTIONS.keys()].filter((heading) => !source.includes(`"${heading}"`))).toEqual([]);
 });
 
-// The tests build on each other. Admission webhooks are on; they have no endpoints, so the API server dials nothing.
+// Each test depends on the state that the previous test left. Admission webhooks are enabled, but their Services have no
+// endpoints, so the API server opens no connections to them.
 describeWithControlPlane(
   "the SR-IOV guide",
   (plane) => {

@@ -27,7 +27,7 @@ const ALL_ARCHITECTURES = [
 
 export type Architecture = (typeof ALL_ARCHITECTURES)[number];
 
-/** The architectures of this run, as in image/architectures. */
+/** The architectures to test, selected by KEELSON_ARCHITECTURES as in image/architectures. Default: all. */
 export const ARCHITECTURES: readonly Architecture[] = ALL_ARCHITECTURES.filter(({ name }) =>
   (process.env.KEELSON_ARCHITECTURES || name).split(" ").includes(name),
 );
@@ -53,7 +53,7 @@ export async function run(
   }
 }
 
-/** Like `run`, but a failure is a fixture error. */
+/** Like `run`, but returns stdout, and throws a FixtureError on a non-zero exit code. */
 export async function mustRun(
   program: string,
   args: readonly string[],
@@ -198,7 +198,7 @@ export function enter(
   return ["unshare", ["--mount", "sh", "-c", mounts, root, ...image.config.Env, ...env, ...inside]];
 }
 
-/** Every path with its mode, owner, link or content, except the emulator's files. */
+/** Lists every path below `root` with its mode, owner, and link target or content hash. Omits the emulator's files. */
 export const listing = (root: string): Promise<string> =>
   mustRun("sh", [
     "-c",

@@ -48,7 +48,7 @@ const reason = hasPrograms ? await obstacle() : `one of ${PROGRAMS.join(", ")} i
 if (reason !== undefined) process.stderr.write(`\n*** SKIPPED: the images: ${reason} ***\n\n`);
 
 const version = (await mustRun("make", ["-s", "print-version"])).trim();
-// One date for all builds, even if a commit is made during the test.
+// Read the commit date once, so that all builds use the same date even if a commit is made during the test.
 const date = (await mustRun("git", ["log", "-1", "--format=%ct"])).trim();
 const MAX_SIZE = 60e6;
 const MAX_PROGRAMS_SIZE = 35e6;
@@ -74,7 +74,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
   const containers = new Map<string, Promise<Container>>();
   const children: ChildProcess[] = [];
 
-  /** Each image is pulled and unpacked once. */
+  /** Pulls and unpacks an image. The result is cached, so that this happens only once per image. */
   const container = (name: string, architecture: Architecture): Promise<Container> => {
     const reference = `${repository}/${name}:${version}`;
     const folder = join(work, "roots", `${name}-${architecture.name}`);
@@ -119,7 +119,8 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       timeoutMs: 1_500_000,
     });
     process.stdout.write(`${stdout}\n`);
-    // Packages that the mirror does not serve are not a build error, but the build must report them.
+    // Collect the architectures whose packages the mirror does not serve. They do not fail the test, as long as the build
+    // reports them.
     missing = / not served: (.*)/.exec(stderr)?.[1]?.split(" ") ?? [];
     if (exitCode !== 0 && missing.length === 0) expect({ exitCode, stdout, stderr }).toBe("built");
     await publish(env);
@@ -179,7 +180,8 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
         builtHere(skip);
         const { root } = await container(nameOf(image, name), architecture);
         const sbom = JSON.parse(readFileSync(join(root, `usr/share/sbom/${image}.spdx.json`), "utf8")) as Sbom;
-        // Debian's Node.js is a small program with a shared library; npm's is one large file.
+        // Tell the two Node.js builds apart by size. Debian's is a small program with a shared library; npm's is one large
+        // file.
         const isDebians = statSync(join(root, "usr/bin/node")).size < 1e6;
 
         expect(sbom.spdxVersion).toBe("SPDX-2.3");

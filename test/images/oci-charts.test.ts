@@ -24,7 +24,7 @@ async function fixture() {
     registry,
     chart: `oci://${registry.address}/tiny`,
     keelson: (...args: string[]) => runCli(args, { operations, environment }),
-    /** Returns the digest. */
+    /** Pushes this version of the chart with Helm, and returns its digest. */
     async push(version: string) {
       const folder = folderOf({
         "c.tgz": archiveOf(chartOf(configMap("a", "{{ .Chart.Version }} {{ .Values.a }} {{ .Values.b }}"), version)),

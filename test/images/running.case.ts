@@ -88,7 +88,7 @@ data: {from: ${name}}
     const known = "--from-literal=Intel_X710=8086 1572 154c";
     await plane().kubectl("create", "configmap", "supported-nic-ids", "--namespace=operator", known);
     const port = await freePort();
-    // The arguments and environment of the upstream operator's DaemonSet.
+    // Use the same arguments and environment as the upstream operator's DaemonSet.
     const words = ["start", `--port=${port}`, "--alsologtostderr=true", "--v=3"];
     const files = ["--tls-cert-file=/run/serving/cert", "--tls-private-key-file=/run/serving/key"];
     const env = ["NAMESPACE=operator", "KUBECONFIG=/run/kubeconfig"];

@@ -88,7 +88,7 @@ function declare(): void {
 
       expect(types.length).toBeGreaterThan(30);
       for (const [, name = "", type = ""] of types) {
-        // Prometheus requests OpenMetrics, which names a counter's type without the suffix.
+        // Also look up the name without `_total`. Prometheus scrapes OpenMetrics, whose counter metadata omits that suffix.
         const known = metadata[name] ?? metadata[name.replace(/_total$/, "")];
         expect(known?.[0], name).toMatchObject({ type });
       }

@@ -65,7 +65,8 @@ export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Fixt
 
     const id = (await parent()).metadata.labels["applyset.kubernetes.io/id"] ?? "";
     const running = daemon("as", path, "--applyset");
-    // The field that kubectl set is removed: Keelson took over kubectl's fields, and the manifests do not declare this one.
+    // Expect the extra field that kubectl set to be removed. Keelson has taken over kubectl's fields, and the manifests do
+    // not declare that field.
     await eventually("the members are in sync", async () => {
       expect((await get("cm", "as-a")).data).toEqual({ key: "x" });
       expect((await get("cm", "as-b")).data).toEqual({ key: "x" });

@@ -11,7 +11,7 @@ import {
 } from "../../control-plane/index.ts";
 
 const program = join(repositoryRoot, "bin/keelson");
-/** The label line of a Reconcile object. */
+/** The mode label for a Reconcile object, as a line of YAML. */
 export const RECONCILE = "addonmanager.kubernetes.io/mode: Reconcile";
 
 /** The result of a command. */
@@ -28,11 +28,11 @@ export interface Running {
   readonly ended: Promise<number | null>;
 }
 
-/** The built binary on a control plane, as users and pipelines run it, with kubectl as the other client. */
+/** Runs the built program against a control plane, as users and pipelines do. Tests use kubectl to act as other clients. */
 export interface Fixture {
   root(): string;
   keelson(...args: readonly string[]): Ran;
-  /** Runs a command with the set's name and without settle times. */
+  /** Runs a Keelson command for the named set, without the delays that wait for file changes to settle. */
   inSet(set: string, ...args: readonly string[]): Ran;
   /** Runs `keelson apply` without leader election. */
   apply(set: string, ...args: readonly string[]): Ran;

@@ -26,8 +26,8 @@ export function contentOf(object: JsonObject): JsonObject {
 }
 
 /**
- * Compares Keelson's merge with the API server's. The first patch of each kind goes through kubectl; the others are sent
- * directly, as the request that kubectl would send.
+ * Compares the result of Keelson's patch merge with the API server's. For each kind, the first patch is sent with kubectl.
+ * Later patches are sent directly, in the same form as kubectl's request.
  */
 export function mergeCases(plane: GetControlPlane, admin: () => Admin): void {
   it.each(KINDS)(

@@ -37,8 +37,8 @@ const replaceable: Patcher = optional((random, present) =>
 );
 
 /**
- * Returns a Patcher for a list that merges by `key`. It adds, changes, deletes, reorders and replaces items, and always
- * leaves at least one.
+ * Returns a Patcher for a list that merges by `key`. Its patches add, change, delete, reorder and replace items, but never
+ * leave the list empty.
  */
 function keyed(key: string, keys: readonly unknown[], fields: (key: unknown) => Fields): Patcher {
   return (random, present) => {
