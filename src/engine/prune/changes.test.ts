@@ -15,8 +15,8 @@ interface Commit {
 }
 
 /**
- * The add-ons that the removed object waits for after the last commit. `stored` simulates saving and reloading the state
- * between commits.
+ * Returns the add-ons that the object's prune waits for after the last commit. `stored` simulates saving and reloading the
+ * state between commits.
  */
 function awaited(commits: readonly Commit[], stored = (state?: ChangesState) => state): readonly unknown[] {
   const inventory = new Inventory();

@@ -3,7 +3,7 @@ import { compareText } from "../../object/index.ts";
 import type { RemovalPolicies } from "../removal-policy.ts";
 import type { Inventory } from "./inventory.ts";
 
-/** The removals and applies that earlier source changes have not finished. Stored as JSON. */
+/** The deletions and applies that are still pending from earlier source changes. Stored as JSON. */
 export interface ChangesState {
   /** The keys of removed objects, grouped by change number, newest first. A key may appear in several changes. */
   readonly removed: readonly (readonly [change: number, keys: readonly string[]])[];
@@ -19,22 +19,23 @@ export interface Version {
   readonly addon: string | undefined;
 }
 
-/** A version that an earlier change introduced and that is still not applied. */
+/** A version that an earlier source change introduced and that is still not applied. */
 interface Earlier extends Omit<Version, "key"> {
   readonly change: number;
   readonly joined: readonly number[];
 }
 
 /**
- * Limits the stored change numbers of an add-on that is edited repeatedly without being applied. Only this many of the
- * oldest and this many of the newest are kept.
+ * An add-on that is edited repeatedly without being applied accumulates change numbers. To bound the state, only the oldest
+ * `MAX_JOINED` and the newest `MAX_JOINED` numbers are kept.
  */
 const MAX_JOINED = 20;
 const NOTHING: ChangesState = { removed: [], unapplied: [] };
 
 /**
- * Numbers the changes of a source, so that a removal waits only for the objects that changed together with it. Only the
- * unfinished parts of earlier changes are remembered; everything else belongs to the current change.
+ * Gives each change of the source a number, so that a prune waits only for the objects that were edited in the same change.
+ * For earlier changes, only the pending deletions and applies are remembered. Anything that is not remembered counts as
+ * part of the current change.
  */
 export class Changes {
   readonly #inventory: Inventory;
@@ -42,17 +43,20 @@ export class Changes {
   #begun: ChangesState | undefined;
   #earlier: ReadonlyMap<string, Earlier> = new Map();
   #byAddon: ReadonlyMap<string | undefined, readonly number[]> = new Map();
-  /** For each object that a rollback restored: the changes that had removed it. They count again after the rollback ends. */
+  /**
+   * For each object that a rollback restored: the numbers of the changes that had removed it. These numbers apply again
+   * when the rollback ends.
+   */
   #restored: Map<string, readonly number[]> = new Map();
   #policies: RemovalPolicies | undefined;
-  /** The change numbers of package versions that the current change replaced before they were applied. */
+  /** The change numbers of the unapplied package versions that the current change has replaced. */
   #replaced: readonly number[] = [];
 
   constructor(inventory: Inventory) {
     this.#inventory = inventory;
   }
 
-  /** Starts a new change. `state` is what earlier changes left unfinished, in this process or another. */
+  /** Starts a new change. `state` is the pending work of earlier changes, which may have been stored by another process. */
   begin(state: ChangesState | undefined): void {
     const { removed, unapplied, joined } = state ?? NOTHING;
     const byKey = new Map<string, number[]>();
@@ -76,9 +80,9 @@ export class Changes {
   }
 
   /**
-   * Records which packages were edited again before their previous version was applied. An object that was moved into that
-   * previous version may now have moved on to another add-on. So everything that is edited together with such a package
-   * also counts as part of the previous version's change.
+   * Finds the packages that were edited again before their previous version was applied. Everything that is edited together
+   * with such a package also counts as part of the change that introduced the previous version. The reason is that an
+   * object that was moved into the previous version may now have moved on to another add-on.
    */
   takeInputs(policies: RemovalPolicies | undefined): void {
     this.#policies = policies;
@@ -103,8 +107,8 @@ export class Changes {
   }
 
   /**
-   * Switches to a new desired set, and remembers the removed objects that a rollback restores. `advance` must pass the set
-   * to the inventory. `isRestored` returns whether an object comes from a pinned revision.
+   * Switches to a new desired set, and remembers the removed objects that a rollback restores. The callback `advance` must
+   * pass the new set to the inventory. `isRestored` returns whether an object comes from a pinned revision.
    */
   follow(removed: readonly string[], isRestored: (key: string) => boolean, advance: () => void): void {
     const restored = [...removed, ...this.restored]
@@ -114,20 +118,20 @@ export class Changes {
     this.#restored = new Map(restored);
   }
 
-  /** The changes that removed an object, newest first. */
+  /** The numbers of the changes that removed an object, newest first. */
   thatRemoved(key: string): readonly number[] {
     const { changes } = this.#inventory.of(key);
     return changes.length > 0 ? changes : (this.#restored.get(key) ?? [this.#current]);
   }
 
-  /** The change that introduced this version. */
+  /** The number of the change that introduced this version. */
   thatBrought(version: Version): number {
     return this.#earlierOf(version)?.change ?? this.#current;
   }
 
   /**
-   * The numbers of the changes that remain incomplete until this version is applied. A failed attempt to fix an add-on does
-   * not complete the earlier changes.
+   * The numbers of the changes that remain incomplete until this version is applied. They include earlier changes to the
+   * same add-on that were never applied, so a failed fix does not unblock their prunes.
    */
   joinedBy(version: Version): readonly number[] {
     const earlier = this.#earlierOf(version);
@@ -139,7 +143,10 @@ export class Changes {
     );
   }
 
-  /** The stored entry of an earlier change that matches this version, or the package input that it was rendered from. */
+  /**
+   * Finds the entry that an earlier change stored for this version, or for the package input that this version was rendered
+   * from.
+   */
   #earlierOf({ key, digest, addon = "" }: Version): Earlier | undefined {
     const [known, ofPackage] = [this.#earlier.get(key), this.#earlier.get(packageKey(addon))];
     if (known?.digest === digest) return known;
@@ -152,9 +159,9 @@ export class Changes {
   }
 
   /**
-   * The state to store; undefined if nothing is unfinished. The result is deterministic. `isOpen` means that more edits may
-   * join the current change. The removals of that change are then not stored yet, so that after a restart they still wait
-   * for those edits.
+   * The state to store; undefined if nothing is pending. The result is deterministic. `isOpen` means that the source is
+   * still being edited, so the current change may grow. Its removals are then not stored yet, so that after a restart they
+   * still wait for the remaining edits.
    */
   state(removed: readonly string[], unapplied: readonly Version[], isOpen = false): ChangesState | undefined {
     if (removed.length + unapplied.length === 0) return undefined;

@@ -3,7 +3,7 @@ import { type Finding, idOf, reasonIdOf } from "./finding.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Confirmed } from "./removals.ts";
 
-/** By uid: the ids of the findings that a user was shown. */
+/** Maps an object's uid to the ids of the findings (reasons not to delete) that the user was shown. */
 export type ShownReasons = ReadonlyMap<string, readonly string[]>;
 
 /** The confirmed findings as JSON. Each entry has a list of finding ids, and the uids for which that list was confirmed. */
@@ -15,11 +15,14 @@ export type ConfirmedFindings = readonly (readonly [findings: readonly string[],
  */
 const ANY = "*";
 
-/** The confirmations that are not carried out yet. Each covers only the findings that were shown for its object. */
+/**
+ * The confirmed deletions that are still pending. A confirmation overrides only the findings that the user was shown for
+ * that object.
+ */
 export class Confirmations implements Confirmed {
   /**
-   * The confirmed finding ids, by uid or by the digest of a held change. The value is undefined if an earlier Keelson
-   * release stored the confirmation without findings.
+   * The confirmed finding ids, keyed by object uid or by the digest of a `HeldChange`. The value is undefined if an earlier
+   * Keelson release stored the confirmation without findings.
    */
   readonly #findings: Map<string, ReadonlySet<string> | undefined> = new Map();
 
@@ -46,9 +49,9 @@ export class Confirmations implements Confirmed {
   }
 
   /**
-   * Confirms objects by uid, and held changes by digest. Every other held object stays held. If `shown` has no entry for an
-   * object, all its current findings are confirmed, because earlier Keelson releases send no findings. `judge` runs the
-   * prune rules.
+   * Confirms deletions by object uid, and each `HeldChange` by digest. All other held prunes stay held. If `shown` has no
+   * entry for an object, all its current findings are confirmed, because earlier Keelson releases send no findings. `judge`
+   * runs the prune rules.
    */
   confirm(given: Iterable<string>, shown: ShownReasons, judge: () => ReadonlyMap<string, Removal>): void {
     const uids = new Set(given);
@@ -59,8 +62,8 @@ export class Confirmations implements Confirmed {
     for (const each of listed) this.#add(each.live.uid, shown.get(each.live.uid) ?? reasonsOf(each, keys));
     const others = held.filter(({ live }) => !this.has(live.uid));
     const packages = new Set(listed.flatMap(({ live }) => live.package ?? []));
-    // Mark the data objects of a confirmed package as removed. They then count as leftovers, and do not delay the package's
-    // delete hooks.
+    // If a package's deletion is confirmed, mark its unconfirmed data objects (such as volumes) as removed. They then count
+    // as leftovers, and do not delay the package's delete hooks.
     for (const { live } of others.filter(isData))
       if (packages.has(live.package ?? "")) this.#inventory.note(live.key, { isRemoved: true });
     const after = judge();

@@ -59,9 +59,9 @@ export function declaredWithin({ kind, name }: ObjectRef, desired: DesiredSet): 
 }
 
 /**
- * Describes the contents of a Namespace or CRD that no Keelson set created, by kind: `3 Deployment, 1 Secret`.
- * Undefined if there are none. Objects that Keelson's objects own count as Keelson's, and kinds that cannot be listed
- * count as foreign.
+ * Summarises the objects in a Namespace, or of a CRD, that no Keelson set created: `3 Deployment, 1 Secret`. Undefined if
+ * there are none. An object whose owner belongs to Keelson also belongs to Keelson. A kind that cannot be listed is assumed
+ * to have foreign objects.
  */
 export async function foreignContents(
   cluster: Cluster,
@@ -104,7 +104,7 @@ export async function foreignContents(
 }
 
 /**
- * The obstacle for a Namespace that contains custom resources with finalizers. If their operator is deleted with the
+ * Returns an obstacle if a Namespace contains custom resources with finalizers. If their operator is deleted with the
  * Namespace, nothing removes the finalizers, and the Namespace stays terminating.
  */
 function unfinalized(found: readonly Found[], isBeingRemoved: (key: string) => boolean): Obstacle | undefined {
@@ -159,11 +159,11 @@ function foreignAmong(found: readonly Found[], { identity }: Cluster, listed: Re
       ({ manager }) => manager !== identity.manager && manager !== identity.packageManager,
     );
     if (others.some(({ manager = "" }) => identity.isOtherSet?.(manager) === true)) return true;
-    // Otherwise, the object is ours if one of its owners is. The depth limit below ends ownership cycles, whose objects
-    // count as foreign.
+    // Otherwise, the object is ours if one of its owners is ours. The depth limit below stops the recursion in an ownership
+    // cycle; objects in a cycle count as foreign.
     const owners = object.metadata.ownerReferences ?? [];
-    // Do not count an object as foreign if all its owners are gone, such as a pruned workload's Pod: the garbage collector
-    // is about to delete it.
+    // If all owners of an object are gone, as for a Pod of a pruned workload, do not count the object as foreign. The
+    // garbage collector is about to delete it.
     const isDeleted = ({ apiVersion, kind, uid }: OwnerReference): boolean =>
       !byUid.has(uid) && listed.has(groupKindKey({ group: parseApiVersion(apiVersion).group, kind }));
     if (owners.length > 0 && owners.every(isDeleted)) return true;

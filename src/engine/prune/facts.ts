@@ -27,31 +27,31 @@ export type PruneLimit =
   | { readonly kind: "count"; readonly count: number }
   | { readonly kind: "percent"; readonly percent: number };
 
-/** The dependencies between add-ons, removed ones included. */
+/** The dependencies between add-ons, including add-ons that were removed from the source. */
 export interface RemovalOrder {
   readonly isEmpty: boolean;
   /** The add-on of an object. May be undefined if the add-on has no dependencies and no dependents. */
   addonOf(live: LiveRecord): string | undefined;
   /** For a removed add-on: an add-on in the source that still depends on it. */
   neededBy(addon: string): string | undefined;
-  /** Whether `addon` was removed and `dependent` depended on it, directly or not. */
+  /** Whether `addon` was removed and `dependent` depended on it, directly or indirectly. */
   goesBefore(dependent: string, addon: string): boolean;
 }
 
-/** The inputs of a rule, other than the object itself. Confirmations are not among them. */
+/** The inputs of a prune rule, other than the removed object itself. Rules do not see users' confirmations here. */
 export interface PruneFacts {
   readonly desired: DesiredSet;
   readonly inventory: Pick<Inventory, "of" | "addonOf" | "holdersOf">;
-  /** The source's evidence about missing objects. Default: none. */
+  /** The source's information on why objects are missing from it. Default: none. */
   readonly source?: RemovalEvidence | undefined;
   /** Default: every add-on has the empty policy. */
   readonly policies?: Pick<RemovalPolicies, "of">;
   readonly order?: RemovalOrder | undefined;
-  /** The unapplied objects that belong to the same change as an object's removal. Default: none. */
+  /** Returns the unapplied objects from the source change that removed `object`. Default: none. */
   readonly unappliedWith?: (object: Removed) => readonly Unapplied[];
-  /** The number of the change that removed an object. */
+  /** Returns the number of the source change that removed an object. */
   readonly changeOf?: (key: string) => number | undefined;
-  /** Whether a desired object has this uid. An object that is now declared under another API group is not deleted. */
+  /** Whether a desired object has this uid. Prevents deleting an object that is now declared under another API group. */
   readonly isDesiredUid: (uid: string) => boolean;
   /** Objects of the set that were removed and are terminating. */
   readonly leaving?: readonly LiveRecord[];
@@ -60,7 +60,7 @@ export interface PruneFacts {
 
   /** The obstacles that `ClusterReads` has found, by uid. */
   readonly obstacles?: ReadonlyMap<string, Obstacle & { readonly untilMs: number }>;
-  /** The dependencies that existing or soon-to-be-created objects have on other objects. */
+  /** Which objects are needed by other objects that exist or are about to be created. */
   readonly needs?: readonly Need[];
   /** The time at which `needs` expires and is read from the cluster again, in monotonic milliseconds. */
   readonly needsUntil?: number;
@@ -78,7 +78,7 @@ export interface PruneFacts {
   readonly pruneSettleMs: number;
   /** Default: any number of objects. */
   readonly pruneLimit?: PruneLimit | undefined;
-  /** The number of the set's objects in the cluster. Only called if the limit is a percentage. */
+  /** Counts the set's objects in the cluster. Only called if `pruneLimit` is a percentage. */
   readonly countOurs: () => number;
   readonly pausedUntil?: PausedUntil | undefined;
   /** True if the removals are being executed. False for a plan, which lists the steps in order without waiting. */
@@ -87,7 +87,7 @@ export interface PruneFacts {
   readonly now: number;
 }
 
-/** A live object that is not desired. */
+/** An object that exists in the cluster but is no longer desired. */
 export interface Removed {
   readonly live: LiveRecord;
   readonly entry: InventoryEntry;
@@ -96,8 +96,8 @@ export interface Removed {
   readonly addon: string | undefined;
   readonly policy: RemovalPolicy;
   /**
-   * Set if this object is deleted together with a webhook backend, Namespace or CRD, even though its own kind is not
-   * pruned. `ref` names that other object.
+   * Set if this object's kind is not pruned, but the object is deleted anyway together with a webhook backend, Namespace or
+   * CRD. `ref` names that backend, Namespace or CRD.
    */
   readonly takenBy?: { readonly ref: ObjectRef; readonly isDue: boolean } | undefined;
 }
@@ -108,17 +108,19 @@ export interface Batch {
   readonly objects: readonly Removed[];
   get(key: string): Removed | undefined;
   outcomeOf(key: string): Outcome | undefined;
-  /** Whether no rule holds the object. Its deletion may still be delayed. */
+  /** Whether the object will be deleted without user action, either now or after a delay. */
   isDeleting(key: string): boolean;
   /** Whether the object is deleted now, or is reported as waiting for deletion. */
   isBeingRemoved(key: string): boolean;
   /** Whether the object is being deleted or its deletion is held. False for leftovers and objects that are always kept. */
   mayGo(key: string): boolean;
-  /** Whether a user confirmed this deletion. Rules must not use it to skip a finding that the user was not shown. */
+  /**
+   * Whether a user confirmed this object's deletion. Rules must not use this to skip a finding that the user was not shown.
+   */
   isRequested(live: LiveRecord): boolean;
 }
 
-/** One row of the table of rules. */
+/** A prune rule. */
 export type Rule = ObjectRule | BatchRule;
 
 interface RuleRow {
@@ -127,14 +129,14 @@ interface RuleRow {
   readonly doc?: readonly [condition: string, outcome: string];
 }
 
-/** A rule about one object. */
+/** A rule that checks each object independently. */
 export interface ObjectRule extends RuleRow {
   readonly find: (object: Removed, facts: PruneFacts) => Found | undefined;
 }
 
 /**
- * A rule whose result depends on which other objects are deleted. It returns findings by object key. If it returns several
- * for one key, only the first is used.
+ * A rule whose result depends on which other objects are deleted. It returns findings by object key. Only the first finding
+ * for each key is used.
  */
 export interface BatchRule extends RuleRow {
   readonly findAll: (batch: Batch, facts: PruneFacts) => Iterable<readonly [key: string, found: Found]>;

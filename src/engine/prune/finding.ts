@@ -1,4 +1,4 @@
-// The findings of the prune rules about a removed object, and the outcome that follows. Pure.
+// What the prune rules report about a removed object (findings), and how the findings combine into an outcome. Pure.
 
 /** One reason not to delete an object now. An object without findings is deleted. */
 export interface Finding {
@@ -12,19 +12,19 @@ export interface Finding {
    * - `wait`: the object is deleted when the condition `until` is met.
    */
   readonly effect: "ignore" | "keep" | "orphan" | "confirm" | "wait";
-  /** The cause, as a clause. Empty for a brief wait, which is not reported. */
+  /** The cause, worded as a clause for use in messages. Empty for a brief wait, which is not reported. */
   readonly message: string;
   /** The condition that ends the finding. It completes the sentence "will be deleted when …". */
   readonly until?: string | undefined;
-  /** The user's alternative to confirming. */
+  /** What the user can do instead of confirming the deletion. */
   readonly remedy?: string | undefined;
-  /** Confirming can destroy data beyond the object. */
+  /** Confirming the deletion can destroy more data than the object itself. */
   readonly isWarning?: boolean | undefined;
-  /** The key of the object that causes the finding. The finding ends if that object is deleted too. */
+  /** The key of another object that causes this finding. The finding no longer applies if that object is deleted too. */
   readonly about?: string | undefined;
   /** Distinguishes findings of the same rule: for example, the other tool, or the workload that needs the object. */
   readonly subject?: string | undefined;
-  /** The wait may never end, so the object is reported as held and a user can confirm its deletion. */
+  /** The wait may never end, so the prune is reported as held, and a user can confirm the deletion. */
   readonly isStuck?: boolean | undefined;
   /** A confirmation cannot override this finding. */
   readonly isFirm?: boolean | undefined;
@@ -38,8 +38,8 @@ export interface Finding {
   /** Treat the object as data regardless of its kind. Its deletion is confirmed together with its add-on's volumes. */
   readonly isData?: boolean | undefined;
   /**
-   * Set if the object may not really have been removed from the source. `first`: the object has so far been missing only
-   * while the source had errors. `late`: the object already counted as removed before this doubt arose.
+   * Set if it is uncertain whether the object was really removed from the source. `first`: the source has had errors ever
+   * since the object went missing. `late`: the object already counted as removed before the doubt arose.
    */
   readonly doubt?: "first" | "late" | undefined;
   /** The time at which to run the rule again, in monotonic milliseconds. Set if no event reports the end of the finding. */
@@ -48,20 +48,21 @@ export interface Finding {
   readonly after?: string | undefined;
 }
 
-/** A finding as its rule returns it. */
+/** A finding as a rule returns it, before the rule's name is added. */
 export type Found = Omit<Finding, "rule">;
 
 /** The result of all rules for one object. */
 export interface Outcome {
-  /** The findings that no confirmation covers, in rule order. */
+  /** The findings that no confirmation overrides, in rule order. */
   readonly open: readonly Finding[];
-  /** The finding that names the object's state in the status and in metrics. Undefined if the object is deleted. */
+  /** The finding that the status and the metrics report for the object. Undefined if the object is to be deleted now. */
   readonly primary: Finding | undefined;
 }
 
 /**
- * The id under which a confirmation stores a finding. A leftover's finding always uses the effect `confirm` here, so that
- * its id does not change while the object waits to be deleted with its Namespace.
+ * The id under which a confirmation stores a finding. For a leftover, the id always contains the effect `confirm`. This
+ * keeps the id stable if the effect changes to `wait`, which happens while the object waits to be deleted with its
+ * Namespace.
  */
 export function idOf({ rule, effect, message, isLeftOver, isExact, subject }: Finding): string {
   return [isLeftOver === true ? "confirm" : effect, rule, (isExact === true ? message : subject) ?? []]
@@ -83,7 +84,7 @@ export function reasonIdOf(finding: Finding): string | undefined {
   return isReason && finding.rule !== "prune-limit" && finding.rule !== "not-confirmed" ? idOf(finding) : undefined;
 }
 
-/** Whether a finding keeps an object indefinitely. False only for a wait that ends without user action. */
+/** Whether a finding blocks the deletion indefinitely. False only for a wait that ends without user action. */
 export function isHolding({ effect, isStuck }: Found): boolean {
   return effect !== "wait" || isStuck === true;
 }
@@ -97,8 +98,8 @@ export function isBrief(finding: Finding | undefined): boolean {
 export function outcomeOf(findings: readonly Finding[], isConfirmed: (finding: Finding) => boolean): Outcome {
   const all = findings.filter((each) => !(isOverridable(each) && isConfirmed(each)));
   const final = all.findIndex(({ effect }) => effect === "orphan" || effect === "ignore");
-  // Drop the findings after an `orphan` or `ignore`, because the object is not deleted anyway. Keep a pause: it forbids any
-  // write, including orphaning.
+  // Drop the findings that follow an `orphan` or `ignore` finding, because the object is not deleted anyway. Keep a
+  // `paused` finding, because a pause also forbids orphaning.
   const isPause = ({ rule }: Finding): boolean => rule === "paused" && all[final]?.effect === "orphan";
   const open = final < 0 ? all : all.filter((each, at) => at <= final || isPause(each));
   return { open, primary: primaryOf(open) };
@@ -107,7 +108,8 @@ export function outcomeOf(findings: readonly Finding[], isConfirmed: (finding: F
 function primaryOf(open: readonly Finding[]): Finding | undefined {
   const [first] = open;
   if (first === undefined || first.doubt === "first") return first;
-  // Prefer a finding that is not a wait: reporting a wait would promise a deletion that the other finding prevents.
+  // Prefer a finding that is not a wait. A wait would tell the user that the object will be deleted, although the other
+  // finding prevents that.
   const yields = first.doubt === "late" || !isHolding(first);
   const primary =
     (yields ? open.find(({ effect, doubt }) => effect !== "wait" && doubt === undefined) : first) ?? first;

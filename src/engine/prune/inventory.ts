@@ -14,8 +14,8 @@ export interface InventoryEntry {
   /** The monotonic time, in milliseconds, of the first snapshot without the object. */
   readonly sinceMs: number;
   /**
-   * The number of the change that removed the object, followed by the earlier changes that its package had not applied by
-   * then. Empty if the current change removed the object.
+   * The number of the source change that removed the object. It is followed by the numbers of earlier changes that the
+   * object's package had not applied by then. Empty if the current change removed the object.
    */
   readonly changes: readonly number[];
   /** Source problems that already existed when the object was last declared, and so cannot be the reason it is missing. */
@@ -30,20 +30,23 @@ export interface InventoryEntry {
    */
   readonly isRemoved?: boolean;
   /**
-   * The object is deleted only if a confirmation lists it. Set if that was reported to the user, or if a confirmation of
-   * other objects would otherwise have ended its hold.
+   * The object is deleted only if a user confirms it explicitly. Set once the user has been told that a confirmation is
+   * needed, or if confirming other objects would otherwise have unblocked this object's deletion.
    */
   readonly needsConfirmation?: boolean;
 }
 
 /**
- * The part of the {@link Inventory} that the engine stores, as JSON. The source stores the fields `files` and `set`, and
- * `Changes` stores the field `changes`.
+ * The part of the {@link Inventory} that the engine stores, as JSON. Other components store the remaining fields of each
+ * entry: the source stores `files` and `set`, and the class `Changes` stores `changes`.
  */
 export interface MissingState {
-  /** Problem keys of the last snapshot. */
+  /** The keys of the source's problems, such as unreadable files, in the last snapshot. */
   readonly broken: readonly string[];
-  /** The directory was empty before the cluster was scanned. Applies to objects that are not in `missing`. */
+  /**
+   * The source directory was empty before the cluster was scanned. Used as `sinceEmpty` for objects that are not in
+   * `missing`.
+   */
   readonly wasEmpty: boolean;
   readonly missing: readonly {
     readonly key: string;
@@ -57,7 +60,7 @@ export interface MissingState {
 
 /** The inputs of an {@link Inventory} other than the snapshots. */
 export interface InventoryOptions {
-  /** Whether a removed object's kind is pruned. Default: it is. */
+  /** Whether a removed object's kind is pruned. Default: every kind is pruned. */
   readonly isPruned?: (key: string) => boolean;
   /** The cluster has never been scanned, so any undesired object that is found counts as a leftover. Default false. */
   readonly isInitialSearch?: boolean;
@@ -67,8 +70,8 @@ export interface InventoryOptions {
 export type Origin = Pick<InventoryEntry, "files" | "set">;
 
 /**
- * A placeholder reference that stands for a package's record and hook objects. They are deleted under the same conditions
- * as the package's other objects.
+ * A placeholder reference that stands for a package's stored record and its hook objects. It lets the prune rules decide
+ * when to delete those, under the same conditions as the package's other objects.
  */
 export function packageRef(name: string): ObjectRef {
   return { group: "keelson.dev", kind: "Addon", namespace: "", name };
@@ -79,15 +82,18 @@ const LONG_AGO = Number.NEGATIVE_INFINITY;
 const NO_PROBLEMS: ReadonlySet<string> = new Set();
 
 /**
- * The single record of removed objects. For each object, it stores where it was declared, when and by which change it was
- * removed, and which errors the source has had since. A set's engine and source share one inventory.
+ * Tracks the objects that were removed from the source. For each object, it stores where the object was declared, when and
+ * by which change it was removed, and which errors the source has had since. A set's engine and source share one inventory.
  */
 export class Inventory {
   readonly #entries: Map<string, Partial<InventoryEntry>> = new Map();
-  /** The uids from the stored state that need a confirmation. Each moves to an entry once its object is seen. */
+  /**
+   * The uids of objects that need a confirmation according to the stored state, but have not been seen in the cluster yet.
+   * When an object is seen, its entry gets `needsConfirmation` instead.
+   */
   readonly #unseen: Set<string> = new Set();
   #broken: ReadonlySet<string> = NO_PROBLEMS;
-  /** The problems from before this process started. They apply to objects that have no entry. */
+  /** The source's problems from before this process started. Used as `knownBroken` for objects that have no entry. */
   #initialBroken: ReadonlySet<string> = NO_PROBLEMS;
   #wasEmpty = false;
   #startedMs = 0;
@@ -113,8 +119,8 @@ export class Inventory {
   }
 
   /**
-   * Ends the search of the whole cluster. `live` has the keys of the objects found, which become leftovers. An object that
-   * is found later counts as removed after the search.
+   * Ends the initial search of the whole cluster. `live` has the keys of the undesired objects that it found, which become
+   * leftovers. Objects that are found later are assumed to have been removed after the search.
    */
   endInitialSearch(live: Iterable<string>): void {
     if (!this.#isInitialSearch) return;
@@ -148,7 +154,7 @@ export class Inventory {
     this.#desired = desired;
   }
 
-  /** Merges the state that another leader has stored meanwhile. An object that is held in either state stays held. */
+  /** Merges the state that another leader has stored meanwhile. A prune that is held in either state stays held. */
   merge(state: MissingState): void {
     for (const { key, knownBroken, sinceEmpty, isLeftOver, isRemoved = false, needsConfirmation } of state.missing) {
       if (this.#desired?.objects.has(key) === true) continue;
@@ -163,7 +169,7 @@ export class Inventory {
     }
   }
 
-  /** The entry of an object that the current snapshot lacks. */
+  /** The entry of an object that is missing from the current snapshot, with defaults for unknown fields. */
   of(key: string): InventoryEntry {
     const known = this.#entries.get(key);
     // Avoid a copy if no default is needed: the rules call this several times for each object.
@@ -179,7 +185,10 @@ export class Inventory {
     };
   }
 
-  /** The problems that may hide an object: those that are new or have changed since the object was last declared. */
+  /**
+   * The source problems that may explain why an object is missing: problems that appeared or changed since the object was
+   * last declared.
+   */
   holdersOf(key: string): readonly string[] {
     if (this.#broken.size === 0) return [];
     const { knownBroken } = this.of(key);
@@ -191,7 +200,7 @@ export class Inventory {
     this.#entries.set(key, { ...this.of(key), ...change });
   }
 
-  /** The add-on that declared a plain object last, if that is known. */
+  /** The add-on that last declared an object, if known. Only for objects from plain files, not from packages. */
   addonOf(key: string): string | undefined {
     const { files: [file] = [], addon } = this.#entries.get(key) ?? {};
     return file === undefined ? addon : addonOfFile(file);
@@ -213,12 +222,12 @@ export class Inventory {
       if (this.#unseen.delete(uid)) this.note(key, { needsConfirmation: true });
   }
 
-  /** The uids of {@link requireConfirmation} whose objects were not seen yet. */
+  /** The uids passed to {@link requireConfirmation} whose objects have not been seen in the cluster yet. */
   get unseen(): readonly string[] {
     return [...this.#unseen];
   }
 
-  /** Notes where an object was declared last. It need not be in the cluster. */
+  /** Records where an object was last declared. The object need not exist in the cluster. */
   setOrigin(key: string, origin: Origin): void {
     this.#update(key, origin);
   }
@@ -253,7 +262,7 @@ export class Inventory {
 
   /**
    * The state that must survive a restart. `live` has the keys of the undesired objects in the cluster. If that list is not
-   * complete yet (`isComplete` is false), all other entries are stored too, so that their objects stay held.
+   * complete yet (`isComplete` is false), all other entries are stored too, so that their prunes stay held.
    */
   state(live: Iterable<string>, isComplete: boolean): MissingState {
     const keys = isComplete ? live : [...live, ...this.keys()];

@@ -27,7 +27,7 @@ export class PruneMemory {
   readonly #situation: Situation;
   /** See `RemovalEvidence.changeBegan`; undefined before the first desired set. */
   #changeBegan: number | undefined;
-  /** The versions that were still unapplied when this process stopped following the source. */
+  /** The versions that were still unapplied when Keelson began to ignore the source: see `RemovalPolicies.isSuspended`. */
   #suspended: readonly Pending[] = [];
 
   constructor(situation: Situation, state: EngineState | undefined, isInitialSearch: boolean) {
@@ -42,7 +42,7 @@ export class PruneMemory {
   /** Called before a new desired set takes effect. */
   take(desired: DesiredSet): void {
     const { source, clock, objects, inventory, changes } = this.#situation;
-    // Discard the confirmations of desired objects, so that a later removal is evaluated from scratch.
+    // Discard the confirmed deletions of objects that are desired again, so that a later removal is evaluated from scratch.
     for (const row of this.confirmations.size > 0 ? objects.all : [])
       if (row.desired !== undefined && row.live !== undefined) this.confirmations.delete(row.live.uid);
     const removed = [...objects.candidates].map(({ key }) => key);
@@ -72,7 +72,7 @@ export class PruneMemory {
     }
   }
 
-  /** Merges the state that another leader has stored in the meantime, so that the prunes that it held stay held. */
+  /** Merges the state that another leader has stored in the meantime, so that held prunes stay held. */
   remember({ missing, changes, passedOver }: EngineState): void {
     this.#situation.changes.begin(changes);
     this.#suspended = [];
@@ -92,7 +92,7 @@ export class PruneMemory {
     const missing = inventory.state(keys, isComplete);
     const removed = missing.missing.map(({ key }) => key);
     const isOpen = removed[0] !== undefined && (source?.settlesAt(parseRefKey(removed[0])) ?? 0) > clock.monotonic();
-    // Store a version that is about to be applied only if a removal waits for it. This saves a write.
+    // To save a write, omit versions that are about to be applied, unless a removal is waiting.
     const isAwaited = removals.some(({ kind }) => kind === "waiting");
     const stored = unapplied.filter(({ state }) => isAwaited || state !== "soon");
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
@@ -107,8 +107,8 @@ export class PruneMemory {
   }
 
   /**
-   * The versions that are not applied yet. While the source is ignored (see `RemovalPolicies.isSuspended`), the versions
-   * that were unapplied before stay in the list.
+   * The versions that are not applied yet. While the source is ignored (see `RemovalPolicies.isSuspended`), the result also
+   * includes the versions that were unapplied when the suspension began.
    */
   #unapplied(): readonly Pending[] {
     const { objects, changes } = this.#situation;
@@ -129,8 +129,8 @@ function isFromRevision({ objects, policies }: DesiredSet, key: string): boolean
 }
 
 /**
- * The uid to store in `passedOver`, if any. That list is for the previous Keelson release, which does not read
- * `needsConfirmation` and would otherwise delete the object.
+ * The uid to store in `passedOver`, if any. That list exists in case the previous Keelson release reads the state: it does
+ * not know `needsConfirmation`, and would otherwise delete the object.
  */
 function passedOverUid(removal: Removal): readonly string[] {
   if (removal.kind !== "kept") return [];
@@ -138,8 +138,8 @@ function passedOverUid(removal: Removal): readonly string[] {
 }
 
 /**
- * Whether a finding tells the user that the object is deleted only after a confirmation. That is not true of leftovers,
- * other than data objects, because changing a prune setting is enough to delete them.
+ * Whether a finding tells the user that the object is deleted only after a confirmation. False for most leftovers, because
+ * changing a prune setting also deletes them. Leftovers that contain data always need the confirmation.
  */
 function promisesConfirmation(finding: Finding): boolean {
   const { effect, rule, isLeftOver } = finding;

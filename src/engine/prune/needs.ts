@@ -1,5 +1,5 @@
-// Reads from the cluster how remaining objects depend on those that are about to be pruned. `rules-needs.ts` evaluates
-// the result.
+// Reads from the cluster which remaining objects depend on the objects that are about to be pruned. `rules-needs.ts`
+// evaluates the result.
 
 import { Limiter } from "../../async/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
@@ -10,13 +10,16 @@ import type { LiveRecord } from "../live/record.ts";
 import { POD_KINDS, SERVICE_CALLERS } from "../phase.ts";
 import { mentionsIn } from "./rollouts.ts";
 
-/** One dependency of an object of the set. Objects are named by key. */
+/** A dependency of the object `by` on other objects. All objects are identified by key. */
 export type Need =
   /** A webhook configuration or APIService calls a Service, which is served by these workloads. */
   | { readonly kind: "backend"; readonly by: string; readonly service: string; readonly workloads: readonly string[] }
-  /** A workload's Pod template names these objects. */
+  /** The Pod template of the workload `by` refers to the objects in `named`. */
   | { readonly kind: "template"; readonly by: string; readonly named: readonly string[] }
-  /** These custom resources have finalizers. `by` is the key of their CRD or, for a single resource, its own key. */
+  /**
+   * The custom resources in `resources` have finalizers. `by` is the key of their CRD or, for a single custom resource,
+   * that resource's key.
+   */
   | { readonly kind: "finalizers"; readonly by: string; readonly resources: readonly string[] };
 
 /** An object of the set that exists, or is about to be created. */
@@ -37,13 +40,15 @@ export function isWorkload(kind: GroupKind): boolean {
 
 /**
  * Whether a kind is a custom resource. Built-in groups have no dot or end in `.k8s.io`. A few CRDs use that suffix too.
- * Treating those as built-in is safe, because their resources can be deleted without an operator.
+ * Treating such CRDs as built-in is safe, because their resources can be deleted without an operator.
  */
 export function isCustomResource({ group }: GroupKind): boolean {
   return group.includes(".") && !group.endsWith(".k8s.io");
 }
 
-/** Finds the dependencies that may involve the objects in `toRemove`. Makes no request if there can be none. */
+/**
+ * Finds the dependencies that may involve the objects in `toRemove`. Sends no request if their kinds cannot be depended on.
+ */
 export async function findNeeds(
   cluster: Cluster,
   { objects, toRemove }: { readonly objects: readonly SetObject[]; readonly toRemove: readonly ObjectRef[] },
@@ -133,7 +138,7 @@ class Reader {
     return resources.length === 0 ? [] : [{ kind: "finalizers", by, resources }];
   }
 
-  /** The set's workloads that a Service of the set selects. */
+  /** The workloads of the set whose Pods are selected by the Service `key`. Empty if that Service is not in the set. */
   async #behind(key: string): Promise<readonly string[]> {
     const service = this.#objects.find(({ live }) => live.key === key);
     const selector =

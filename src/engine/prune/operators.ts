@@ -1,4 +1,4 @@
-// Finds the removed objects that a custom resource may need for its own deletion. Pure.
+// Finds the removed objects, such as an operator, that must keep running until a custom resource is deleted. Pure.
 
 import type { LiveRecord } from "../live/record.ts";
 import type { Removed } from "./facts.ts";
@@ -9,8 +9,8 @@ export type MayOperate = (object: Removed, resource: Removed) => boolean;
 
 /**
  * Guesses which add-ons may run a custom resource's operator: the resource's own add-on, and the add-on of its CRD. With
- * plain files, the operator may also be in a third add-on. So if neither of those two add-ons has a removed workload, every
- * plain-file add-on with a removed workload counts too.
+ * plain files, the operator may also be in a third add-on. So if no workload was removed from the first two add-ons, the
+ * guess also includes every plain-file add-on from which a workload was removed.
  */
 export function operatorsAmong(objects: readonly Removed[]): MayOperate {
   const withWorkload = new Set<string | undefined>();

@@ -1,4 +1,4 @@
-// Every read of the cluster that a prune rule depends on starts here.
+// All cluster reads that the prune rules depend on.
 
 import type { Clock } from "../../async/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
@@ -12,15 +12,15 @@ import type { PruneFacts } from "./facts.ts";
 import { findNeeds, type Need, type SetObject } from "./needs.ts";
 import { isMounted, Rollouts } from "./rollouts.ts";
 
-/** The requests of {@link ClusterReads}. */
+/** The API requests that {@link ClusterReads} sends. */
 export interface Requests {
-  /** Why deleting a Namespace, CRD, ConfigMap or Secret would harm other objects, if it would. */
+  /** Why deleting a Namespace, CRD, ConfigMap or Secret would harm other objects; undefined if the deletion is harmless. */
   obstacleTo(
     ref: ObjectRef,
     isBeingRemoved: (key: string) => boolean,
     signal: AbortSignal,
   ): Promise<Obstacle | undefined>;
-  /** How the set's objects depend on those that may be deleted. Default: no dependencies. */
+  /** Finds the set's objects that depend on the objects in `toRemove`. Default: no dependencies. */
   readonly needsOf?: ((toRemove: readonly ObjectRef[], signal: AbortSignal) => Promise<readonly Need[]>) | undefined;
 }
 
@@ -29,18 +29,18 @@ export interface ReadsPorts {
   readonly clock: Clock;
   readonly requests: Requests;
   /**
-   * The objects whose dependents are read. `due` objects will be deleted unless another object needs them. `held` objects
-   * are waiting for a confirmation.
+   * The objects to check for dependents. `due` lists the objects that will be deleted unless another object needs them.
+   * `held` lists the objects whose deletion is waiting for a confirmation.
    */
   readonly subjects: () => { readonly due: readonly LiveRecord[]; readonly held: readonly LiveRecord[] };
   readonly isBeingRemoved: (key: string) => boolean;
-  /** Called when the facts have changed. */
+  /** Called when the cached dependencies or obstacles have changed. */
   readonly onChange: (what: "needs" | "obstacles") => void;
 }
 
 /**
- * How long the dependencies between objects (`Need`) are cached. This is also how often a held object is checked again,
- * because no watch reports users' resources.
+ * How long the dependencies between objects (`Need`) are cached. A prune that a dependency blocks is checked again at this
+ * interval, because no watch reports changes to users' resources.
  */
 const NEEDS_MS = 20_000;
 /** Milliseconds until an obstacle is checked again: `OBSTACLE_MS` normally, `PASSING_MS` for a temporary obstacle. */
@@ -72,8 +72,8 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
 /** The live objects that the set declares or has applied, and those that it is about to create. */
 function setObjects({ all }: Objects): readonly SetObject[] {
   return [...all].flatMap(({ live, desired, decision, failure }): readonly SetObject[] => {
-    // Include missing objects that are about to be created. That excludes a finished Job that is gone, which counts as in
-    // sync.
+    // Include missing objects that are about to be created. A finished Job that is gone is not included, because it counts
+    // as in sync.
     if (live === undefined && desired !== undefined && decision.kind !== "converged")
       return [{ live: desired, isDesired: true, body: desired.manifest.body }];
     if (live === undefined || live.terminating !== undefined || (desired === undefined && !live.hasApplyEntry))
@@ -83,7 +83,7 @@ function setObjects({ all }: Objects): readonly SetObject[] {
   });
 }
 
-/** Reads the reasons against deletions from the cluster, and caches them for the rules. */
+/** Reads dependencies and other obstacles to deletions from the cluster, and caches them for the prune rules. */
 export class ClusterReads {
   readonly #ports: ReadsPorts;
   readonly #obstacles: Map<string, Obstacle & { readonly untilMs: number }> = new Map();
@@ -96,7 +96,7 @@ export class ClusterReads {
     this.#ports = ports;
   }
 
-  /** The cached results. Expired dependencies still hold objects until the next read replaces them. */
+  /** The cached results. Expired dependencies still block deletions until the next read replaces them. */
   get facts(): Required<Pick<PruneFacts, "obstacles" | "needs" | "needsUntil">> {
     const now = this.#ports.clock.monotonic();
     for (const [uid, { untilMs }] of this.#obstacles) if (untilMs <= now) this.#obstacles.delete(uid);
@@ -104,8 +104,8 @@ export class ClusterReads {
   }
 
   /**
-   * Expires the cached dependencies, after a new desired set or an executed step. The dependents of held objects are read
-   * again only after a new set.
+   * Expires the cached dependencies, after a new desired set (`set`) or a write (`step`). For objects whose prune is held,
+   * only a new desired set triggers another read.
    */
   invalidate(by: "set" | "step"): void {
     this.#until = Number.NEGATIVE_INFINITY;
@@ -121,7 +121,7 @@ export class ClusterReads {
   async beforeDeleting({ key, ref, uid }: LiveRecord, signal: AbortSignal): Promise<void> {
     const { requests, isBeingRemoved, clock, onChange } = this.#ports;
     const read = async (): Promise<Obstacle | undefined> => {
-      // Read the dependencies again if the last read skipped this object, which can happen if the object was held at the
+      // Read the dependencies again if the last read skipped this object, which can happen if its prune was held at the
       // time.
       if (!(await this.#cover(key, signal)).has(key)) await this.#renew(signal);
       return isContainer(ref) || isMounted(ref) ? requests.obstacleTo(ref, isBeingRemoved, signal) : undefined;
@@ -138,8 +138,8 @@ export class ClusterReads {
   }
 
   /**
-   * Reads the dependents of a held object, so that a user sees them before confirming. A failure is ignored, because
-   * they are read again before the deletion.
+   * Reads the dependents of an object whose prune is held, so that a user sees them before confirming. Errors are ignored,
+   * because the dependents are read again before the deletion.
    */
   async beforeConfirming(key: string, signal: AbortSignal): Promise<void> {
     await this.#cover(key, signal).catch((error: unknown) => {
@@ -160,7 +160,8 @@ export class ClusterReads {
       try {
         return await this.#read([...due, ...held], signal);
       } catch (error) {
-        // Retry without the held objects: a failure to explain a hold must not delay other deletions.
+        // Retry without the objects whose prune is held. Their dependents are only read for display, so a failure there
+        // must not delay other deletions.
         if (held.length === 0 || !isKeelsonError(error) || error.code === "Aborted") throw error;
         return await this.#read(due, signal);
       }

@@ -3,8 +3,8 @@ import { LASTING } from "./removal-source.ts";
 import { candidatesIn, type Situation } from "./situation.ts";
 
 /**
- * Asks the source which files declared the objects that were removed before this process started. It asks once per
- * object.
+ * For objects that were removed before this process started, asks the source which files used to declare them. Each object
+ * is asked about only once.
  */
 export class Recall {
   readonly #situation: Situation;
@@ -34,8 +34,8 @@ export class Recall {
   }
 
   /**
-   * Whether to ask the source about an object. A package's object names its add-on in a label, so its file only matters
-   * if an error could hide the object.
+   * Whether to ask the source about an object. For a package's object, the add-on is already known from a label, so the
+   * file is needed only if a source error could explain why the object is missing.
    */
   readonly #isDue = ({ key, ref, hasApplyEntry, package: of }: LiveRecord): boolean => {
     const { source, inventory } = this.#situation;

@@ -24,27 +24,27 @@ export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "change
   readonly isInitialSearch?: boolean;
   /** Whether steps are being executed, rather than planned. Default: they are not. */
   readonly isExecuting?: () => boolean;
-  /** Called when the outcome of other candidates may have changed. */
+  /** Called when the prune rules may now give a different result for some removed objects. */
   readonly onChange?: () => void;
 }
 
-/** Deletes within this many milliseconds share one scan of the source. */
+/** Deletes that start within this many milliseconds of each other share one scan of the source. */
 const CHECK_MS = 50;
 
 /** The cached result of the prune rules expires after this many milliseconds, because the source may have changed. */
 const SOURCE_MS = 1_000;
 
-/** Steps that finish within this many milliseconds share one new run of the prune rules. */
+/** After a write, wait this many milliseconds before rerunning the prune rules, so that several writes share one run. */
 const TOGETHER_MS = 100;
 
-/** The rules whose hold may end when another object's step finishes. */
+/** The rules that may stop blocking a prune once another object has been applied or deleted. */
 const AWAITS_STEPS: ReadonlySet<string> = new Set(["change-incomplete", "dependency", ...NEED_RULE_NAMES]);
 
 /** The cached result for all candidates. */
 interface Judgement {
   readonly removals: ReadonlyMap<string, Removal>;
   readonly generation: number;
-  /** The monotonic time, in milliseconds, at which the result expires. No later than the end of the earliest wait. */
+  /** The time at which the result expires, in monotonic milliseconds. At the latest, this is when the first wait ends. */
   readonly until: number;
 }
 
@@ -57,7 +57,7 @@ export class RemovalJudge {
   readonly #checks: Singleflight<void>;
   readonly #recall: Recall;
   #isOn = true;
-  /** Set if another object's step may end one of the holds. */
+  /** Whether applying or deleting another object may unblock a held prune. */
   #awaitsSteps = false;
   #isDue = false;
   #pausedUntil: PausedUntil | undefined;
@@ -88,7 +88,7 @@ export class RemovalJudge {
     });
   }
 
-  /** The outcome for each candidate, by key. */
+  /** Runs the prune rules now. Returns the outcome for each removal candidate, by key. */
   judge(): ReadonlyMap<string, Removal> {
     const { clock, objects, source, inventory, isExecuting } = this.#ports;
     const { generation } = objects;
@@ -110,8 +110,8 @@ export class RemovalJudge {
   }
 
   /**
-   * The final check before a delete: like {@link removalOf}, after rescanning the source and reading the object's
-   * contents and dependents.
+   * The final check before a delete. Reads the object's contents and dependents, rescans the source, and then returns
+   * {@link removalOf}.
    */
   async finalCheckOf(key: string, signal: AbortSignal): Promise<Removal | undefined> {
     const removal = this.removalOf(key);
@@ -142,12 +142,15 @@ export class RemovalJudge {
     for (const each of this.judge().values()) if (isConfirmable(each)) await this.explainHold(each.live.key, signal);
   }
 
-  /** Reads the dependents of a held object, so that its findings name them before a user confirms the deletion. */
+  /** Reads the dependents of an object whose prune is held, so that a user sees them before confirming the deletion. */
   explainHold(key: string, signal: AbortSignal): Promise<void> {
     return this.#reads.beforeConfirming(key, signal);
   }
 
-  /** The key of any held object that still needs {@link explainHold}. One call of that method covers all held objects. */
+  /**
+   * The key of an object whose prune is held and whose dependents have not been read yet, if any. One key is enough,
+   * because a call of {@link explainHold} reads the dependents of all such objects.
+   */
   get unexplained(): string | undefined {
     const isDue = (each: Removal): each is Kept => isConfirmable(each) && !this.#reads.covers(each.live.key);
     return [...this.#current().values()].find(isDue)?.live.key;
@@ -166,8 +169,8 @@ export class RemovalJudge {
   }
 
   /**
-   * Call it after a step has failed or succeeded. Triggers a new check of the removals that wait for steps. A burst of
-   * steps triggers only one check.
+   * Call this after a step (an apply or a delete) has failed or succeeded. Triggers a new check of the removals that wait
+   * for other objects. A burst of steps triggers only one check.
    */
   onExecuted(step: Step): void {
     if ("desired" in step) this.#reads.invalidate("step");
@@ -179,7 +182,10 @@ export class RemovalJudge {
     });
   }
 
-  /** Discards the confirmation of a CRD change once it is applied, so that the same data loss needs a new confirmation. */
+  /**
+   * Discards the confirmation of a CRD change after the change is applied. Repeating the change then needs a new
+   * confirmation.
+   */
   spend(digest: string): void {
     this.#memory.confirmations.delete(digest);
   }
@@ -205,7 +211,10 @@ export class RemovalJudge {
     return this.#ports.inventory.isInitialSearch;
   }
 
-  /** Called after the first full scan of the cluster. `found` has the keys of the additional undesired objects found. */
+  /**
+   * Called after the first full scan of the cluster. `found` has the keys of the undesired objects that the scan found in
+   * unwatched kinds.
+   */
   endInitialSearch(found: readonly string[]): void {
     this.#ports.inventory.endInitialSearch([...found, ...[...this.#ports.objects.candidates].map(({ key }) => key)]);
     this.#forget();
@@ -228,7 +237,7 @@ export class RemovalJudge {
     this.#forget();
   }
 
-  /** Merges the state that another leader has stored meanwhile, so that the prunes that it held stay held. */
+  /** Merges the state that another leader has stored meanwhile, so that held prunes stay held. */
   remember(state: EngineState): void {
     this.#memory.remember(state);
     this.#forget();
@@ -262,7 +271,10 @@ export class RemovalJudge {
   }
 }
 
-/** Whether an object is held because another object needs it. The hold ends only after the dependencies are read again. */
+/**
+ * Whether a prune is held because another object needs the object. That can change only when the dependencies are read
+ * again.
+ */
 export function isNeeded(removal: Removal | undefined): removal is Kept & { readonly untilMs: number } {
   return removal?.kind === "kept" && NEED_RULE_NAMES.has(removal.filter);
 }

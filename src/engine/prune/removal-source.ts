@@ -9,21 +9,24 @@ export interface RemovalEvidence {
   /** If an unresolved document in the source may declare the object, describes that document and how to fix it. */
   protectedBy(ref: ObjectRef): string | undefined;
   /**
-   * Why the object may not really have been removed (the source is missing, a file is empty, or another source took
-   * over), with the remedy.
+   * Why the object may be missing by accident, and how to fix that; undefined if there is no such doubt. For example, the
+   * source is missing, a file is empty, or Keelson was switched to another source.
    */
   doubtOf(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
-  /** The message of the object's {@link LastingDoubt}, if any, even if `doubtOf` returns another doubt. */
+  /** The message of the object's {@link LastingDoubt}, if any. Needed because `doubtOf` may return a different doubt. */
   lastingDoubtOf?(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
   /** The file that declared the object last, if that is known. */
   fileOf?(ref: ObjectRef): string | undefined;
-  /** Monotonic milliseconds at which the latest series of edits began. Edits within the settle time form one change. */
+  /**
+   * The time at which the latest series of edits began, in monotonic milliseconds. Edits within the settle time
+   * (`--prune-settle`) of each other form one change.
+   */
   readonly changeBegan?: number | undefined;
-  /** Monotonic milliseconds until which the source counts as still changing. No missing object is deleted before then. */
+  /** The time until which the source counts as still changing, in monotonic milliseconds. No object is pruned before then. */
   settlesAt(ref: ObjectRef): number;
 }
 
-/** The part of a set's source that prune uses. */
+/** The methods of a set's manifest source that pruning uses. */
 export interface RemovalSource extends RemovalEvidence {
   /**
    * Scans the source again, right before a deletion. Resolves when the evidence and the desired set are up to date.
@@ -38,8 +41,8 @@ export interface RemovalSource extends RemovalEvidence {
 }
 
 /**
- * A reason to suspect that a removal was unintended, which stays valid even after its cause is gone. The affected objects
- * are held until a user confirms their deletion.
+ * A reason to suspect that a removal was unintended, and that still applies after the source has recovered. The affected
+ * objects are deleted only after a user confirms.
  */
 export type LastingDoubt = "was empty" | "other source";
 

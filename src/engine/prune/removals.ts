@@ -16,8 +16,8 @@ export interface Confirmed {
 }
 
 /**
- * Brief waits are normally not reported. They are reported for an object that was removed at least this long ago, because
- * it is already listed as held and must not disappear from the report.
+ * Brief waits are normally not reported. The exception is an object that was removed at least this long ago: its prune has
+ * already been reported as held, and the object must not disappear from the report.
  */
 const REPORTED_AFTER_MS = 10_000;
 
@@ -31,8 +31,8 @@ export function judgeRemovals(
 ): ReadonlyMap<string, Removal> {
   const objects = [...candidates].map((live) => removedOf(live, facts));
   const first = new Judgement(objects, facts, confirmed);
-  // If some leftovers turn out to be deleted with another object, run the rules again from scratch, because a run cannot
-  // withdraw its findings.
+  // If the first run shows that some leftovers are deleted together with another object, run the rules again from scratch.
+  // The findings that the first run made for those leftovers cannot be withdrawn.
   const taken = takenAlong(first, facts);
   const withTaken = (each: Removed): Removed => ({ ...each, takenBy: taken.get(each.live.key) });
   const judged = taken.size === 0 ? first : new Judgement(objects.map(withTaken), facts, confirmed);
@@ -40,8 +40,8 @@ export function judgeRemovals(
 }
 
 /**
- * One object's findings and outcome. The rules run for all objects before each group of deletes, so a row without findings,
- * which is the usual case, allocates almost nothing.
+ * One object's findings and outcome. Most objects have no findings, and their rows allocate almost nothing. This matters
+ * because the rules run for all objects before each group of deletes.
  */
 interface Row {
   readonly object: Removed;
@@ -68,8 +68,8 @@ class Judgement implements Batch {
       if (outcome.primary?.effect !== "ignore") this.#rows.set(object.live.key, { object, findings, outcome });
     }
     this.objects = [...this.#rows.values()].map(({ object }) => object);
-    // Repeat the batch rules until they hold no further object, because one hold can cause another. Holds are only added,
-    // so the loop terminates.
+    // Repeat the batch rules until they block no further deletion, because keeping one object can require keeping another.
+    // A blocked deletion is never unblocked here, so the loop terminates.
     for (let hasGrown = this.objects.length > 0; hasGrown; ) {
       hasGrown = false;
       for (const [at, rule] of RULES.entries()) if ("findAll" in rule && this.#run(rule, at, facts)) hasGrown = true;
@@ -102,7 +102,7 @@ class Judgement implements Batch {
 
   readonly isRequested = ({ uid }: LiveRecord): boolean => this.#confirmed.has(uid);
 
-  /** Runs a batch rule and replaces its earlier findings. Returns whether the rule now holds an additional object. */
+  /** Runs a batch rule and replaces its earlier findings. Returns whether the rule now blocks an additional deletion. */
   #run(rule: BatchRule, at: number, facts: PruneFacts): boolean {
     const found = new Map<string, Finding>();
     for (const [key, each] of rule.findAll(this, facts))
@@ -141,8 +141,9 @@ function findingsOf(object: Removed, facts: PruneFacts): Row["findings"] {
 }
 
 /**
- * Finds the leftovers that are deleted with another object although their own kind is not pruned. These are the contents of
- * a deleted Namespace or CRD, and webhooks whose backend is deleted, because they would otherwise reject every request.
+ * Finds the objects whose kind is not pruned, but that must be deleted together with another object. These are the contents
+ * of a deleted Namespace or CRD, and webhooks whose backend is deleted. A webhook without its backend would reject every
+ * request.
  */
 function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): ReadonlyMap<string, Removed["takenBy"]> {
   const taken = new Map<string, Removed["takenBy"]>();
@@ -157,8 +158,8 @@ function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): R
     for (const each of leftovers)
       if (isWithin(live, each.live)) taken.set(each.live.key, { ref: live.ref, isDue: false });
   }
-  // When checking whether a backend is about to be deleted, ignore two holds: the hold that its own webhook causes, and the
-  // prune limit, which holds the webhook and the backend alike.
+  // Check whether a backend is about to be deleted. Ignore the rule `backend`, which keeps the backend only for its
+  // webhook, and the prune limit, which blocks the webhook and the backend alike.
   const isDue = (key: string): boolean =>
     batch.mayGo(key) && openOf(key).every((each) => !isHolding(each) || ["backend", "prune-limit"].includes(each.rule));
   for (const need of isListExplicit === true ? [] : needs) {
@@ -199,7 +200,8 @@ function removalOf({ live, addon, entry }: Removed, batch: Batch, now: number): 
 function keptOf(live: LiveRecord, primary: Finding, findings: readonly Finding[], batch: Batch): Kept {
   const isConfirmable = isOffered(primary, batch);
   const isForeign = isConfirmable && !live.hasApplyEntry;
-  // Omit findings about other held objects from `reason`: confirming the whole list deletes those objects too.
+  // Omit from `reason` the findings caused by other objects that await confirmation. Confirming the whole list deletes
+  // those objects too.
   const isWarned = (each: Finding): boolean =>
     isHolding(each) &&
     each.doubt === undefined &&

@@ -21,21 +21,21 @@ const WORKLOADS = [
 ];
 /** The kinds that are listed to find unfinished rollouts. */
 export const ROLLOUT_KINDS: readonly ApiResource[] = [PODS, ...WORKLOADS];
-/** Deletes within this many milliseconds share one scan of a namespace. */
+/** Deletes that start within this many milliseconds of each other share one scan of a namespace. */
 const SHARE_SCAN_MS = 500;
 
 /**
- * Whether this kind is ConfigMap or Secret, which Pods may need in order to start. During a rollout, the old Pods must
- * still be able to restart.
+ * Whether this kind is ConfigMap or Secret. Such an object must outlast a rollout, because the old Pods may need it to
+ * restart.
  */
 export function isMounted({ group, kind }: GroupKind): boolean {
   return group === "" && (kind === "ConfigMap" || kind === "Secret");
 }
 
-/** Finds out which ConfigMaps and Secrets the Pods of unfinished rollouts mention. */
+/** Finds the ConfigMaps and Secrets that the Pods of unfinished rollouts refer to. */
 export class Rollouts {
   readonly #ports: RolloutsPorts;
-  /** By namespace. */
+  /** The shared scans, keyed by namespace. */
   readonly #scans: Singleflight<Mentions>;
 
   constructor(ports: RolloutsPorts) {
@@ -74,7 +74,7 @@ export class Rollouts {
     }
   }
 
-  /** Whether a workload's rollout is complete. If the workload is not in sync yet, its rollout has not started. */
+  /** Whether a workload's rollout is complete. False for a workload that is not in sync, whose rollout has yet to start. */
   #isRolledOut(workload: KubeObject, { group, kind }: ApiResource): boolean {
     const { namespace = "", name = "" } = workload.metadata;
     const isAsDeclared = this.#ports.isAsDeclared(refKey({ group, kind, namespace, name }));

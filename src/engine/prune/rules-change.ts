@@ -1,4 +1,4 @@
-// The third group of prune rules: is the rest of the change that removed the object applied?
+// The third group of prune rules: has the rest of the source change that removed the object been applied?
 
 import { holdsData, parseRefKey } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
@@ -8,7 +8,10 @@ import { isWorkload } from "./needs.ts";
 import { leftOver } from "./rules-ownership.ts";
 import type { Unapplied } from "./unapplied.ts";
 
-/** How soon a removal is judged again: `SOON_MS` for an apply in progress, `LATER_MS` for one that can take long. */
+/**
+ * The delay before a waiting removal is checked again: `SOON_MS` if it waits for an apply in progress, `LATER_MS` if the
+ * wait can take long.
+ */
 const SOON_MS = 100;
 const LATER_MS = 1_000;
 /**
@@ -57,8 +60,8 @@ export const CHANGE_RULES: readonly ObjectRule[] = [
 /**
  * The objects that may have to be applied before this one is deleted.
  *
- * A deletion by a rollback waits only for its own add-on, and for others that a user has rolled back. It never waits
- * for objects that a dependency delays, because that dependency may be the upgrade that is being rolled back.
+ * If a rollback removed the object, its deletion waits only for its own add-on, and for other add-ons that a user has rolled
+ * back. It does not wait for objects that are blocked on a dependency, which may be the very upgrade being rolled back.
  */
 export function unappliedFor(object: Removed, { unappliedWith, policies }: PruneFacts): readonly Unapplied[] {
   const all = unappliedWith?.(object) ?? [];
@@ -84,8 +87,9 @@ export function awaiting(
 }
 
 /**
- * Whether an unapplied object may be the replacement of a removed object. A new object may be, whichever add-on it is in.
- * An updated object must be in the same package or file. If the removed object's file is unknown, any file matches.
+ * Whether an unapplied object may be the replacement of a removed object. A new object can be a replacement in any add-on.
+ * An updated object can be a replacement only in the same package or file. If the removed object's file is unknown, any
+ * file matches.
  */
 function mayReplace(unapplied: Unapplied, object: Removed): boolean {
   const { live, file } = object;
@@ -96,8 +100,8 @@ function mayReplace(unapplied: Unapplied, object: Removed): boolean {
 }
 
 /**
- * Whether a new object in another add-on is unrelated to an object that a package upgrade drops, and so cannot replace it.
- * They are unrelated if their kinds differ, unless both are workloads.
+ * Whether a new object cannot be the replacement of an object that a package upgrade drops. That is the case if the new
+ * object is in another add-on and has a different kind. Workloads of different kinds can still replace each other.
  */
 function isUnrelated({ key, file, package: of }: Unapplied, { live, policy }: Removed): boolean {
   if (file === undefined || live.package === undefined || live.package === of || policy.isPresent !== true)

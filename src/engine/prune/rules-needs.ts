@@ -13,7 +13,7 @@ const RECHECK_MS = 200;
 /** How long to wait before checking a waiting object again. A file change triggers the check immediately. */
 export const INTERVAL_MS = 60_000;
 
-/** The rules whose findings come from a {@link Need}, and end only when the needs are read again. */
+/** The rules whose findings come from a {@link Need}. Their findings can change only when the dependencies are read again. */
 export const NEED_RULE_NAMES: ReadonlySet<string> = new Set(["finalizers", "backend", "in-pod-template"]);
 
 export const NEED_RULES: readonly Rule[] = [
@@ -81,8 +81,8 @@ function needed(found: Omit<Found, "effect">, { now, needsUntil = now }: PruneFa
 }
 
 /**
- * The removed backends of a webhook configuration or APIService. Workloads count only if all are removed, because one
- * remaining workload keeps the Service working.
+ * The removed objects that back a webhook configuration or APIService: its Service and its workloads. The workloads are
+ * returned only if all of them are removed, because one remaining workload keeps the Service working.
  */
 export function backendsOf(need: Need, batch: Batch, goes: (key: string) => boolean): readonly Removed[] {
   if (need.kind !== "backend") return [];
@@ -124,8 +124,8 @@ function* backends(batch: Batch, facts: PruneFacts): Findings {
 
 function* configuration(batch: Batch, facts: PruneFacts): Findings {
   const staying = (facts.needs ?? []).filter(({ by }) => !batch.isDeleting(by));
-  // Sort workloads that are not being removed first, so that their finding is the one reported. Confirming other objects
-  // cannot end such a finding.
+  // Sort the workloads that remain in the set to the front, so that their finding is the one reported. Their findings
+  // matter most, because confirming other deletions cannot resolve them.
   const isRemoved = ({ by }: Need): number => Number(batch.mayGo(by));
   for (const need of staying.sort((a, b) => isRemoved(a) - isRemoved(b))) {
     if (need.kind !== "template") continue;
@@ -135,7 +135,10 @@ function* configuration(batch: Batch, facts: PruneFacts): Findings {
   }
 }
 
-/** Holds operators, and the objects that were removed with them, while remaining custom resources have finalizers. */
+/**
+ * Blocks the deletion of an operator, and of the objects that were removed with it, while remaining custom resources have
+ * finalizers.
+ */
 function* operators(batch: Batch, facts: PruneFacts): Findings {
   if (!facts.needs?.some(({ kind }) => kind === "finalizers")) return;
   const mayOperate = operatorsAmong(batch.objects);
@@ -163,7 +166,7 @@ function isTogether(a: Removed, b: Removed, { changeOf }: PruneFacts): boolean {
   );
 }
 
-/** Holds a removed add-on as long as another add-on that depends on it remains. */
+/** Blocks the deletion of a removed add-on while another add-on that depends on it still exists. */
 function* dependencies(batch: Batch, { order, desired }: PruneFacts): Findings {
   if (order === undefined || order.isEmpty || desired.isHeld) return;
   const held = new Map<string, string>();

@@ -11,7 +11,7 @@ import { callersOf, INTERVAL_MS } from "./rules-needs.ts";
 
 type Findings = Iterable<readonly [string, Found]>;
 
-/** The name of the rule that makes confirmed objects wait until their package's pre-delete hooks have run. */
+/** The name of the rule that delays confirmed deletions until the package's pre-delete hooks have run. */
 export const HOOKS_FIRST = "hooks-first";
 
 const WEBHOOK_MS = 200;
@@ -67,8 +67,8 @@ function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
   if (order === undefined || order.isEmpty || desired.isHeld || isExecuting !== true) return;
   const objects = toRemove(batch).map(({ live }) => live);
   const awaited = [...new Set([...objects, ...leaving].flatMap((live) => order.addonOf(live) ?? []))];
-  // Delete a webhook before its backend, even if the backend is in a dependent add-on. Otherwise each would wait for the
-  // other.
+  // Delete a webhook before its backend, even if the backend's add-on depends on the webhook's add-on and would normally be
+  // deleted first. Otherwise the two deletions would wait for each other.
   const early = new Set<string>();
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);
@@ -93,9 +93,9 @@ function isDeletedBefore(live: LiveRecord, other: LiveRecord, { order }: PruneFa
 }
 
 /**
- * Deletes custom resources before their operator and their CRD, which the deletion needs. The objects of an add-on that may
- * run the operator wait for the custom resources that were removed or confirmed together with them. A CRD waits for every
- * custom resource in its API group.
+ * Deletes custom resources first, because deleting them needs their operator and their CRD. If an add-on may run the
+ * operator, its objects wait for the custom resources that were removed or confirmed at the same time. A CRD waits for
+ * every custom resource in its API group.
  */
 function* resourcesFirst(batch: Batch, facts: PruneFacts): Findings {
   const objects = toRemove(batch);
@@ -122,12 +122,13 @@ function* webhooksFirst(batch: Batch, facts: PruneFacts): Findings {
   if (facts.isExecuting !== true) return;
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);
-    // Skip a webhook or APIService that cannot be deleted. The rule `backend` then holds its backend, and a user can
-    // override that rule.
+    // Skip a webhook or APIService that cannot be deleted. The rule `backend` then blocks the deletion of its backend, and
+    // a user can override that rule.
     if (caller === undefined || !batch.isDeleting(key) || facts.errorOf?.(key) !== undefined) continue;
     const { message = "", until, untilMs = facts.now + WEBHOOK_MS } = batch.outcomeOf(key)?.primary ?? {};
-    // Do not delay a backend in a dependent add-on if the webhook's package has delete hooks. The hooks wait for that
-    // add-on to be deleted, so this would deadlock.
+    // Make each backend wait for the webhook's deletion. The exception is a backend whose add-on depends on the webhook's
+    // package, if that package has delete hooks. The hooks wait for the dependent add-on to be deleted, which would
+    // deadlock.
     for (const { live } of backends)
       if (
         batch.isBeingRemoved(live.key) &&
@@ -137,15 +138,15 @@ function* webhooksFirst(batch: Batch, facts: PruneFacts): Findings {
   }
 }
 
-/** Whether an object is deleted with a Namespace or CRD. */
+/** Whether deleting `container`, a Namespace or CRD, would also delete the other object. */
 export function isWithin(container: LiveRecord, { ref }: LiveRecord, only?: "CRD"): boolean {
   if (container.ref.kind === "Namespace") return only === undefined && ref.namespace === container.ref.name;
   return definedGroup(container) === ref.group;
 }
 
 /**
- * Deletes a Namespace or CRD after its contents. A leftover inside it blocks the deletion only if a user confirmed the
- * Namespace or CRD but not the leftover.
+ * Deletes a Namespace or CRD only after its contents. Leftovers inside it normally do not block the deletion. They do if a
+ * user confirmed the deletion of the Namespace or CRD without confirming theirs.
  */
 function* contentsFirst(batch: Batch, { now }: PruneFacts): Findings {
   const containers = batch.objects.filter(({ live }) => isContainer(live.ref));

@@ -16,7 +16,7 @@ export function leftOver(message: string): Found {
   return { effect: "confirm", message, isLeftOver: true };
 }
 
-/** These rules run before all other groups. They match objects that the set must not delete. */
+/** The rules that run before all other groups. They match objects that the set must not delete. */
 export const FOREIGN_RULES: readonly ObjectRule[] = [
   {
     name: "unmanaged",
@@ -26,8 +26,8 @@ export const FOREIGN_RULES: readonly ObjectRule[] = [
   { name: "same-object", find: ({ live }, { isDesiredUid }) => (isDesiredUid(live.uid) ? IGNORE : undefined) },
   { name: "terminating", find: ({ live }) => (live.terminating === undefined ? undefined : IGNORE) },
   {
-    // Ignore objects of other sets. The watches report them too, but this set's files say nothing about whether they were
-    // removed.
+    // Ignore objects of other sets. The watches report them too, but being absent from this set's files does not mean that
+    // they were removed.
     name: "never-ours",
     find: ({ live: { hasApplyEntry, hasLastApplied, isRestored, keeper, hasController } }, { legacyPrune }) => {
       // Also ignore objects with a controller: controllers copy labels and annotations to the objects that they create,
@@ -225,8 +225,8 @@ function* besideAdopted(batch: Batch): Iterable<readonly [string, Found]> {
 }
 
 /**
- * Holds the old objects of an add-on that moves to another namespace, for example because the default namespace changed.
- * The move must not go unnoticed, because the add-on's volumes would stay behind.
+ * Blocks the deletion of an add-on's old objects if the add-on moves to another namespace, for example because the default
+ * namespace changed. A user must confirm the move, because the add-on's volumes would stay behind.
  */
 function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string, Found]> {
   const successorOf = successorsIn(facts);
@@ -238,8 +238,8 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
     if (of !== undefined && live.package !== undefined) moves.set(of.name, { of, from: live.ref.namespace });
   }
   for (const live of objects) {
-    // If a package has moved, hold all its objects. An object whose name contains the namespace has a different name in the
-    // new namespace, so matching by name would miss it.
+    // If a package has moved, block the deletion of all its old objects, not only those with a same-named successor. An
+    // object whose name contains the namespace gets a different name in the new namespace.
     const move = moves.get(live.package ?? "");
     const of = move?.of ?? successorOf(live);
     if (of === undefined) continue;
@@ -252,8 +252,9 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
 }
 
 /**
- * Returns a function that finds the package that a removed object may have moved to. That package declares an object of the
- * same kind and name in the package's own namespace. Returns undefined if no package has objects in its own namespace.
+ * Returns a lookup function for the package that a removed object may have moved to. A package matches if it declares an
+ * object of the same kind and name in its own namespace. Returns undefined instead of a function if no package has objects
+ * in its own namespace.
  */
 function successorsIn({ desired }: PruneFacts): ((live: LiveRecord) => PackageRef | undefined) | undefined {
   const found = new Map<string, PackageRef>();

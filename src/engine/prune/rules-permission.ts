@@ -56,12 +56,12 @@ export const PERMISSION_RULES: readonly Rule[] = [
 ];
 
 /**
- * Holds a prune that exceeds the limit. Waiting objects count too: each file has its own settle time, and a large prune
- * must not slip through one object at a time.
+ * Holds a prune that exceeds the limit. Objects whose deletion is only delayed count towards the limit too. Each file has
+ * its own settle time, so otherwise a large prune could pass the limit one object at a time.
  */
 function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterable<readonly [string, Found]> {
   if (pruneLimit === undefined) return;
-  // Also count objects that are held only because another object needs them: that hold may end at any moment.
+  // Also count objects that are kept only because another object needs them, since they may be deleted at any moment.
   const counts = (finding: Finding): boolean => !isHolding(finding) || BY_OTHERS.has(finding.rule);
   const due = batch.objects.filter(({ live }) => {
     const open = batch.outcomeOf(live.key)?.open ?? [];
@@ -76,7 +76,7 @@ function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterab
     if (!isBrief(batch.outcomeOf(live.key)?.primary)) yield [live.key, { effect: "confirm", message }];
 }
 
-/** Holds an object that was once reported as needing a confirmation, until a confirmation lists it. */
+/** Once an object has been reported as needing a confirmation, blocks its deletion until a user confirms that object. */
 function* notConfirmed(batch: Batch): Iterable<readonly [string, Found]> {
   const message = "it was held for a confirmation, and none has listed it";
   for (const { live, entry } of batch.objects) {

@@ -5,12 +5,12 @@ import type { Found } from "./finding.ts";
 import { LASTING, type LastingDoubt } from "./removal-source.ts";
 import { awaiting, unappliedFor } from "./rules-change.ts";
 
-/** Why an object is held while a file is unreadable, or its package does not render. */
+/** The reason shown for a prune that is held because a file is unreadable or a package does not render. */
 export function describeUnreadable(file: string): string {
   return `${file} has an error and may still declare this object: fix the file first`;
 }
 
-/** Why an object is held after the directory was empty. */
+/** The reason shown for a prune that is held because the source directory was missing or empty. */
 export const WAS_EMPTY =
   "the directory was missing or empty after it last declared this object: restore it, or confirm the deletion";
 
@@ -18,14 +18,18 @@ const UNTIL_FIXED = "this is fixed and the source still lacks the object";
 const FIX_FIRST = "Fix the source first: it may still declare them.";
 const CHECK_FIRST = "Check first that this is the right directory.";
 
-/** Whether a user has reviewed the desired objects and their deletions. If so, the state of the files does not matter. */
+/**
+ * Whether a user chose the desired objects by pinning a revision or rolling back, and so has reviewed the deletions. If so,
+ * errors in the source files do not block the deletions.
+ */
 function isReviewed({ policy, live }: Removed, { desired }: PruneFacts): boolean {
   return desired.isHeld || (policy.isReviewed === true && policy.isUndone?.(live.key) !== false);
 }
 
 /**
- * Wraps a rule that checks whether an object was really removed. The wrapped rule is skipped if a user has reviewed the
- * removal. It does apply to an object that already counted as removed, because a user may be restoring the object's file.
+ * Wraps a rule that checks whether an object was really removed, so that the rule is skipped if a user has reviewed the
+ * removal. The rule still runs for an object that already counts as removed, because a user may be restoring the object's
+ * file.
  */
 function doubt(find: ObjectRule["find"]): ObjectRule["find"] {
   return (object, facts) => {
@@ -140,8 +144,8 @@ function untilSettled(
 }
 
 /**
- * Holds an object that may belong to an add-on whose objects are not known yet. That add-on may be the one that last
- * declared the object, or one that the object has just moved to.
+ * Blocks the deletion of an object that may belong to an add-on whose objects are not known yet. This can be the add-on
+ * that last declared the object, or an add-on that the object has just moved to.
  */
 function ofUnknownAddon(object: Removed, facts: PruneFacts): Found | undefined {
   const coming = unappliedFor(object, facts).find(({ file, isNew }) => file === undefined && isNew);

@@ -22,8 +22,8 @@ export function evidenceWith(changes: Partial<RemovalEvidence>): RemovalEvidence
 }
 
 /**
- * The conditions that make each row of the decision table match, in table order. A row's object also matches all rows
- * below it, so the order is tested too.
+ * The conditions that make one row of the decision table match. Rows are listed in table order. The test object for a row
+ * also matches all rows below it, so the order is tested too.
  */
 export interface Row {
   readonly row: string;

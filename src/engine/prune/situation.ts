@@ -73,8 +73,8 @@ export function leavingIn({ open }: Objects): readonly LiveRecord[] {
 }
 
 /**
- * The objects and packages that are not applied yet. Empty for a set without a source, whose objects are always computed
- * all at once.
+ * The objects and packages that are not applied yet. Empty if the set has no source, because the desired objects of such a
+ * set are always computed together.
  */
 export function unappliedIn(situation: Situation): readonly Unapplied[] {
   const { objects, source, changes } = situation;

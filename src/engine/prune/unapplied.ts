@@ -8,9 +8,12 @@ import type { Decision } from "../step.ts";
 import { type Changes, packageKey, type Version } from "./changes.ts";
 import { LASTING, type RemovalEvidence } from "./removal-source.ts";
 
-/** An object or package of the source that is not applied yet. Removals from the same change wait for it. */
+/**
+ * An object or package in the source that is not applied yet. Objects that the same source change removed are not pruned
+ * until it is applied.
+ */
 export interface Unapplied extends Version {
-  /** There is no live version of it yet, so it may be the replacement of any removed object. */
+  /** The object or package does not exist in the cluster yet, so it may be the replacement of any removed object. */
   readonly isNew: boolean;
   /** This version is waiting for a dependency. */
   readonly isDelayed?: boolean;
@@ -18,8 +21,8 @@ export interface Unapplied extends Version {
   readonly file: string | undefined;
   readonly package: string | undefined;
   /**
-   * When it will be applied. `soon`: in a moment. `waiting`: without user action, but it can take long. `failed`: not until
-   * an error is fixed.
+   * When this version will be applied. `soon`: in a moment. `waiting`: without user action, but it can take long. `failed`:
+   * not until an error is fixed.
    */
   readonly state: "soon" | "waiting" | "failed";
   /** A clause for messages that names the object or package and its error. */
@@ -37,8 +40,8 @@ interface OpenObject extends Pick<ObjectFacts, "desired" | "live" | "wasThere"> 
 const URGENCY: readonly Unapplied["state"][] = ["failed", "waiting", "soon"];
 
 /**
- * The objects and packages that are not applied yet, failures first. Drift is ignored, because it is not part of a
- * change. Pure.
+ * The objects and packages that are not applied yet, failures first. Drifted objects are not included, because drift is not
+ * caused by a source change. Pure.
  */
 export function unappliedOf(
   open: Iterable<OpenObject>,
@@ -59,9 +62,9 @@ export function unappliedOf(
 }
 
 /**
- * Returns a filter for the versions that an object's removal must wait for. A version in another add-on matches only if it
- * is part of the change that removed the object. A version in the object's own add-on also matches if it came later. If
- * either add-on is unknown, the version is treated as part of the object's own add-on.
+ * Returns a filter for the unapplied versions that an object's prune must wait for. A version in another add-on matches
+ * only if it is part of the change that removed the object. A version in the object's own add-on also matches if it comes
+ * from a later change. If the add-on of the object or of the version is unknown, both are assumed to be in the same add-on.
  */
 export function sameChangeAs(
   { key, addon }: Pick<Version, "key" | "addon">,
