@@ -5,7 +5,7 @@ import type { ChangedField } from "./changed-fields.ts";
 import type { LiveRecord } from "./live/record.ts";
 import type { Step } from "./step.ts";
 
-/** The result of a step. */
+/** The result of a step, which is one action on one object, such as an apply or a delete. */
 export type Outcome = "created" | "configured" | "unchanged" | "deleted" | "released" | "skipped" | "failed";
 
 /** The record of one executed step: the input for logs, Events, the journal, metrics and status. */

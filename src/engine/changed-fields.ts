@@ -1,7 +1,7 @@
 import { type DriftedField, type FieldOwner, fieldDiff, type KubeObject, parseJson } from "../object/index.ts";
 import type { Step } from "./step.ts";
 
-/** A field that a step changes. Values of Secrets are masked. */
+/** A field that an apply changes. Values of Secrets are masked. */
 export interface ChangedField {
   /** Formatted for users: `spec.template.spec.containers[name=dns].image`. */
   readonly path: string;

@@ -16,9 +16,9 @@ export interface Cluster {
   /** Receives the heartbeats of the engine's loops. */
   readonly watchdog?: Watchdog | undefined;
   /**
-   * Looks for an existing record of the object that a write returned. There is one if a watch event delivered the same
-   * state before the response arrived, and that state matched `desired`. Reusing the record avoids comparing thousands of
-   * objects twice. Default: no record is reused.
+   * Looks for an existing record of the object that a write returned. Such a record exists if a watch event delivered the
+   * same state before the response arrived, and that state matched `desired`. Reusing the record avoids comparing thousands
+   * of objects twice. Default: no record is reused.
    */
   readonly seen?: (desired: DesiredObject, state: KubeObject["metadata"]) => LiveRecord | undefined;
   /** Masks Secret values in messages taken from an object's status. */
@@ -29,7 +29,10 @@ export function targetOf(ref: ObjectRef): Target {
   return { namespace: ref.namespace, name: ref.name };
 }
 
-/** Builds the record of an object that the API server just returned. Compares it with `desired`, not with a baseline. */
+/**
+ * Builds the record of an object that the API server just returned. The object is compared with the manifest in `desired`,
+ * not with the result of an earlier apply.
+ */
 export async function recordOf(cluster: Cluster, object: KubeObject, desired?: DesiredObject): Promise<LiveRecord> {
   const { identity, client, maskSecrets } = cluster;
   const seen = desired === undefined ? undefined : cluster.seen?.(desired, object.metadata);

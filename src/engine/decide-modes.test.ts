@@ -15,7 +15,7 @@ describe("decide, for a Reconcile object", () => {
   });
 
   it("finds it converged where the record equals what our last apply left", () => {
-    // Live values may differ literally from the manifest (a rewritten quantity), so only the baseline is compared.
+    // Only the baseline is compared, because live values may differ from the manifest's text, e.g. a normalised quantity.
     const record = live({}, { holdsDesired: false, resourceVersion: "99" });
 
     expect(decide(key, planInput({ desired: [desired({})], live: [record], baselines: [record] }))).toEqual({

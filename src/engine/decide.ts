@@ -9,11 +9,11 @@ export interface ObjectFacts {
   readonly desired: DesiredObject | undefined;
   readonly live: LiveRecord | undefined;
   readonly baseline: Baseline | undefined;
-  /** An earlier process found exactly this live state in sync: see `LiveRecord.fingerprint`. */
+  /** An earlier Keelson process verified that exactly this live state is in sync: see `LiveRecord.fingerprint`. */
   readonly isVerified?: boolean;
   /** The object has been seen in the cluster since it became desired. */
   readonly wasThere: boolean;
-  /** The object is a Job that has succeeded, is gone or being deleted, and must not run again: see `FinishedJobs`. */
+  /** The object is a Job that must not run again: it succeeded, and is now gone or terminating. See `FinishedJobs`. */
   readonly isDone: boolean;
   readonly jobBackoff?: JobBackoff | undefined;
   /** A watch or a lookup has shown whether the object exists. */
@@ -58,7 +58,7 @@ function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
 function decideDesired(desired: DesiredObject, facts: ObjectFacts): Decision {
   const { live, isKnown } = facts;
   if (desired.resource === undefined) {
-    // An Absent object is in sync here, because a kind that is not served has no objects.
+    // An object in Absent mode is in sync, because no object of an unserved kind can exist.
     if (desired.mode === "Absent") return CONVERGED;
     return { kind: "blocked", detail: "the API server does not serve its kind" };
   }
@@ -121,8 +121,8 @@ function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baselin
   if (baseline !== undefined && baseline.digest !== desired.digest) return changed;
   if (baseline === undefined && !live.hasApplyEntry) return { kind: "adopted" };
   if (baseline === undefined && live.applied !== desired.digest) return changed;
-  // Report drift only if the record was compared with the current manifest. A follower may see the leader's write before it
-  // has loaded that manifest.
+  // Report drift only if the record was compared with the current manifest. A follower may see the leader's write before
+  // the follower has loaded the new manifest.
   const isCompared = (live.comparedWith ?? desired.digest) === desired.digest;
   if (baseline === undefined && (!isCompared || live.drift.length === 0)) return { kind: "unverified" };
   return {
@@ -136,12 +136,13 @@ function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baselin
 
 function decideEnsure(desired: DesiredObject, live: LiveRecord): Decision {
   const { key } = desired;
-  // Relabel only an object that used to be Reconcile: our Apply entry still owns its mode label, so it could be pruned.
+  // Relabel the object only if its mode used to be Reconcile. Our Apply entry then still owns the old mode label, which
+  // would allow the object to be pruned.
   if (!live.ownsModeLabel && !live.isProven) return CONVERGED;
   return { kind: "step", step: { kind: "relabel", key, desired, live, reason: { kind: "mode-changed" } } };
 }
 
-/** Whether an object is a Job that is being deleted by its TTL, or after its success. */
+/** Whether an object is a Job that is being deleted, either because its TTL expired or after it succeeded. */
 export function isLeavingJob({ expires, hasSucceeded, terminating }: LiveRecord): boolean {
   return expires === 0 || (hasSucceeded === true && terminating !== undefined);
 }

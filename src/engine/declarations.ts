@@ -25,7 +25,7 @@ export class Declarations {
     return turn;
   }
 
-  /** Declares the latest set again. If that set is still queued, only waits for it. */
+  /** Declares the latest desired set again. If that set is still queued, waits for it instead of queueing it twice. */
   async redeclare(): Promise<void> {
     if (this.#input !== undefined) await (this.#queued ?? this.declare(this.#input));
   }

@@ -1,5 +1,6 @@
-// The engine's interfaces as the library exports them. Programs both call and implement them, so a renamed member
-// stays required under its old name, and is optional under the new one. The engine itself uses only the new names.
+// The engine's interfaces as the library exports them. Library users both call and implement these interfaces. For
+// compatibility, a renamed member therefore stays required under its old name, and is optional under its new name. The
+// engine itself uses only the new names.
 import type { ObjectRef } from "../object/index.ts";
 import type * as current from "./engine-types.ts";
 import type { ManagerConflict } from "./manager-conflicts.ts";
@@ -8,13 +9,13 @@ import type { Step } from "./step.ts";
 
 /** The engine's callbacks. They are called synchronously and must not throw. */
 export interface EngineListener extends Omit<current.EngineListener, "onConflict"> {
-  /** Another field manager keeps undoing Keelson's changes. If present, it is called instead of `onFight`. */
+  /** Called when another field manager keeps undoing Keelson's changes. If implemented, it replaces `onFight`. */
   onConflict?(key: string, conflict: ManagerConflict, step: Step): void;
   /** @deprecated Pass {@link onConflict} to `engineListener`. */
   onFight(key: string, conflict: ManagerConflict, step: Step): void;
 }
 
-/** The part of a set's source that prune uses. */
+/** The methods of a set's manifest source that pruning uses. */
 interface RemovalSource
   extends Omit<CurrentSource, "scanNow" | "settlesAt">,
     Partial<Pick<CurrentSource, "scanNow" | "settlesAt">> {
@@ -27,7 +28,7 @@ interface RemovalSource
 /** Options of an {@link Engine}. */
 export interface EngineOptions extends Omit<current.EngineOptions, "listener" | "source"> {
   readonly listener: EngineListener;
-  /** Extra checks of the source before a removed object is deleted; by default only its snapshots are used. */
+  /** Checks the manifest source again before a removed object is deleted. Default: only the desired sets are used. */
   readonly source?: RemovalSource;
 }
 
@@ -39,7 +40,7 @@ export interface EngineStatus
 /** Engine options in which the listener and the source may use either the new or the deprecated method names. */
 export interface AcceptedOptions extends Omit<current.EngineOptions, "listener" | "source"> {
   readonly listener: current.EngineListener | EngineListener;
-  /** Extra checks of the source before a removed object is deleted; by default only its snapshots are used. */
+  /** Checks the manifest source again before a removed object is deleted. Default: only the desired sets are used. */
   readonly source?: CurrentSource | RemovalSource;
 }
 

@@ -28,7 +28,7 @@ interface PackageFacts {
   readonly stage?: string | undefined;
 }
 
-/** Holds every deletion of a package's objects until a user confirms it. */
+/** Blocks the deletion of a package's objects until a user confirms it. */
 interface PackageHold {
   readonly reason: string;
   /** The condition that confirmed deletions still wait for. */
@@ -42,7 +42,7 @@ interface UpgradeHold {
   readonly isConfirmable: boolean;
 }
 
-/** The deprecated fields of a desired set. They are ignored if it has `policies`. */
+/** The deprecated fields of a desired set. They are ignored if the set has `policies`. */
 export interface DeprecatedAddons {
   /**
    * @deprecated Use `policies`. The packages by name. If a package's name cannot be read, its key is its folder with a

@@ -17,7 +17,7 @@ import { withoutYieldedFields } from "./yielded-fields.ts";
 
 /**
  * Builds the object to send from its manifest. Sets or drops the namespace, adds the set's labels and, in Reconcile mode,
- * adds the digest annotation. `isAdopted` also adds the annotation that says the object existed before an add-on declared
+ * adds the digest annotation. If `isAdopted` is true, also annotates the object as having existed before an add-on declared
  * it.
  */
 export function desiredTree(desired: DesiredObject, identity: SetIdentity, isAdopted = false): KubeObject {
@@ -66,8 +66,8 @@ export function ignoresFields({ manifest }: DesiredObject): boolean {
 }
 
 /**
- * Returns the tree with only the digest in `keelson.dev/applied`, as Keelson's first release wrote it. Objects from that
- * release are compared with this tree, so that the old format alone does not cause a write.
+ * Returns the object with `keelson.dev/applied` in the format of Keelson's first release, which is only the digest. Live
+ * objects written by that release are compared with this result, so that the old format alone does not cause a write.
  */
 export function withBareDigest(tree: KubeObject, { digest }: DesiredObject): KubeObject {
   const annotations = { ...tree.metadata.annotations, [APPLIED_ANNOTATION]: digest };
@@ -78,8 +78,8 @@ export function withBareDigest(tree: KubeObject, { digest }: DesiredObject): Kub
 const NOT_YAML = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
 /**
- * The request body for a tree. With `uid`, an apply that races with a delete fails instead of recreating the object.
- * With `resourceVersion`, it succeeds only on that version.
+ * Serialises an object as a request body. With `uid`, an apply that races with a delete fails instead of recreating the
+ * object. With `resourceVersion`, the apply succeeds only on that version.
  */
 export function bodyOf(tree: KubeObject, uid: string | undefined, resourceVersion?: string): string {
   const known = resourceVersion === undefined ? { uid } : { uid, resourceVersion };

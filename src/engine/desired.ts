@@ -25,7 +25,7 @@ export interface Declared {
   readonly mode: Mode;
 }
 
-/** One desired object, resolved against the cluster. */
+/** One desired object, with its API resource and namespace resolved through discovery. */
 export interface DesiredObject {
   /** {@link refKey} of `ref`. */
   readonly key: string;
@@ -59,23 +59,24 @@ export interface ChartRelease {
   readonly succeededJobs?: readonly string[] | undefined;
 }
 
-/** The desired set: the objects that a snapshot declares for one cluster. Immutable. */
+/** The desired set: the objects that one snapshot of the manifest source declares for one cluster. Immutable. */
 export interface DesiredSet extends DeprecatedAddons {
   /** The sequence number of the snapshot that the set was built from, if the source numbers its snapshots. */
   readonly snapshot?: number | undefined;
   /** The desired objects, by key. */
   readonly objects: ReadonlyMap<string, DesiredObject>;
   /**
-   * Keys of objects that are in the source but not declared (unlabelled, mistyped or invalid). They are never pruned.
+   * Keys of objects that appear in the source but are not applied, because they are unlabelled, mistyped or invalid. They
+   * are never pruned.
    */
   readonly mentioned: ReadonlySet<string>;
-  /** Keys of the source's problems, such as unreadable files, that may hide declared objects. */
+  /** Keys of the problems in the source, such as unreadable files, because of which objects may be missing from this set. */
   readonly broken: readonly string[];
   /** The source is missing, or declares no object at all. */
   readonly isEmpty: boolean;
   /** Files that disappeared or shrank, each with the monotonic time of that change in milliseconds. */
   readonly reduced: ReadonlyMap<string, number>;
-  /** The set is a pinned revision, so the source's current content does not protect objects from pruning. */
+  /** The objects come from a pinned revision. An object can then be pruned even if the source currently declares it. */
   readonly isHeld: boolean;
   /** Why this set became the desired set, such as `rollback to 7 by alice`. Undefined for an ordinary source change. */
   readonly cause: string | undefined;
@@ -95,15 +96,15 @@ export interface DesiredInput extends DeprecatedAddons {
   /** See {@link DesiredSet.snapshot}. */
   readonly snapshot?: number | undefined;
   readonly declared: readonly Declared[];
-  /** Objects in the source that are not declared. */
+  /** Objects that appear in the source but are not applied, because Keelson skips them or their manifest has an error. */
   readonly mentioned: readonly MentionedObject[];
-  /** Objects that would be declared but are rejected. They are reported and left unchanged. Default none. */
+  /** Objects that Keelson rejects because another tool owns them. They are reported and left unchanged. Default none. */
   readonly refused?: readonly RefusedObject[];
   readonly broken: readonly string[];
   readonly isMissing: boolean;
   /** The set is intentionally empty, so previously declared objects may be pruned. Default false. */
   readonly isEmptyMeant?: boolean;
-  /** Whether the source itself declares nothing. Needed if `declared` also has objects that are not from the source. */
+  /** Whether the source declares no objects. Needed if `declared` also contains objects from elsewhere. */
   readonly isSourceEmpty?: boolean;
   readonly reduced: ReadonlyMap<string, number>;
   /** See {@link DesiredSet.isHeld}. Default false. */
@@ -116,7 +117,7 @@ export interface DesiredInput extends DeprecatedAddons {
   readonly policies?: RemovalPolicies | undefined;
 }
 
-/** An object that is in the source but not declared. */
+/** An object that appears in the source but is not applied: see {@link DesiredInput.mentioned}. */
 export type MentionedObject = Pick<ManifestObject, "apiVersion" | "kind" | "name" | "namespace" | "package">;
 
 /** An object whose manifest says that another tool owns it. */
@@ -128,7 +129,7 @@ export interface RefusedObject {
 /** The cluster information that {@link resolveDesired} needs. */
 export interface ResolveContext {
   readonly discovery: Pick<Discovery, "find">;
-  /** Namespace of a namespaced object that names none. */
+  /** The namespace for a namespaced object whose manifest specifies no namespace. */
   readonly defaultNamespace: string;
   readonly signal?: AbortSignal;
 }
@@ -147,8 +148,8 @@ export const NOTHING_DESIRED: DesiredSet = {
 
 /**
  * Resolves each declared object's resource and namespace. If an object is declared more than once,
- * {@link activeDeclaration} picks one declaration, and every declaration is reported as an error unless packages share the
- * object. Unchanged objects are reused from `previous`, so callers can detect changes by reference.
+ * {@link activeDeclaration} picks the declaration to use. Each declaration is then reported as an error, unless the object
+ * is shared by packages. Unchanged objects are reused from `previous`, so callers can detect changes by reference.
  */
 export async function resolveDesired(
   input: DesiredInput,
@@ -193,7 +194,7 @@ export async function resolveDesired(
   };
 }
 
-/** Resolves the declared objects, by key, and adds their problems to `remarks`. */
+/** Resolves the declared objects and returns them by key. Appends any problems to `remarks`. */
 function placeObjects(
   declared: readonly Declared[],
   at: Pick<Placing, "previous"> & {
@@ -222,7 +223,7 @@ function placeObjects(
     else others.push(desired);
   }
   for (const [key, declarations] of repeated) {
-    // A declaration whose version is not served must not win over one that can be applied.
+    // Prefer declarations whose API version is served, because the others cannot be applied.
     const served = declarations.filter(({ resource }) => resource !== undefined);
     const used = activeDeclaration(served.length > 0 ? served : declarations);
     if (used !== undefined) objects.set(key, used);
@@ -244,7 +245,7 @@ function isDefinedIn(objects: ReadonlyMap<string, DesiredObject>, key: string): 
 
 type Resources = Map<string, Map<string, ApiResource | undefined>>;
 
-/** The resource of each kind, by apiVersion and kind, with one discovery lookup each. */
+/** Finds the API resource for each apiVersion and kind, with one discovery lookup per pair. */
 async function findResources(declared: readonly Declared[], context: ResolveContext): Promise<Resources> {
   const found: Resources = new Map();
   for (const { manifest } of declared) {

@@ -7,7 +7,7 @@ const MAX_BYTES = 16_384;
 
 /**
  * Builds the override, as JSON, that would make an add-on object's drift permanent. Call it before the drift is reverted,
- * which destroys the values. Returns undefined for a Secret, an object with masked fields, or a large change.
+ * while the drifted values still exist. Returns undefined for a Secret, an object with masked fields, or a large change.
  */
 export function driftPatch(
   live: KubeObject,

@@ -15,7 +15,7 @@ const SHOWN = 3;
 /**
  * Picks the declaration to use for an object that is declared more than once. `declarations` are in file order. The last
  * Reconcile declaration wins or, if there is none, the first EnsureExists declaration. kube-addon-manager gives the same
- * result, because it applies files in order, so a migration changes nothing.
+ * result, because it applies files in order, so switching to Keelson does not change the object.
  */
 export function activeDeclaration<T extends Declaration>(declarations: readonly T[]): T | undefined {
   const rivals = withoutYielding(declarations);
@@ -55,7 +55,8 @@ const placeOf = ({ origin: { file, line } }: Declaration): string => `${file}:${
 
 /**
  * Whether all declarations have the same content and at least one comes from a package. Charts and release manifests often
- * ship the same object, such as a CRD. It counts as one object, which stays as long as any of them declares it.
+ * ship the same object, such as a CRD. Such duplicates are not an error, and the object stays until its last declaration is
+ * removed.
  */
 function isShared(declarations: readonly Declaration[]): boolean {
   if (!declarations.some(({ manifest }) => manifest?.package !== undefined)) return false;

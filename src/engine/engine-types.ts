@@ -22,8 +22,8 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds 
   readonly isOff: boolean;
   readonly legacy: "hold" | "auto";
   /**
-   * Objects that only another add-on manager has applied are neither listed nor pruned, regardless of `legacy`. Default
-   * false.
+   * If true, objects that were applied only by another add-on manager are never reported or pruned, regardless of `legacy`.
+   * Default false.
    */
   readonly ignoresLegacy?: boolean;
   /** The user replaced the default prune list, so the list also applies to packages and webhooks. Default false. */
@@ -42,7 +42,7 @@ export interface EngineState {
   readonly missing: MissingState;
   /** The removals and applies that are still unfinished. Omitted if nothing was removed and nothing has failed. */
   readonly changes?: ChangesState;
-  /** The group-kinds (`Deployment.apps`) that the set has ever declared, or in which its objects were found. */
+  /** The group-kinds (`Deployment.apps`) of all objects that the set has ever declared or found in the cluster. */
   readonly kinds: readonly string[];
   /** Jobs that must not run again. Absent in state from older releases. */
   readonly finished?: readonly FinishedJob[];
@@ -50,25 +50,26 @@ export interface EngineState {
   readonly verified?: readonly string[];
   /** All kinds in the cluster were searched once, so the set has no objects outside `kinds`. */
   readonly isSearched?: boolean;
-  /** uids whose prune was confirmed and is not done yet. */
+  /** The uids of objects whose deletion a user has confirmed, but that are not deleted yet. */
   readonly confirmed: readonly string[];
-  /** The findings that each confirmation covers. A uid without an entry was confirmed under an earlier Keelson release. */
+  /**
+   * The findings (reasons not to delete) that each confirmation overrides. A uid without an entry was confirmed under an
+   * earlier Keelson release.
+   */
   readonly confirmedFindings?: ConfirmedFindings;
-  /** uids that stay held because a confirmation did not list them. */
+  /** The uids of objects whose prune stays held, because a user's confirmation did not include them. */
   readonly passedOver?: readonly string[];
 }
 
 /** The engine's callbacks. They are called synchronously and must not throw. */
 export interface EngineListener {
-  /** A step was executed (failed ones too). */
+  /** Called after a step (one action on one object) was executed, whether it succeeded or failed. */
   onChange(change: Change): void;
   /** Something that {@link EngineStatus} shows may have changed. */
   onStatus(): void;
   /** Listing or watching a kind has started to fail, or has recovered (`error` is undefined). */
   onAvailability(resource: ApiResource, error: KeelsonError | undefined): void;
-  /**
-   * CRDs or APIServices cannot be watched, so their changes are only noticed at each interval. Default: not reported.
-   */
+  /** CRDs or APIServices cannot be watched, so their changes are noticed only by the periodic pass. Default: not reported. */
   onDefinitionsUnwatched?(resource: ApiResource, error: KeelsonError): void;
   /** The API server has become unreachable, or is reachable again. */
   onReachable(isReachable: boolean, error: KeelsonError | undefined): void;
@@ -80,7 +81,7 @@ export interface EngineListener {
   onUnserved(kinds: readonly GroupVersionKind[]): void;
   /** The self-check found drift in an object that was recorded as in sync. The drift is reverted. */
   onSelfCheckMiss(key: string): void;
-  /** The duration of a pass over all objects, including its requests. Default: not reported. */
+  /** Receives the duration of each pass over all objects, including its requests. Default: not reported. */
   onPass?(ms: number): void;
 }
 
@@ -88,11 +89,11 @@ export interface EngineListener {
 export interface EngineOptions {
   readonly prune: PrunePolicy;
   readonly listener: EngineListener;
-  /** Extra checks of the source before a removed object is deleted; by default only its snapshots are used. */
+  /** Checks the manifest source again before a removed object is deleted. Default: only the desired sets are used. */
   readonly source?: RemovalSource;
   /** @internal The inventory of removed objects, which the engine shares with `source`. */
   readonly inventory?: Inventory;
-  /** Concurrent requests; default 16. */
+  /** Maximum number of concurrent requests; default 16. */
   readonly concurrency?: number;
   /** The longest wait before a failed request is retried, in milliseconds. A back-off never exceeds one minute. */
   readonly maxRetryMs?: number;
@@ -101,11 +102,14 @@ export interface EngineOptions {
   /** Kinds whose objects are only read by name, once per pass. They are never listed, watched or remembered. */
   readonly unwatched?: readonly GroupKind[];
   /**
-   * Lowers latency for a small set: the kinds of the prune list are watched in full from the start, and an object that
-   * no watch has reported is applied without a lookup. Default false.
+   * Lowers latency for a small set. The kinds in the prune list are watched from the start with full objects, not only
+   * metadata. An object that no watch has reported is applied without being read first. Default false.
    */
   readonly isEager?: boolean;
-  /** Searches all served kinds once, for objects left by an earlier program or after a loss of state. Default false. */
+  /**
+   * Searches all served kinds once for objects of the set that an earlier program left behind, or that were forgotten when
+   * the stored state was lost. Default false.
+   */
   readonly isSearching?: boolean;
   /**
    * Restricts execution to the steps of a reviewed plan. Return `execute` to run a step, but only on the object version
@@ -113,7 +117,10 @@ export interface EngineOptions {
    * version.
    */
   readonly admit?: (step: Step) => "execute" | "leave" | "refuse";
-  /** Delays the objects that wait for a dependency: see `DesiredSet.delayed`. Default: nothing waits. */
+  /**
+   * Returns the desired set with the objects that wait for a dependency moved to `DesiredSet.delayed`. Default: nothing
+   * waits.
+   */
   readonly gate?: (desired: DesiredSet, signal: AbortSignal) => Promise<DesiredSet>;
   /**
    * Awaited before a desired set takes effect. Use it for writes that must happen before the set's objects are applied.
@@ -126,10 +133,10 @@ export interface EngineOptions {
 export interface EngineStatus {
   readonly isSynced: boolean;
   readonly isReachable: boolean;
-  /** Desired objects. */
+  /** The number of desired objects. */
   readonly desired: number;
   readonly converged: number;
-  /** Steps that are queued or running. */
+  /** The number of steps (actions on single objects) that are queued or running. */
   readonly pending: number;
   /** The number of pending steps that should finish shortly, because they have no failure or field manager conflict. */
   readonly unsettled: number;

@@ -37,10 +37,10 @@ import type { Worker } from "./worker.ts";
 const WATCH_OPENS_MS = 30_000;
 
 /**
- * Reconciles one set of objects in one cluster. Watches run on leaders and followers alike; steps are executed only
- * during a leadership term ({@link lead}).
+ * Reconciles one set of objects in one cluster. Watches run on leaders and followers alike. Steps (actions on single
+ * objects, such as an apply or a delete) are executed only during a leadership term ({@link lead}).
  *
- * The daemon uses it with watches, and one-shot runs with lists ({@link sync}).
+ * The daemon runs the engine in watch mode. One-shot commands run it in list mode ({@link sync}).
  */
 export class Engine {
   readonly #cluster: Cluster;
@@ -61,7 +61,7 @@ export class Engine {
   #scope: Scope = { kinds: [], unserved: [] };
   #signal: AbortSignal | undefined;
   #mode: "watch" | "list" = "watch";
-  /** In list mode: {@link sync} has listed everything. */
+  /** In list mode: whether {@link sync} has listed all kinds. */
   #isListed = false;
   /** The last pass found everything in sync. */
   #wasQuiet = false;
@@ -136,8 +136,8 @@ export class Engine {
 
   /**
    * Confirms the prune of objects by uid, or a {@link HeldChange} by digest. `shown` maps each uid to the ids of the
-   * findings (reasons not to delete) that the user saw. Any other finding still holds the object. By default, all current
-   * findings are confirmed.
+   * findings (reasons not to delete) that the user saw. A finding that the user did not see still blocks the deletion.
+   * Without `shown`, all current findings are confirmed.
    */
   confirm(uids: Iterable<string>, shown?: ReadonlyMap<string, readonly string[]>): void {
     this.#judge.confirm(uids, shown);
@@ -145,17 +145,17 @@ export class Engine {
     void this.pass().catch(() => {});
   }
 
-  /** Ends the back-off of an add-on's failed objects. */
+  /** Retries an add-on's failed objects now, without waiting for their back-off. */
   retry(addon: string): void {
     this.#objects.retry((_, key) => this.addonOf(key) === addon);
   }
 
-  /** Enables or disables pruning; default enabled. Disable it until the set's members are known. */
+  /** Enables or disables pruning; default enabled. Keep pruning disabled until all desired objects are known. */
   setPrune(isOn: boolean): void {
     this.#judge.setPrune(isOn);
   }
 
-  /** Sets which objects are paused; undefined for none. The caller must call it again when a pause expires. */
+  /** Sets the function that tells which objects are paused; undefined pauses nothing. Call this again when a pause expires. */
   setPauses(pausedUntil: PausedUntil | undefined): void {
     this.#objects.setPauses(pausedUntil);
     this.#judge.setPauses(pausedUntil);
@@ -183,7 +183,7 @@ export class Engine {
     for (const answer of asked) if (answer.status === "rejected") throw answer.reason;
   }
 
-  /** List mode: lists all kinds once, and looks up the desired objects that no selector finds. */
+  /** In list mode: lists all kinds once, and looks up the desired objects that the label selectors did not find. */
   async sync(signal: AbortSignal): Promise<void> {
     const found = this.#judge.isInitialSearch ? await this.#search.run(signal) : [];
     await this.#watches.list(this.#scope.kinds, signal);
@@ -241,7 +241,7 @@ export class Engine {
     return this.#objects.desired;
   }
 
-  /** The table row with everything known about one object. */
+  /** Everything that the engine knows about one object. */
   object(key: string): ObjectRow | undefined {
     return this.#objects.get(key);
   }
@@ -279,7 +279,7 @@ export class Engine {
     return new Map([...this.objects].flatMap(({ key, live }) => (live === undefined ? [] : [[key, live] as const])));
   }
 
-  /** Restores the previous leader's state, so that the prunes that it held stay held. */
+  /** Restores the previous leader's state, so that held prunes stay held after a failover. */
   remember(state: EngineState): void {
     restoreState(state, { judge: this.#judge, objects: this.#objects, kinds: this.#kinds });
   }
@@ -340,7 +340,7 @@ export class Engine {
     // Requeue all work, because the new set may allow prunes that were held under the previous set.
     this.#scheduler.queueAll();
     this.#options.listener.onStatus();
-    // Not awaited: the next snapshot must not wait for a lookup that hangs.
+    // Do not await the lookups in watch mode, so that a hanging lookup cannot delay the next desired set.
     if (this.#mode === "watch") this.#lookups.run(signal).catch(() => {});
     else if (this.#isListed) await this.#lookups.run(signal);
   }

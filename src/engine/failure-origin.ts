@@ -2,8 +2,8 @@ import type { KeelsonError } from "../errors/index.ts";
 import type { ManifestObject, Origin } from "../manifest/index.ts";
 
 /**
- * The source location to fix for an API server error: the override that sets a rejected field, or else the object's own
- * file.
+ * The source location that the user must fix after an API server error. This is the override that sets a rejected field, if
+ * any, and otherwise the object's own file.
  */
 export function failureOrigin(
   { origin, overridden = [] }: Pick<ManifestObject, "origin" | "overridden">,

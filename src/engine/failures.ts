@@ -14,7 +14,7 @@ const QUICK_TRIES = 3;
 const CONFLICT_MS = 20;
 /** The first delay if the namespace is missing. Once the namespace is created, its objects are retried immediately. */
 const NAMESPACE_MS = 1_000;
-/** A retry counts as due this long before its time, because timers may fire a little early. */
+/** A retry may start this many milliseconds early, because timers may fire a little early. */
 const TIMER_SLACK_MS = 2;
 
 /** Lower bound for `maxRetryMs`, so that an interval of zero does not turn retries into a busy loop. */
@@ -33,7 +33,7 @@ export interface FailurePoint {
   readonly live: LiveRecord | undefined;
   /** The minimum delay in milliseconds, such as `Retry-After`; Infinity disables automatic retries. */
   readonly atLeastMs: number;
-  /** If set, the first retries skip the back-off, and wait this many milliseconds times the attempt number. */
+  /** If set, the first retries skip the back-off. Each waits `quickMs` milliseconds multiplied by the attempt number. */
   readonly quickMs?: number | undefined;
 }
 
@@ -48,7 +48,7 @@ export interface Failure {
   readonly notBefore: number;
 }
 
-/** A failure with the desired digest and live state for which it occurred; see {@link mustWait}. */
+/** A failure, plus the manifest digest and the live state at the time of the failure; see {@link mustWait}. */
 export interface NotedFailure extends Failure {
   /** Whether the retry skips the back-off. True for the first few routine failures: see {@link quickDelayOf}. */
   readonly isQuick: boolean;

@@ -1,5 +1,6 @@
-// Charts read Helm's ownership label and annotations with `lookup` to recognise their own objects. Keelson adds them only
-// when it sends an object. No digest includes them, so adding them neither ends a pin nor reruns a Job. Pure.
+// Helm's ownership label and annotations, which charts read with `lookup` to recognise their own objects. Keelson adds them
+// only when it sends an object. They are not part of any digest, so adding them does not unpin a revision or rerun a Job.
+// Pure.
 
 import type { ManifestObject } from "../manifest/index.ts";
 import { type DriftedField, formatPath, type KubeObject } from "../object/index.ts";
@@ -28,7 +29,10 @@ export function withHelmMarks(tree: KubeObject, manifest: ManifestObject): KubeO
   return { ...tree, metadata: { ...metadata, labels, annotations } };
 }
 
-/** Whether a drifted field is only a Helm label or annotation that an earlier Keelson release did not set. */
+/**
+ * Whether a drifted field is a Helm ownership label or annotation that differs only because an earlier Keelson release did
+ * not set it.
+ */
 export function isMissingHelmMark({ path, owner }: DriftedField, manager: string): boolean {
   return PATHS.has(path) && (owner === undefined || owner.manager === manager);
 }

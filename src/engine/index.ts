@@ -7,19 +7,19 @@
  * decision (`decide.ts`, pure). A watch event becomes a repair like this:
  *
  * 1. `live/watches.ts` reduces the object to a record (`live/observe.ts`) and stores it in its row.
- * 2. `objects.ts` decides, and queues the object if it needs a step.
+ * 2. `objects.ts` decides whether the object needs a step (an action such as an apply), and if so queues it.
  * 3. `worker.ts` runs the step (`actions/`), in phase order and with back-off, and stores the response in the row.
  *
- * An object that was removed from the set is a candidate for removal. `prune/` judges all candidates together, right
- * before each delete. `parts.ts` wires these parts together. They all call the table, which sends no requests itself.
+ * An object that was removed from the set is a candidate for deletion. `prune/` evaluates all candidates together, right
+ * before each delete. `parts.ts` wires the components together. They all use `objects.ts`, which sends no requests itself.
  *
- * Invariants: `decide` makes every decision about a single object, and `judgeRemovals` those about removals. The
- * planned steps are the executed steps. All writes happen during a leadership term. Every delete needs proof of
- * ownership, a uid and a resourceVersion. Server output is only compared with server output. The steady state needs no
- * requests.
+ * Invariants: `decide` makes every decision about a single object, and `judgeRemovals` makes every decision to prune. A
+ * plan shows exactly the steps that would be executed. All writes happen during a leadership term. Every delete needs
+ * proof of ownership, a uid and a resourceVersion. After an apply, drift is detected by comparing the live object with
+ * the API server's response to that apply. The steady state needs no requests.
  *
- * It does not read files, choose an add-on's version (it gets one {@link RemovalPolicy} for each), interpret labels
- * (the {@link SetIdentity} does), elect leaders, or cache whole objects.
+ * The engine does not read files, choose an add-on's version (it gets a {@link RemovalPolicy} per add-on), interpret
+ * labels (the {@link SetIdentity} does), elect leaders, or cache whole objects.
  */
 
 export { HeldChange, heldChangeOf } from "./actions/held-change.ts";

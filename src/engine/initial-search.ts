@@ -14,7 +14,7 @@ interface SearchPorts {
   readonly whenIdle: () => Promise<void>;
 }
 
-/** The one-time search for objects of the set among the kinds that are not watched: see `EngineOptions.isSearching`. */
+/** A one-time search of the unwatched kinds for objects that belong to the set: see `EngineOptions.isSearching`. */
 export class InitialSearch {
   readonly #cluster: Cluster;
   readonly #options: EngineOptions;

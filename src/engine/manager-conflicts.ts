@@ -32,9 +32,12 @@ const UNKNOWN = "unknown";
 const OBJECT: Contested = { kind: "object" };
 const NOBODY: Contested = { kind: "field", manager: UNKNOWN, path: "managedFields", subresource: "" };
 const CONFLICT_AFTER = 5;
-/** Replaces `CONFLICT_AFTER` if the other manager is unknown, as when an object keeps changing but no field differs. */
+/**
+ * The number of repairs that starts a conflict if the other manager is unknown, for example if an object keeps changing but
+ * no field differs. Used instead of `CONFLICT_AFTER`.
+ */
 const NOISY_AFTER = 3;
-/** A conflict is over when its field has been left alone for this long. */
+/** A conflict ends when the contested field has not needed a repair for this long. */
 export const CONFLICT_MEMORY_MS: number = 10 * 60_000;
 const FIRST_DELAY_MS = 1_000;
 /** Maximum delay between repairs. kube-addon-manager reverts drift once a minute, and Keelson must not be slower. */
@@ -43,7 +46,7 @@ const LONGEST_DELAY_MS = 60_000;
 /** Counts consecutive repairs with one cause: the same manager changing the same field, or a deletion of the object. */
 interface Round {
   readonly count: number;
-  /** Monotonic milliseconds at which the object may be repaired again. */
+  /** The time from which the object may be repaired again, in monotonic milliseconds. */
   readonly resumes: number;
 }
 
@@ -54,17 +57,17 @@ export type Repaired = readonly DriftedField[] | "object";
 export interface RepairHistory {
   /** Keyed by the contested field and manager. */
   readonly rounds: ReadonlyMap<string, Round>;
-  /** The most severe conflict among the rounds. */
+  /** The most severe conflict in `rounds`. */
   readonly worst: ManagerConflict;
-  /** Monotonic milliseconds before which the object is not repaired again. */
+  /** The time from which the object may be repaired again, in monotonic milliseconds. */
   readonly truce: number;
 }
 
 /**
- * Records a repair. A conflict starts after five consecutive repairs with the same cause: the same manager changed the same
- * field, or the object was deleted. Repairs are consecutive if each comes within ten minutes after the previous repair's
- * delay ended. During a conflict, the delay between repairs doubles up to a minute, because constant reverting restarts
- * Pods or fills etcd, and neither side wins. `now` is monotonic, in milliseconds.
+ * Records a repair (a revert of drift). A conflict starts after five consecutive repairs with the same cause: the same
+ * manager changed the same field, or the object was deleted. Two repairs are consecutive if the second comes within ten
+ * minutes of the end of the first one's delay. During a conflict, the delay between repairs doubles, up to one minute,
+ * because constant reverting would only restart Pods or fill etcd. `now` is monotonic, in milliseconds.
  */
 export function noteRepair(before: RepairHistory | undefined, repaired: Repaired, now: number): RepairHistory {
   const rounds = new Map<string, Round>();

@@ -14,10 +14,10 @@ export type ObjectStatus =
       /** @deprecated Use `conflict`. */
       readonly fight: ManagerConflict;
     }
-  /** No step can run until the condition in `detail` is resolved. */
+  /** The object cannot be reconciled until the condition in `detail` is resolved. */
   | { readonly kind: "blocked"; readonly detail: string }
   | Paused
-  /** A step is pending. `step` is undefined until the object has been looked up. */
+  /** The object is waiting to be reconciled. `step` is the planned action; undefined until the object has been looked up. */
   | { readonly kind: "pending"; readonly step: Step | undefined }
   | { readonly kind: "converged" }
   /** The object was removed from the set, but is not deleted. */
@@ -28,8 +28,8 @@ export type ObjectStatus =
   | { readonly kind: "ignored" };
 
 /**
- * Computes an object's status, for the status report, the dashboard and `--explain`. `removal` is the result for a
- * removal candidate, and `now` is monotonic. Pure.
+ * Computes an object's status, for the status report, the dashboard and `--explain`. `removal` is the result of the prune
+ * rules, if the object is a removal candidate. `now` is monotonic. Pure.
  */
 export function statusOfObject(row: ObjectRow | undefined, removal: Removal | undefined, now: number): ObjectStatus {
   if (row === undefined) return { kind: "ignored" };

@@ -14,9 +14,9 @@ import type { Decision } from "./step.ts";
 /** Everything known about one object, and the resulting decision. */
 export interface ObjectRow extends ObjectFacts {
   readonly key: string;
-  /** The watch that reports the object; "" if it was looked up. */
+  /** The id of the watch that reports the object; "" if the object was read directly. */
   readonly source: string;
-  /** The last applied manifest, if the desired one differs from it. Used to report the changed fields. */
+  /** The last applied manifest, if it differs from the desired manifest. Used to report the changed fields. */
   readonly former: string | undefined;
   readonly failure: NotedFailure | undefined;
   readonly contest: RepairHistory | undefined;
@@ -83,7 +83,7 @@ export class Objects {
     return this.#rows.values();
   }
 
-  /** Desired objects that are not in sync, and others that are stuck terminating. */
+  /** Desired objects that are not in sync, and removed objects that are stuck terminating. */
   get open(): ReadonlySet<ObjectRow> {
     return this.#open;
   }
@@ -127,8 +127,8 @@ export class Objects {
   }
 
   /**
-   * Stores an object's live state. `isSettled` means that its kind's initial list is complete; until then, a new object
-   * gets no decision. `baseline` is the state that counts as in sync from now on.
+   * Stores an object's live state. `isSettled` means that the initial list of the object's kind is complete. Until then,
+   * the decision for a new object is `unknown`. `baseline` is the state that counts as in sync from now on.
    */
   put(live: LiveRecord, { source = "", isSettled = true, baseline }: PutOptions = {}): void {
     const row = this.#rowOf(live.key);
@@ -158,7 +158,8 @@ export class Objects {
     const row = this.#rows.get(key);
     if (row?.live === undefined || (uid !== undefined && row.live.uid !== uid)) return;
     this.#change(row, { live: undefined, source: "", isKnown: true });
-    // Update the status here, because a step may not follow: a finished Job, for example, is not recreated.
+    // Report a status change here, because no write may follow that would report it. For example, a finished Job is not
+    // recreated.
     this.#ports.onStatus();
     // Retry the objects that may have failed because the deleted object had their name, address or port.
     this.retry((error) => error.code === "Invalid" || error.code === "NamespaceTerminating");
@@ -189,8 +190,8 @@ export class Objects {
   }
 
   /**
-   * The fingerprints to store for the next process. If every object was observed (`isComplete`), unused fingerprints are
-   * dropped.
+   * The fingerprints to store for the next process. If every object has been observed (`isComplete`), fingerprints that no
+   * longer belong to any object are dropped.
    */
   verified(isComplete: boolean): readonly string[] {
     const found = new Set(isComplete ? [] : this.#verified);
@@ -268,8 +269,8 @@ export class Objects {
   #declare(key: string, desired: DesiredObject | undefined): void {
     const row = this.#rowOf(key);
     const { desired: was, baseline, isKnown } = row;
-    // If the object's API version has changed or has only just become served, and there is no live record, look the object
-    // up again: it may already exist.
+    // Look the object up again if it has no live record and its API version has changed or has just become served. The
+    // object may already exist.
     const isStillKnown = isKnown && (row.live !== undefined || was?.resource?.version === desired?.resource?.version);
     if (was === undefined || was.digest === desired?.digest) {
       this.#change(row, { desired, isKnown: isStillKnown });
@@ -296,7 +297,7 @@ export class Objects {
       this.#remove(row);
       return;
     }
-    // Reset `wasThere` when the object stops being desired, so that a later declaration starts fresh.
+    // Reset `wasThere` when the object stops being desired, so that it counts as new if it is declared again.
     row.wasThere = desired !== undefined && (row.wasThere || live !== undefined);
     this.#followJob(row);
     row.pausedUntil =
@@ -314,7 +315,7 @@ export class Objects {
     if (kind === "candidate" || live?.uid !== uid) this.#generation += 1;
     member(this.#open, row, kind === "blocked" || (desired !== undefined && kind !== "converged"));
     member(this.#candidates, row, kind === "candidate");
-    // A record that is in sync becomes the baseline if there is none for this manifest yet.
+    // If the object is in sync and has no baseline for this manifest yet, use its record as the baseline.
     if (
       kind === "converged" &&
       desired?.mode === "Reconcile" &&
@@ -335,7 +336,7 @@ export class Objects {
     if (desired !== undefined && live !== undefined) jobs.seen(desired, live, release);
     const isAbsent = desired !== undefined && row.isKnown && (live === undefined || isLeavingJob(live));
     row.isDone = isAbsent && jobs.isDone(desired, release);
-    // Reset `wasThere` for a finished Job. Only an upgrade creates the Job again, which must not be reported as reverting
+    // Reset `wasThere` for a finished Job, so that recreating the Job in a later upgrade is not reported as reverting
     // drift.
     if (row.isDone) row.wasThere = false;
     row.jobBackoff = isAbsent ? jobs.backoffOf(desired) : undefined;

@@ -1,6 +1,8 @@
 import type { GroupKind } from "../object/index.ts";
 
-/** The order of work: all applies of a lower phase are sent before those of a higher one. Deletes run in reverse. */
+/**
+ * The phases in apply order. All applies of one phase are sent before the next phase starts. Deletes use the reverse order.
+ */
 export const PHASES = ["definitions", "configuration", "workloads", "routes", "registrations"] as const;
 
 /** Index into {@link PHASES}. */
@@ -18,7 +20,7 @@ export const POD_KINDS: ReadonlySet<string> = new Set([
   "CronJob.batch",
 ]);
 
-/** Kinds that make the API server call a Service. */
+/** Kinds whose objects make the API server call a Service. */
 export const SERVICE_CALLERS: ReadonlySet<string> = new Set([
   "APIService.apiregistration.k8s.io",
   "MutatingWebhookConfiguration.admissionregistration.k8s.io",

@@ -2,10 +2,11 @@ import { compareRefs } from "../object/index.ts";
 import { deletePhaseOf } from "./phase.ts";
 import { type Decision, type Kept, type Paused, type Removal, refOfStep, type Step, type Waiting } from "./step.ts";
 
-/** What a pass would do, as data. */
+/** The actions that reconciling the set would take now, and the objects that it would leave alone. */
 export interface Plan {
   /**
-   * In execution order: by phase, with EnsureExists objects first in each phase. Deletes come last, in reverse phase order.
+   * The steps in execution order: by phase, with EnsureExists objects first in each phase. Deletes come last, in reverse
+   * phase order.
    */
   readonly steps: readonly Step[];
   /** Live objects with the set's labels that are kept although they are not desired. */
@@ -23,7 +24,7 @@ export interface Plan {
 
 /** The input of {@link planOf}. */
 export interface PlanParts {
-  /** Objects that are not in sync. `desired` is undefined for those that are not desired. */
+  /** Objects that are not in sync. `desired` is undefined for an object that was removed from the set. */
   readonly open: Iterable<{ readonly key: string; readonly desired: unknown; readonly decision: Decision }>;
   readonly removals: Iterable<Removal>;
   /** How many objects are desired. */

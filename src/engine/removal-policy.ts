@@ -6,20 +6,20 @@ export interface RemovalPolicy {
   readonly isPresent?: boolean | undefined;
   /** The input digest of a package that is in the source, as in `PendingVersion.digest`. */
   readonly input?: Digest | undefined;
-  /** A user has reviewed the add-on's desired objects, so errors in the source do not hold its removals. */
+  /** A user has reviewed the add-on's desired objects, so errors in the source do not block pruning its other objects. */
   readonly isReviewed?: boolean | undefined;
   /** Keep the add-on's CRDs, Namespaces and volumes. Set after an automatic rollback, which no user has reviewed. */
   readonly keepsData?: boolean | undefined;
   /**
-   * Whether the object is removed by the add-on's rollback. If false, the object has moved to this add-on from another
-   * add-on, so the source decides whether it is removed. Default: true for every object.
+   * Whether the add-on's rollback is what removes this object. False if the object has moved here from another add-on; the
+   * source then decides whether it is removed. Default: true for every object.
    */
   readonly isUndone?: ((key: string) => boolean) | undefined;
   /** If set, the add-on's objects are orphaned instead of deleted. The value is the reason. */
   readonly orphan?: string | undefined;
   /** If set, the add-on's objects are not known, so no object of the add-on counts as removed. The value is the reason. */
   readonly unknown?: string | undefined;
-  /** Keelson is still taking over the add-on's objects. They are declared, but not in the desired set yet. */
+  /** Keelson is still taking over the add-on's objects. The source declares them, but they are not in the desired set yet. */
   readonly isTakingOver?: boolean | undefined;
   /** If set, none of the add-on's objects is deleted, even if a user confirms. The value is the reason. */
   readonly keep?: string | undefined;
@@ -32,12 +32,12 @@ export interface RemovalPolicy {
   readonly wait?: RemovalWait | undefined;
 }
 
-/** Holds the deletion of all of an add-on's objects. A user can confirm the deletions. */
+/** Blocks the deletion of all of an add-on's objects. A user can confirm the deletions. */
 export interface RemovalHold {
   readonly reason: string;
-  /** The condition that ends the hold without a confirmation. It completes the sentence "will be deleted when …". */
+  /** The condition that unblocks the deletions without a confirmation. It completes the sentence "will be deleted when …". */
   readonly until?: string;
-  /** The hooks that must still run after a user has confirmed the deletions. If set, only a confirmation ends the hold. */
+  /** The hooks that must still run after a user has confirmed the deletions. If set, a confirmation is always required. */
   readonly waitsFor?: string;
 }
 
@@ -48,7 +48,10 @@ export interface RemovalWait {
   readonly isConfirmable: boolean;
 }
 
-/** A new version of an add-on whose objects are not declared yet. Removals from the same change wait for it. */
+/**
+ * A new version of an add-on whose objects are not in the desired set yet. Objects that the same source change removed are
+ * not pruned until this version is applied.
+ */
 export interface PendingVersion {
   readonly addon: string;
   readonly digest: Digest;
@@ -57,8 +60,8 @@ export interface PendingVersion {
   /** The version is waiting for a dependency. */
   readonly isDelayed: boolean;
   /**
-   * `soon`: applied in a moment. `waiting`: applied without intervention, but it can take long. `failed`: an error must
-   * be fixed first.
+   * When this version will be applied. `soon`: in a moment. `waiting`: without user action, but it can take long. `failed`:
+   * not until an error is fixed.
    */
   readonly state: "soon" | "waiting" | "failed";
   /** A clause for messages that names the add-on and its error. */
@@ -68,8 +71,8 @@ export interface PendingVersion {
 /** The removal policies of a set's add-ons. */
 export interface RemovalPolicies {
   /**
-   * The policy of an add-on; `undefined` means that the add-on is unknown. Called each time the rules run, so a hold or
-   * wait can expire.
+   * Returns the policy of an add-on. Pass `undefined` if the add-on is unknown. Called each time the prune rules run, so
+   * the policy's `hold` or `wait` can expire.
    */
   of(addon: string | undefined): RemovalPolicy;
   readonly pending: readonly PendingVersion[];

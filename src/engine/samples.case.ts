@@ -186,7 +186,7 @@ export function planInput(parts: {
     desired: set,
     live: parts.live ?? [],
     baselines: parts.baselines ?? [],
-    // Keep the default desired set unless the case has its own. An empty set would hold every prune, which is tested
+    // Keep the default desired set unless the test case provides one. An empty set would block every prune, which is tested
     // separately.
     prune: pruneContext({ ...(parts.desired === undefined ? {} : { desired: set }), ...parts.prune }),
     pruneLimit: parts.pruneLimit,

@@ -49,8 +49,8 @@ export function savedState(
 }
 
 /**
- * Whether a chart may still be installed although it has no known render. That happens if its folder is missing, or while a
- * restored backup is being checked.
+ * Whether a chart may still be installed although it has no known render. That happens if the chart's folder is missing, or
+ * while a restored backup is being checked.
  */
 function runsWithoutRender(name: string, objects: Objects, isSynced: boolean): boolean {
   if (objects.desired.releases?.has(name) === true) return false;

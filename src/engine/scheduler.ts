@@ -4,7 +4,7 @@ import type { Objects } from "./objects.ts";
 import type { RemovalJudge } from "./prune/removal-judge.ts";
 import { recheckAt } from "./step.ts";
 
-/** A one-shot run waits for retries that are due within this time, which covers the first delays of a back-off. */
+/** A one-shot run waits for retries that are scheduled within this time. That covers the first few retries of a back-off. */
 const SOON_MS = 2_500;
 const MAX_QUICK = 3;
 

@@ -6,7 +6,10 @@ import { entryOf, PACKAGE_LABEL } from "../object/index.ts";
  * SR-IOV operator's operands are two such sets on the same engine.
  */
 export interface SetIdentity {
-  /** Field manager of every server-side apply; the proof of ownership for prune. At most 128 bytes. */
+  /**
+   * The field manager for every server-side apply. Only objects with its managedFields entry are proven to belong to the
+   * set. At most 128 bytes.
+   */
   readonly manager: string;
   /**
    * Field manager for the objects of packages. It differs from `manager` so that Keelson releases without package support
@@ -35,8 +38,8 @@ export interface SetIdentity {
    */
   readonly isOtherSet?: (manager: string) => boolean;
   /**
-   * Field managers of the program that managed this set before. Their fields are merged into our entry before the first
-   * apply, so that a field removed from the manifest is removed from the object.
+   * Field managers of the program that previously managed this set. Their fields are merged into our managedFields entry
+   * before the first apply, so that a field removed from the manifest is removed from the object.
    */
   readonly predecessors?: readonly string[];
   /** The label that distinguishes EnsureExists from Reconcile objects, if the set has both. */
@@ -48,8 +51,8 @@ export interface SetIdentity {
 /** A set's identity as used for one object: {@link SetIdentity.manager} is the field manager that writes the object. */
 export interface ObjectIdentity extends SetIdentity {
   /**
-   * The set's field manager that does not write this object: `manager` for a package's object, and otherwise
-   * `packageManager`. Its managedFields entries are migrated if the object moves into or out of a package.
+   * A set has two field managers: `packageManager` for objects of packages, and `manager` for all others. This is the one
+   * that is not used for this object. Its managedFields entries are migrated if the object moves into or out of a package.
    */
   readonly sibling?: string;
 }

@@ -3,7 +3,7 @@ import type { DesiredObject } from "./desired.ts";
 import type { LiveRecord } from "./live/record.ts";
 import type { Finding } from "./prune/finding.ts";
 
-/** Why a step is taken, as data; {@link describeReason} puts it in words. */
+/** The reason for a step, in structured form. {@link describeReason} formats it as text. */
 export type Reason =
   | { readonly kind: "missing" }
   | { readonly kind: "deleted" }
@@ -38,7 +38,7 @@ export interface ApplyStep {
   readonly desired: DesiredObject;
   readonly live: LiveRecord;
   readonly reason: Reason;
-  /** Fails with `Conflict` unless the object still has the version that was planned for. */
+  /** If set, the apply fails with `Conflict` if the object's resourceVersion has changed since the step was planned. */
   readonly isBound?: true;
 }
 
@@ -81,13 +81,13 @@ export interface ReleaseStep {
   readonly isBound?: true;
 }
 
-/** The decision about one object, from its own facts alone. */
+/** The decision about one object, made without looking at other objects. */
 export type Decision =
   /** Whether the object exists is not known yet. */
   | { readonly kind: "unknown" }
   | { readonly kind: "converged" }
   | { readonly kind: "step"; readonly step: Step }
-  /** Nothing can be done until something else happens; `detail` says what. */
+  /** The object cannot be reconciled yet; `detail` says what it is waiting for. */
   | { readonly kind: "blocked"; readonly detail: string }
   | Paused
   /** @deprecated Never produced: see {@link Removal}. */
@@ -106,7 +106,7 @@ export interface Paused {
   readonly until: number;
 }
 
-/** The result for a removal candidate. */
+/** What the prune rules decided for an object that has the set's labels but is not desired. */
 export type Removal =
   | { readonly kind: "step"; readonly step: DeleteStep | ReleaseStep }
   | Kept
@@ -119,19 +119,22 @@ export interface Kept {
   readonly kind: "kept";
   readonly live: LiveRecord;
   readonly filter: string;
-  /** The reason from the rule `filter`, followed by the reasons from other rules that a confirmation would override. */
+  /** The message of the rule named in `filter`, followed by the messages of other rules that a confirmation would override. */
   readonly reason: string;
-  /** Only the reason from the rule `filter`. Set if `reason` includes other reasons too. */
+  /** Only the message of the rule named in `filter`. Set if `reason` includes other messages too. */
   readonly ownReason?: string;
-  /** The findings of the prune rules that no confirmation covers. The first comes from the rule `filter`. */
+  /** The findings of the prune rules that no confirmation overrides. The first comes from the rule named in `filter`. */
   readonly findings?: readonly Finding[];
   /** A user can confirm the deletion with `prune --confirm`. */
   readonly isConfirmable: boolean;
-  /** The object is a leftover: it is never deleted automatically, and is listed as long as it exists, but is not an error. */
+  /**
+   * The object is a leftover: Keelson never deletes it automatically, and lists it in the status for as long as it exists.
+   * A leftover is not an error.
+   */
   readonly isLeftOver?: true;
   /** The set never applied the object, so its deletion is confirmed separately from the set's own objects. */
   readonly isForeign?: true;
-  /** The object does not count as removed, because an error in the source may hide its manifest. */
+  /** The object does not count as removed, because its manifest may be missing only due to an error in the source. */
   readonly isHidden?: true;
   /** The add-on that last declared the object, if known. */
   readonly addon?: string | undefined;
@@ -141,7 +144,7 @@ export interface Kept {
 
 /** An obstacle to a deletion, such as other users' objects in a Namespace, or a rollout that needs a Secret. */
 export interface Obstacle {
-  /** A description, as a clause. */
+  /** A description of the obstacle, worded as a clause for use in messages. */
   readonly reason: string;
   /** The obstacle may be temporary, so it is checked again shortly. */
   readonly isPassing: boolean;
@@ -149,14 +152,14 @@ export interface Obstacle {
   readonly isConfirmable: boolean;
 }
 
-/** Whether a deletion is held until a user confirms it. A leftover does not count as held, although it can be confirmed. */
+/** Whether a deletion is held until a user confirms it. False for a leftover, although a user can confirm its deletion too. */
 export function isHeld({ isConfirmable, isLeftOver }: Kept): boolean {
   return isConfirmable && isLeftOver !== true;
 }
 
 /**
- * A removed object whose deletion is delayed until `untilMs` (monotonic). It is then checked again and most likely deleted,
- * unless the source declares it again.
+ * A removed object whose deletion is delayed until `untilMs` (monotonic). At that time, the object is checked again and
+ * most likely deleted, unless the source has declared it again.
  */
 export interface Waiting {
   readonly kind: "waiting";
@@ -164,7 +167,7 @@ export interface Waiting {
   readonly untilMs: number;
   /** Why the deletion is delayed; undefined if it only waits for the source to stop changing. */
   readonly reason?: string | undefined;
-  /** The object is reported even without a `reason`, because it was removed a while ago. */
+  /** Report this wait even though it has no `reason`, because the object was removed a while ago. */
   readonly isOverdue?: true;
   /** The add-on whose change has to be applied first. */
   readonly after?: string | undefined;
@@ -196,7 +199,7 @@ export function recheckAt(removal: Removal | undefined): number | undefined {
   return removal?.kind === "waiting" || removal?.kind === "kept" ? removal.untilMs : undefined;
 }
 
-/** Binds a step to the object version that it was planned for. Deletes are always bound. */
+/** Makes a step fail if its object has changed since the step was planned. Deletes always have that precondition. */
 export function boundStep(step: Step): Step {
   return step.kind === "apply" || step.kind === "relabel" || step.kind === "release"
     ? { ...step, isBound: true }
@@ -208,7 +211,7 @@ export function refOfStep(step: Step): ObjectRef {
   return "desired" in step ? step.desired.ref : step.live.ref;
 }
 
-/** A reason in words, without the object: `file dns.yaml:12 changed`, `spec.replicas 2→5 by kubectl-edit`. */
+/** Formats a reason as text, without naming the object: `file dns.yaml:12 changed`, `spec.replicas 2→5 by kubectl-edit`. */
 export function describeReason(reason: Reason): string {
   switch (reason.kind) {
     case "missing":

@@ -32,7 +32,7 @@ export interface WorkerPorts {
   readonly onChange: (change: Change) => void;
 }
 
-/** Executes one step of a plan. Rejects with the classified error if it fails. */
+/** Executes one step of a plan. If the step fails, rejects with a KeelsonError whose code classifies the failure. */
 export function executeStep(set: Cluster, step: Step, signal: AbortSignal): Promise<Executed> {
   const of = "desired" in step ? step.desired.manifest.package : step.live.package;
   const cluster = { ...set, identity: identityFor(set.identity, of !== undefined) };
@@ -82,7 +82,7 @@ export class Worker {
     return this.#term !== undefined && !this.#term.aborted;
   }
 
-  /** Works on one object. */
+  /** Reconciles one object: executes its next step (such as an apply or a delete), if it has one and is not in back-off. */
   async work(key: string): Promise<void> {
     const { objects } = this.#ports;
     const [term, row] = [this.#term, objects.get(key)];
@@ -99,7 +99,7 @@ export class Worker {
       if (held !== undefined && !this.#ports.judge.isConfirmed(held.digest)) throw held;
       const executed = await executeStep(this.#led, step, term);
       if (held !== undefined) this.#ports.judge.spend(held.digest);
-      // Build the change first, because it is computed from the row's previous state.
+      // Build the `Change` record before `#onSuccess` updates the row, because the record needs the row's previous state.
       const change = this.#changeOf(step, started, { ...executed, error: undefined });
       this.#onSuccess(step, executed, started);
       this.#ports.onChange(change);
@@ -119,12 +119,12 @@ export class Worker {
     await judge.recall(term);
     let removal = judge.removalOf(key);
     if (removal?.kind === "step" || isNeeded(removal)) removal = await judge.finalCheckOf(key, term);
-    // Not awaited: a slow list must not occupy the workers that revert drift.
+    // Read the dependents in the background, so that a slow list does not occupy the workers that revert drift.
     if (isConfirmable(removal)) void judge.explainHold(key, term).catch(whenStopped);
     const again = recheckAt(removal);
     if (again !== undefined) queue.add(key, again);
-    // Update the status if the object is kept or waits for a stated reason. Such a wait is shown to the user, and no longer
-    // delays storing the revision.
+    // Report a status change if the object is kept, or its deletion is delayed for a stated reason. The status shows that
+    // reason to the user. The revision can also be stored now, because it waits only for delays without a reason.
     if (removal?.kind === "kept" || (removal?.kind === "waiting" && removal.reason !== undefined))
       this.#options.listener.onStatus();
     if (removal?.kind !== "step" && removal?.kind !== "waiting") objects.setFailure(key, undefined);
@@ -146,9 +146,9 @@ export class Worker {
   }
 
   /**
-   * Whether a recently repaired object that seems to be deleted still exists. A watch cannot distinguish a deletion from a
-   * removed label, so this reads the object. If it exists, the read queues a normal repair, to which the conflict back-off
-   * applies.
+   * Whether a recently repaired object still exists although a watch reported it as deleted. A watch cannot distinguish a
+   * deletion from a removed label, so this method reads the object. If the object exists, the read queues it as ordinary
+   * drift, which is subject to the conflict back-off.
    */
   async #isStillThere({ key, contest }: ObjectRow, step: Step, term: AbortSignal): Promise<boolean> {
     if (step.reason.kind !== "deleted" || contest === undefined) return false;
@@ -215,8 +215,9 @@ export class Worker {
     const { key } = step;
     const requeue = requeueAfter(error);
     if (requeue.kind !== "stopped") {
-      // Report an outage only if this object did not fail the same way last time. Its requests may keep breaking while the
-      // server is up, for example because a proxy rejects their size, and that must not repeatedly pause all other objects.
+      // Report an outage only if this object did not fail the same way last time. One object's requests may keep failing
+      // while the server is up, for example because a proxy rejects their size. That must not repeatedly pause all other
+      // objects.
       const isNew = objects.get(key)?.failure?.error.code !== error.code;
       if (requeue.kind === "when-reachable" && isNew) reachability.lost(error);
       if (requeue.kind === "look-again") await this.#recheck(step, term);
@@ -227,7 +228,8 @@ export class Worker {
       const notBefore = this.#noteFailure(step, error, { atLeastMs, quickMs });
       if (Number.isFinite(notBefore)) queue.add(key, notBefore);
     }
-    // Report a routine failure, such as a conflict, only if it persists. Never report a failure of a replaced object.
+    // Report a routine failure, such as a conflict, only if it persists. Never report a failure if the object has been
+    // replaced by one that the set ignores.
     const { failure, decision } = objects.get(key) ?? {};
     if (failure?.isQuick === true || decision?.kind === "ignored") return;
     this.#ports.onChange(this.#changeOf(step, started, failed(error)));
@@ -291,7 +293,7 @@ export class Worker {
   }
 }
 
-/** Ignores the abort if the term ends during the final check before a delete. */
+/** Swallows the `Aborted` error that occurs if the leadership term ends during the checks before a delete. */
 function whenStopped(error: unknown): undefined {
   if (!isAborted(error)) throw error;
 }
@@ -302,8 +304,8 @@ function isContested({ reason }: Step, { worst }: RepairHistory): boolean {
 }
 
 /**
- * Whether another client only wrote an ignored field inside an atomic list. Such a write takes ownership of the whole list,
- * so Keelson applies again, but no value is reverted.
+ * Whether the only drift is that another client wrote an ignored field inside an atomic list. Such a write takes ownership
+ * of the whole list, so Keelson applies again, but no value is reverted.
  */
 function isIgnoredChange(step: Step): boolean {
   if (step.kind !== "apply" || !ignoresFields(step.desired)) return false;
@@ -316,8 +318,8 @@ function isOfSource({ reason: { kind } }: Step): boolean {
 }
 
 /**
- * Whether an object that seemed to be missing did exist. A watch cannot distinguish a deletion from a removed label, so
- * only the response to the write shows this.
+ * Whether a create found that the object already existed. A watch cannot distinguish a deletion from a removed label, so
+ * only the response to the write reveals this.
  */
 function wasThere(step: Step, outcome: Change["outcome"]): boolean {
   return (step.kind === "create" || step.kind === "ensure") && outcome !== "created" && outcome !== "failed";

@@ -48,21 +48,21 @@ interface Attempt {
   readonly isAdopted: boolean;
   /** The uid that the object must have; undefined if it may be created. */
   readonly uid: string | undefined;
-  /** The resourceVersion that the first write requires. Undefined if any version will do, or once that write is done. */
+  /** The first write succeeds only on this resourceVersion. Undefined if any version is accepted, or after that write. */
   onlyAt: string | undefined;
   readonly mayRecreate: boolean;
   /** Whether the live object must be read first, because the request body depends on it. */
   readonly needsLive: boolean;
   readonly remarks: string[];
   readonly warnings: Set<string>;
-  /** Fields whose managedFields entry a take-over dropped. They are removed after the apply if no manager owns them. */
+  /** Fields that lost their managedFields entry in a take-over. After the apply, those without an owner are removed. */
   readonly orphaned: FieldSet[];
 }
 
 /**
- * Applies one Reconcile object. It first takes over fields from client-side tools, then sends a forced server-side
- * apply. If an apply alone can never succeed (a changed list key or union member, or managedFields of a removed
- * version), it repairs the object. Rejects with the API server's classified error if nothing helps.
+ * Applies one object in Reconcile mode: takes over fields from client-side tools, then sends a forced server-side apply.
+ * Repairs the object if an apply alone can never succeed (a changed list key or union member, or managedFields of a removed
+ * API version). If the repair fails too, rejects with the API server's error as a KeelsonError.
  */
 export async function applyObject(
   cluster: Cluster,
@@ -96,7 +96,7 @@ export async function applyObject(
 
 /** Edits managedFields so that the apply drops the fields that were removed from the manifest, and no others. */
 async function prepareOwnership(attempt: Attempt, { live, desired, reason }: ApplyStep): Promise<void> {
-  // Also take over if the object has moved into or out of a package: `needsTakeover` may predate that move.
+  // Also take over fields if the object has moved into or out of a package: `needsTakeover` may predate that move.
   const hasMoved = live.hasApplyEntry && (live.package === undefined) !== (desired.manifest.package === undefined);
   if (live.needsTakeover || hasMoved) await takeOver(attempt);
   if (!live.isTrackingReliable) await migrateVersions(attempt);
@@ -130,8 +130,8 @@ async function giveUp(attempt: Attempt, applied?: KubeObject): Promise<KubeObjec
 }
 
 /**
- * Whether the object existed before an add-on declared it, and so must not be deleted with the add-on. An object that
- * had the labels, or was written by a Keelson set or by this set's predecessor, does not count as adopted.
+ * Whether the object existed before an add-on declared it, and so must not be deleted with the add-on. An object does not
+ * count as adopted if it already had the set's labels, or if a Keelson set or this set's predecessor wrote it.
  */
 function isAdoption({ live, reason }: ApplyStep, { predecessors = [] }: SetIdentity): boolean {
   if (live.isAdopted) return true;
@@ -252,7 +252,7 @@ function wasWiped(step: ApplyStep | CreateStep): boolean {
   return step.kind === "apply" && !step.live.hasApplyEntry && step.live.applied !== undefined;
 }
 
-/** Fixes field ownership after an apply. If the object was not cached, only the response shows that this is needed. */
+/** Fixes field ownership after an apply. For an uncached object, ownership problems first show in the apply's response. */
 async function finish(attempt: Attempt, step: ApplyStep | CreateStep, first: WriteResult): Promise<Executed> {
   const { cluster, desired } = attempt;
   let result = first;
@@ -356,10 +356,10 @@ async function migrateStored(attempt: Attempt): Promise<undefined> {
 }
 
 /**
- * Repairs a rejected apply: patches in the whole list item or struct around each invalid field, applies again, and drops
- * the patch's Update entry from managedFields. If the server rejects the patch, the next patch replaces a larger part. If
- * it rejects the apply again, the patch grows only around the fields of the first error. If nothing helps, rejects with the
- * apply's error, because errors of our own patches mean nothing to the user.
+ * Repairs a rejected apply: replaces the whole list item or struct around each invalid field with a patch, applies again,
+ * and drops the patch's Update entry from managedFields. If the patch is rejected, the next patch replaces a larger part.
+ * The same happens if the apply is rejected again, but only for the fields named in the first error. If all attempts fail,
+ * rejects with the apply's error, because errors of our own patches mean nothing to the user.
  */
 async function replaceParents(attempt: Attempt, first: KeelsonError): Promise<WriteResult> {
   const repair = new ParentRepair(attempt.tree, first.causes);

@@ -19,14 +19,14 @@ import { ANY_VALUE, lostPaths, mayLose, rootSchema, type SchemaChange } from "./
 
 /** Maximum number of objects that a message lists, and of fields that it lists for each object. */
 const NAMED = 5;
-/** Page size of lists. It is small because custom resources can be large. */
+/** Page size for list requests. Kept small because custom resources can be large. */
 const PAGE = 100;
 
 /**
- * Checks whether applying a CRD would drop stored values. Returns a message that names the affected custom resources and
- * fields, or says that they cannot be checked. The same state always gives the same message. Returns undefined if nothing
- * is lost, or if the object is not a CRD. If a package takes over a CRD, removing any version or field also counts as a
- * loss. Custom resources are listed only if the schema change can lose values.
+ * Checks whether applying a CRD would drop values from stored custom resources. Returns a deterministic message that names
+ * the affected resources and fields, or says that they cannot be checked. Returns undefined if nothing is lost, or if the
+ * object is not a CRD. If a package takes over a CRD from another tool, removing any version or field also counts as a
+ * loss. Custom resources are listed only if the schema change could drop values.
  */
 export async function droppedValues(
   cluster: Pick<Cluster, "client" | "identity">,
@@ -110,9 +110,9 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
 }
 
 /**
- * If the change removes the conversion webhook, returns the version pairs to compare: each remaining version that may have
- * stored objects, with the storage version. Without the webhook, those objects are no longer converted, so they can lose
- * values even if the schemas prune nothing.
+ * If the change removes the conversion webhook, returns the pairs of API versions to compare. Each pair is a remaining
+ * version that may have stored objects, and the storage version. Without the webhook, those objects are no longer
+ * converted, so they can lose values even if the schemas prune nothing.
  */
 function lostConversions(live: KubeObject, wanted: KubeObject): readonly (readonly [from: string, to: string])[] {
   const [storage, kept] = [storageOf(wanted), schemasOf(wanted)];

@@ -6,7 +6,7 @@ import { bodyOf, desiredTree, initialTree } from "../desired-tree.ts";
 import type { EnsureStep, RelabelStep } from "../step.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
 
-/** Creates an EnsureExists object if it is absent. It also succeeds if another client created it first. */
+/** Creates an EnsureExists object if it is absent. Also succeeds if another client created the object first. */
 export async function ensureObject(cluster: Cluster, step: EnsureStep, signal: AbortSignal): Promise<Executed> {
   const { client, identity } = cluster;
   const { desired } = step;
@@ -29,8 +29,8 @@ export async function ensureObject(cluster: Cluster, step: EnsureStep, signal: A
 }
 
 /**
- * Updates the mode label of an object that became EnsureExists. It uses a merge patch, because applying only the label
- * would remove all the other fields that we own, including the object's data.
+ * Updates the mode label of an object that became EnsureExists. Uses a merge patch, because a server-side apply of only the
+ * label would remove all the other fields that we own, including the object's data.
  */
 export async function relabelObject(cluster: Cluster, step: RelabelStep, signal: AbortSignal): Promise<Executed> {
   const { client, identity } = cluster;

@@ -21,7 +21,10 @@ export function staysHeadless(live: KubeObject, { manifest }: DesiredObject): bo
   return declared === "" || (declared === undefined && managersOf(live, ["spec", "clusterIP"]).length === 0);
 }
 
-/** Throws the `Immutable` error that the API server does not return; see {@link staysHeadless}. */
+/**
+ * Throws an `Immutable` error if the Service stayed headless, which the API server does not report as an error.
+ * See {@link staysHeadless}.
+ */
 export function rejectIfHeadless(applied: KubeObject, desired: DesiredObject): void {
   if (!staysHeadless(applied, desired)) return;
   const object = describeRef(desired.ref);

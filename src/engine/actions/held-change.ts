@@ -12,7 +12,7 @@ import { droppedValues } from "./dropped-values.ts";
  * needs a confirmation.
  */
 export class HeldChange extends KeelsonError {
-  /** The value for `keelson prune --confirm`: a digest of the CRD, its new manifest and the loss that the user saw. */
+  /** The value for `keelson prune --confirm`: a digest of the CRD, its new manifest and the `loss` description. */
   readonly digest: Digest;
   /** A description of the objects and fields that would lose values. */
   readonly loss: string;

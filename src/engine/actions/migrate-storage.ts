@@ -65,9 +65,9 @@ export function storageMigration(live: KubeObject, wanted: KubeObject): StorageM
 /**
  * Rewrites all objects of a CRD in the storage version, then updates `status.storedVersions`, which the API server
  * requires before a version can be removed. Each write is guarded by resourceVersion. An interrupted migration starts
- * over, and the server stores only the remaining objects again. Returns the number of objects.
+ * over, but objects that are already migrated are not stored again. Returns the number of objects.
  *
- * @throws KeelsonError that names the objects that cannot be rewritten; no version is removed then
+ * @throws KeelsonError that names the objects that cannot be rewritten; in that case, no version is removed
  */
 export async function migrateStorage(
   cluster: Cluster,
@@ -108,7 +108,7 @@ async function rewriteAll(
     const ref = { ...resource, namespace, name };
     const body = JSON.stringify({ metadata: { uid, resourceVersion } });
     try {
-      // The patch changes nothing, but the server still rewrites an object that is stored in another version.
+      // Send a no-op patch, which makes the server rewrite the object if it is stored in another version.
       await client.patch(resource, targetOf(ref), { type: "merge", body }, { fieldManager: identity.manager, signal });
     } catch (error) {
       // Ignore these errors: they mean that another client has already rewritten or deleted the object.

@@ -77,7 +77,10 @@ function migrated(live: KubeObject, migration: Pick<ManagersMigration, "managedF
     : { ...live, metadata: { ...live.metadata, managedFields: migration.managedFields } };
 }
 
-/** Removes from `applied` the fields that have Keelson as their only owner in `prepared` and are not in `kept`. */
+/**
+ * Simulates the fields that a take-over drops. Removes a field from `applied` if Keelson is its only owner in `prepared`,
+ * and `kept` does not contain it.
+ */
 function withoutTakenFields(
   applied: KubeObject,
   { prepared, kept, manager }: { readonly prepared: KubeObject; readonly kept: KubeObject; readonly manager: string },

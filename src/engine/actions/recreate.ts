@@ -49,13 +49,14 @@ export async function recreate(
   const live = await client.get(resource, targetOf(ref), { signal });
   const trial = bodyOf(withoutClaimsOf(live, tree), undefined);
   await client.create(resource, targetOf(ref), trial, { ...options, dryRun: true }).catch((error: unknown) => {
-    // `AlreadyExists` means that the object is valid: the API server checks the name after validation and admission.
+    // Ignore `AlreadyExists`. It proves the object valid, because the API server checks the name after validation and
+    // admission.
     if (!isKeelsonError(error, "AlreadyExists")) throw error;
   });
   const { uid, resourceVersion } = live.metadata;
   await client.delete(resource, targetOf(ref), {
     signal,
-    // The new StatefulSet adopts the Pods, so they keep running.
+    // Orphan a StatefulSet's Pods, so that they keep running and the new StatefulSet adopts them.
     ...(groupKindKey(ref) === "StatefulSet.apps" ? { propagationPolicy: "Orphan" } : {}),
     ...(uid === undefined ? {} : { uid }),
     ...(resourceVersion === undefined ? {} : { resourceVersion }),
@@ -73,7 +74,10 @@ export async function recreate(
   }
 }
 
-/** Removes from `tree` the cluster-wide unique values that `live` still uses, so that a dry-run create can succeed. */
+/**
+ * Removes from `tree` the values that must be unique in the cluster and that `live` still uses, such as cluster IPs.
+ * Otherwise a dry-run create would fail.
+ */
 function withoutClaimsOf(live: KubeObject, tree: KubeObject): KubeObject {
   if (tree.kind === "PriorityClass" && live.globalDefault === true) return { ...tree, globalDefault: false };
   const { spec } = tree;
@@ -100,9 +104,9 @@ function ignoreImmutable(error: unknown): undefined {
 }
 
 /**
- * Whether an object may be deleted and recreated when an immutable field changes. A package's Job needs no annotation for
- * this, because users cannot annotate a release manifest and its Jobs change with every version. Without the annotation, a
- * running Job is not recreated.
+ * Whether an object may be deleted and recreated when an immutable field changes. This normally needs the recreate
+ * annotation. A package's finished Job does not need it, because users cannot annotate an upstream release manifest, and
+ * the Jobs in such a manifest change with every version. A running Job still needs the annotation.
  */
 export function mayRecreate(
   { mayRecreate: isAllowed, manifest, ref }: DesiredObject,

@@ -2,8 +2,8 @@ import { isKeelsonError } from "../../errors/index.ts";
 import { equalJson, isJsonObject, type KubeObject } from "../../object/index.ts";
 
 /**
- * Sends an object, and retries without the null fields that the API server rejects. A custom resource may contain null only
- * if its schema allows it. `kubectl apply` drops any other null, but a server-side apply fails on it.
+ * Sends an object. If the API server rejects null fields, retries without them. This matches `kubectl apply`, which drops
+ * the nulls that a custom resource's schema does not allow, whereas a server-side apply fails on them.
  */
 export async function sendDroppingNulls<T>(tree: KubeObject, send: (tree: KubeObject) => Promise<T>): Promise<T> {
   try {

@@ -53,7 +53,7 @@ export function removedFields(
   return [...named, ...removedFields({ from: otherFieldSchema(from), to: otherFieldSchema(to) }, [...path, "*"])];
 }
 
-/** The paths in `value` that the new schema prunes or whose type it rejects. Values equal to their default do not count. */
+/** The paths in `value` that the new schema would prune, or reject for their type. Skips values that equal their default. */
 export function lostPaths(
   value: unknown,
   { from, to }: SchemaChange,

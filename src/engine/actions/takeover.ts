@@ -15,11 +15,12 @@ import type { ObjectIdentity } from "../set.ts";
 type Owning = Pick<ObjectIdentity, "manager" | "predecessors" | "sibling">;
 
 /**
- * Computes the managedFields entries to merge into our Apply entry, so that an apply removes the fields that were removed
- * from the manifest. It merges our own Update entry (from EnsureExists), and the entries of the set's other field manager
- * (after a move into or out of a package) and of the set's predecessors. It merges the entries of client-side tools only if
- * the object has kubectl's last-applied annotation. Without that annotation, fields from `kubectl create` and similar tools
- * belong to the user and stay, as they would under `kubectl apply`. Returns undefined if there is nothing to merge.
+ * Computes the managedFields entries to merge into our Apply entry, so that an apply deletes the fields that were removed
+ * from the manifest. Always merges our own Update entry (from EnsureExists), the entries of the set's other field manager
+ * (after a move into or out of a package), and the entries of the set's predecessors. Merges the entries of client-side
+ * tools only if the object has kubectl's last-applied annotation. Without that annotation, fields from `kubectl create` and
+ * similar tools belong to the user and stay, as they would under `kubectl apply`. Returns undefined if there is nothing to
+ * merge.
  */
 export function takeoverOf(live: KubeObject, identity: Owning): ManagersMigration | undefined {
   const { manager, predecessors = [], sibling } = identity;
@@ -61,9 +62,9 @@ const APPLIED_PATH = ["metadata", "annotations", APPLIED_ANNOTATION];
 
 /**
  * Computes the managedFields change that makes Keelson the only owner of the fields that it applied. On adoption, the
- * fields are taken from every manager except other Keelson sets. On a later change, they are taken only from installers,
- * which may still own fields of an object that an older Keelson release adopted. Returns undefined for a set with
- * predecessors, because {@link takeoverOf} handles that case.
+ * fields are taken from every manager except other Keelson sets. On a later manifest change, they are taken only from
+ * installers (see {@link hasInstaller}), which may still own fields if an older Keelson release adopted the object. Returns
+ * undefined for a set with predecessors, because {@link takeoverOf} handles that case.
  */
 export function soleOwnershipOf(
   live: KubeObject,

@@ -21,7 +21,10 @@ export interface DefinitionListener {
   onUnavailable(resource: ApiResource, error: KeelsonError): void;
 }
 
-/** Watches the metadata of CRDs and APIServices. If RBAC forbids the watch, changes are only noticed at each interval. */
+/**
+ * Watches the metadata of CRDs and APIServices. If RBAC forbids the watch, their changes are noticed only by the periodic
+ * pass.
+ */
 export function watchApis(cluster: Cluster, listener: DefinitionListener, signal: AbortSignal): void {
   const start = async (gvk: GroupVersionKind): Promise<void> => {
     const resource = await findServed(cluster, gvk, signal);
@@ -37,8 +40,8 @@ export function watchApis(cluster: Cluster, listener: DefinitionListener, signal
       metadataOnly: true,
       project: (object) => object.metadata.resourceVersion ?? "",
       onEvent: (event) => {
-        // Ignore the items of the first list, but not those of a relist: they are changes that happened while the watch was
-        // broken.
+        // Ignore the items of the first list. The items of a relist do count, because they are changes that happened while
+        // the watch was broken.
         if (event.kind === "delete" || (event.kind === "upsert" && (wasListed || !event.initial))) listener.onChange();
         if (event.kind === "unavailable") listener.onUnavailable(resource, event.error);
         if (event.kind !== "synced" || wasListed) return;

@@ -3,7 +3,7 @@ import { type Digest, digestOf, fieldOf, type KubeObject, MODE_LABEL, parseJson 
 import type { ChartRelease, DesiredObject } from "../desired.ts";
 import type { LiveRecord } from "./record.ts";
 
-/** A finished Job that its TTL deletes, or a chart's Job that has succeeded. JSON. */
+/** The stored record of a finished Job that its TTL will delete, or of a chart's Job that has succeeded. JSON. */
 export interface FinishedJob {
   readonly key: string;
   /** The digest of the manifest that the Job was created from. */
@@ -34,7 +34,7 @@ export interface JobBackoff {
 
 const FIRST_RETRY_MS = 60_000;
 const LONGEST_RETRY_MS = 60 * 60_000;
-/** The expiry of a Job that is running again after a failure. */
+/** The `expires` value for a Job that is running again after a failure. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 /** Whether an object is a Job whose condition `type` is true, even if the Job is being deleted. */
@@ -48,7 +48,8 @@ export function hasEnded({ kind, status }: KubeObject, type: "Complete" | "Faile
 
 /**
  * The time at which `ttlSecondsAfterFinished` deletes a finished Job (wall clock, milliseconds). Returns 0 if that deletion
- * is in progress. Returns undefined if the TTL will never delete the Job, or if another client deleted the Job earlier.
+ * is in progress. Returns undefined if the TTL will never delete the Job, or if another client deleted the Job before the
+ * TTL expired.
  */
 export function expiryOf(object: KubeObject): number | undefined {
   if (object.kind !== "Job") return undefined;
@@ -84,16 +85,19 @@ function contentIfFrom(applied: Digest, { digest, manifest }: DesiredObject): Pi
 
 /**
  * Remembers finished Jobs until their manifests change. A Job that succeeded and was removed by its TTL does not run again.
- * A Job that disappears before its TTL expires does run again, because a user must have deleted it for that purpose. A
- * failed Job runs again after a back-off. A chart's Job that has succeeded runs again only with the next upgrade,
- * regardless of who deletes it, because the chart's own hooks may delete it.
+ * A Job that disappears before its TTL expires does run again, on the assumption that a user deleted it to rerun it. A
+ * failed Job runs again after a back-off. A chart's successful Job runs again only with the next upgrade, even if it is
+ * deleted early, because the chart's own hooks may delete it.
  */
 export class FinishedJobs {
   readonly #clock: Pick<Clock, "now" | "monotonic">;
   readonly #jobs: Map<string, FinishedJob>;
   /** Running chart Jobs that have a TTL. If such a Job is gone when the next process starts, it counts as finished. */
   readonly #running: Map<string, FinishedJob> = new Map();
-  /** Another process's records that have a different digest from ours. One is used if it matches the desired manifest. */
+  /**
+   * Records from another process whose manifest digest differs from that of our own record. Such a record replaces ours if
+   * its digest matches the desired manifest.
+   */
   readonly #others: Map<string, FinishedJob> = new Map();
 
   constructor(clock: Pick<Clock, "now" | "monotonic">, jobs: readonly FinishedJob[] = []) {
@@ -166,7 +170,8 @@ export class FinishedJobs {
   }
 
   /**
-   * Adds the Jobs that another process saw. If both have a record for the same manifest, ours is usually newer and is kept.
+   * Merges the Job records of another process. If both processes have a record for the same manifest, keeps ours, which is
+   * usually newer.
    */
   remember(jobs: readonly FinishedJob[]): void {
     for (const job of jobs) {

@@ -4,7 +4,7 @@ import type { DesiredSet } from "../desired.ts";
 import type { EngineOptions } from "../engine-types.ts";
 import { computeScope, type Scope } from "./scope.ts";
 
-/** The kinds that a set may have objects of: every kind that it has ever declared, or in which its objects were found. */
+/** The kinds in which a set may have objects: the kinds of all objects that it has ever declared or found in the cluster. */
 export class KnownKinds {
   readonly #cluster: Cluster;
   readonly #options: EngineOptions;
@@ -25,8 +25,8 @@ export class KnownKinds {
   }
 
   /**
-   * The kinds to watch. If the set has no objects outside the known kinds (`isComplete`), the kinds of the prune list need
-   * no watch. They are still watched if Keelson also prunes objects that other tools applied with the set's labels.
+   * The kinds to watch. `isComplete` means that all objects of the set are of known kinds. The other kinds in the prune
+   * list are then not watched, unless Keelson also prunes objects that other tools applied with the set's labels.
    */
   scopeOf(desired: DesiredSet, isComplete: boolean): Promise<Scope> {
     const { prune, unwatched = [], isEager = false } = this.#options;

@@ -105,14 +105,14 @@ export class LiveRecords {
     read: { readonly servedVersions: readonly string[]; readonly metadataOnly: boolean; readonly sentAt: number },
   ): void {
     const { servedVersions, metadataOnly, sentAt } = read;
-    // Mark the object as selected if it has the set's labels. If a later list lacks it, it then counts as deleted.
+    // Mark the object as selected if it has the set's labels, so that it counts as deleted if a later list omits it.
     const isSelected = this.#cluster.identity.classLabels(object.metadata.labels ?? {}).length > 0;
     this.put(this.observe(object, { scoped: { resource, metadataOnly }, servedVersions, isSelected }), { sentAt });
   }
 
   /**
-   * Whether a list that finished after the request was sent is newer than the response. If so, and the list lacks the
-   * object, then the object was deleted and no watch event will report that.
+   * Whether a response is older than the kind's last list, which finished after the request was sent. If that list omitted
+   * the object, then the object was deleted, and no watch event will report the deletion.
    */
   #isOlderThanList({ ref, resourceVersion, isSelected }: LiveRecord, sentAt: number): boolean {
     const list = this.#lists.get(groupKindKey(ref));
@@ -155,7 +155,7 @@ export class LiveRecords {
   ): void {
     const { key } = record;
     const { desired, live: known } = this.#objects.get(key) ?? NOTHING_KNOWN;
-    // If a kind is watched in several versions, only the manifest's version counts for a desired object.
+    // Ignore events in API versions other than the manifest's. A kind may be watched in several versions.
     if (desired?.resource !== undefined && desired.resource.version !== watch.scoped.resource.version) return;
     // Ignore an event that is older than the known record. Always accept a list, because resourceVersions can go down if
     // etcd is restored from a backup.
@@ -196,8 +196,8 @@ export class LiveRecords {
 
   /**
    * After a relist, drops the records of objects that were applied and then deleted while the watch was broken. A record
-   * that is newer than the list is dropped only if the watch does not report the object shortly. In that case, the object
-   * was lost in an etcd restore.
+   * that is newer than the list gets a short grace period. If the watch has not reported the object by then, the object was
+   * lost in an etcd restore, and its record is dropped too.
    */
   dropUnlisted(kind: string, listedAt: string, signal: () => AbortSignal | undefined): void {
     this.#lists.set(kind, { resourceVersion: listedAt, endedAt: this.#cluster.clock.monotonic() });

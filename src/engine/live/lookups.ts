@@ -10,8 +10,8 @@ import type { Watches } from "./watches.ts";
 const LIST_FROM = 4;
 
 /**
- * How long finished lookups wait for slower lookups before their results are used. Equal to the time for which a running
- * step blocks later phases in the work queue.
+ * How long to wait for slow lookups before using the results that have already arrived. The work queue uses the same limit
+ * for how long a running step blocks later phases.
  */
 const PATIENCE_MS = 3_000;
 
@@ -19,14 +19,14 @@ const PATIENCE_MS = 3_000;
 export interface LookupsOptions {
   /** Kinds whose objects are only ever read by name. */
   readonly unwatched: readonly GroupKind[];
-  /** A Reconcile object that no watch has reported counts as absent. */
+  /** If true, a Reconcile object that no watch has reported is assumed to be absent, without a lookup. */
   readonly isEager: boolean;
 }
 
 /**
- * Looks up desired objects that no selector found. They may exist without our labels, and are then adopted (Reconcile) or
- * left alone (EnsureExists). After its lookup, an object without a record counts as absent. This also applies if the lookup
- * fails: the engine then attempts the write, which reports the error.
+ * Reads the desired objects that the set's label selectors did not find. Such an object may exist without our labels, and
+ * is then adopted (Reconcile) or left alone (EnsureExists). An object that the lookup does not find counts as absent. So
+ * does an object whose lookup fails: the engine then attempts the write, which reports the error.
  */
 export class Lookups {
   readonly #cluster: Cluster;
@@ -102,8 +102,8 @@ export class Lookups {
     // Wait for the lookups of all rows, including lookups that an earlier call started.
     await Promise.all(new Set(rows.map(({ key }) => this.#running.get(key)))).finally(cancel);
     count();
-    // Mark all rows as known, including those that an earlier call looked up: that call may still be waiting for other
-    // objects.
+    // Mark all rows as known. For rows that an earlier call looked up, that call may not have done so yet, because it may
+    // still be waiting for other objects.
     this.#objects.know(rows.map(({ key }) => key));
   }
 }
@@ -165,8 +165,8 @@ async function getEach(cluster: Cluster, group: ServedGroup): Promise<void> {
 async function list(cluster: Cluster, group: ServedGroup): Promise<boolean> {
   const { watches, objects, unknown, resource, servedVersions, signal } = group;
   const wanted = new Map(unknown.map((desired) => [desired.ref.name, objects.get(desired.key)?.live]));
-  // List only metadata if none of the objects is known yet, which is enough for an adoption. Known objects are being polled
-  // for drift, so their values are needed.
+  // List only metadata if none of the objects has a record yet; metadata is enough for an adoption. Objects that have a
+  // record are being polled for drift, so their values are needed.
   const metadataOnly = ![...wanted.values()].some((known) => known !== undefined);
   const selection = { namespace: unknown[0]?.ref.namespace, metadataOnly, signal };
   const sentAt = cluster.clock.monotonic();

@@ -79,8 +79,8 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   }
   const { emptyLeaves } = baseline;
   Object.assign(record, { emptyLeaves }, entry === undefined ? undefined : ownedRecord(object, entry, emptyLeaves));
-  // Detect that a field is no longer left to another manager, for example because a user took `spec.replicas` from an
-  // autoscaler. Keelson must then reclaim the field, although none of the fields that it owns has changed.
+  // Detect whether a field is no longer left to another manager, for example because a user took `spec.replicas` from an
+  // autoscaler. Keelson must then reclaim the field, even though Keelson's own fields are unchanged.
   const hasEnded = yieldsFields(desired, baseline) && record.mayYield !== true;
   if (hasEnded || (yieldsFields(desired, record) && !(baseline.mayYield && equalsBaseline(record, baseline)))) {
     const compared = compareWithText(record, { object, entry, tree: expected(), desired, identity });
@@ -93,7 +93,8 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
     const { uid, setHash, valueHash } = baseline;
     return Object.assign(record, { uid, setHash, valueHash });
   }
-  // Compute the drift details lazily, so that they do not delay the repair. They take as long as the rest of this function.
+  // Compute the drift details lazily, so that they do not delay the repair. Computing them now would double this function's
+  // run time.
   fillSoon(record, "drift", () => explainDrift(object, expected(), identity.manager));
   fillSoon(record, "driftPatch", () => driftPatch(object, record.drift, { manifest: desired.manifest, identity }));
   return record;
@@ -118,8 +119,8 @@ function fillSoon<K extends keyof LiveRecord>(record: LiveRecord, name: K, work:
 }
 
 /**
- * Compares live and desired values literally, for an object without a baseline. A false mismatch only costs one apply, but
- * a match must always be correct.
+ * Compares the live values literally with the manifest, for an object without a baseline. It may wrongly report a
+ * difference, which costs only one apply, but must never wrongly report a match.
  */
 function compareWithText(
   record: LiveRecord,
@@ -153,8 +154,8 @@ function compareWithText(
 }
 
 /**
- * Builds a record without comparing any values. It uses one object literal with all fields: with spreads, each of thousands
- * of records would get its own V8 hidden class, which is larger than the record.
+ * Builds a record without comparing any values. All fields are in one object literal to save memory. With spreads, each of
+ * thousands of records would get its own V8 hidden class, which is larger than the record.
  */
 function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, context: ObserveContext): LiveRecord {
   const { identity, desired } = context;

@@ -8,7 +8,7 @@ const BACKOFF = { baseMs: 250, maxMs: 5_000 } as const;
 
 /**
  * A circuit breaker for API server outages. One failed request pauses the work on all objects, so that they do not each run
- * into a timeout and back-off. It then polls `/readyz`, and all work resumes when the server is ready.
+ * into a timeout and back-off. The breaker then polls `/readyz`, and resumes all work when the server is ready.
  */
 export class Reachability {
   readonly #cluster: Cluster;
@@ -21,7 +21,7 @@ export class Reachability {
     this.#onChange = onChange;
   }
 
-  /** Any polling stops when `signal` fires. */
+  /** Stores the signal that stops the polling. */
   start(signal: AbortSignal): void {
     this.#signal = signal;
   }

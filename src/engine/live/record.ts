@@ -17,7 +17,7 @@ export interface LiveRecord {
   readonly ref: ObjectRef;
   readonly uid: Uid;
   readonly resourceVersion: ResourceVersion;
-  /** A label selector of the set matches the object. If false, only a read or a watch by name finds it. */
+  /** One of the set's label selectors matches the object. If false, the object can only be read or watched by name. */
   readonly isSelected: boolean;
   /** The keys of the labels that make the object eligible for pruning; empty if it has none. */
   readonly classLabels: readonly string[];
@@ -31,15 +31,21 @@ export interface LiveRecord {
   readonly isProven: boolean;
   /** Our Apply entry owns the mode label. */
   readonly ownsModeLabel: boolean;
-  /** A client-side tool's entry, or our own Update entry, must be merged into our Apply entry first. */
+  /**
+   * Before the next apply, a client-side tool's managedFields entry or our own Update entry must be merged into our Apply
+   * entry.
+   */
   readonly needsTakeover: boolean;
   /** kubectl, Helm or a similar tool owns some of the object's fields, possibly including fields that Keelson applies. */
   readonly hasInstaller?: boolean;
   /** `keelson.dev/applied` has the format of Keelson's first release: only the digest. */
   readonly hasBareDigest?: boolean;
-  /** Keelson applied it, but its managedFields no longer show that, for example after a restore from a backup. */
+  /** Keelson applied the object, but managedFields no longer show that, for example after a restore from a backup. */
   readonly isRestored?: boolean;
-  /** The object has a field that Keelson leaves to other managers if it belongs to a package: see `withoutYieldedFields`. */
+  /**
+   * The object has a field that Keelson may leave to other managers. Only matters for objects of packages: see
+   * `withoutYieldedFields`.
+   */
   readonly mayYield?: boolean;
   /**
    * The object differs from its baseline only in a field that is left to other managers, so this record becomes the new
@@ -48,8 +54,8 @@ export interface LiveRecord {
   readonly hasYielded?: boolean;
   /**
    * A hash of the live object and the manifest that it was applied from. Set only if their values are not literally equal.
-   * The API server drops empty values, adds defaults and rewrites quantities, so only an apply can show that the two are
-   * equivalent. Storing the hash lets Keelson skip that apply after a restart.
+   * The API server drops empty values, adds defaults and normalises quantities, so only an apply can show that the object
+   * is in sync. Storing the hash lets Keelson skip that apply after a restart.
    */
   readonly fingerprint?: string | undefined;
   /** The object is a Job that failed. */
@@ -71,10 +77,13 @@ export interface LiveRecord {
   readonly isCopy: boolean;
   /** The object existed before an add-on declared it. */
   readonly isAdopted: boolean;
-  /** Only a chart's hook has written the object. If the chart also declares it, applying it does not count as adoption. */
+  /** The object was written only by a chart's hook. If the chart also declares the object, the apply is not an adoption. */
   readonly isFromHook?: boolean;
   readonly isPruneDisabled: boolean;
-  /** Describes a label or annotation that looks like a mistyped attempt to protect the object. Only set for add-ons. */
+  /**
+   * Describes a label or annotation that looks like a mistyped attempt to protect the object from pruning. Only set for
+   * add-ons.
+   */
   readonly mistypedMark?: string | undefined;
   /** The name of the package for which this set wrote the object, if any. */
   readonly package?: string | undefined;
@@ -89,9 +98,12 @@ export interface LiveRecord {
   readonly readiness: ReadinessKind | undefined;
   /** Hash of the field set that our Apply entry owns; "" if there is no such entry. */
   readonly setHash: string;
-  /** Hash of the live values of those fields; "" without an entry. */
+  /** Hash of the live values of the fields that our Apply entry owns; "" if there is no such entry. */
   readonly valueHash: string;
-  /** The manifest's empty maps and lists, as they appear in the live object. Needed to hash later states the same way. */
+  /**
+   * The manifest's empty maps and lists, as they appear in the live object. Kept so that hashes of later states of the
+   * object are comparable with this one.
+   */
   readonly emptyLeaves: EmptyLeaves | undefined;
   /** The live values literally equal the desired ones. Only computed if there is no baseline. */
   readonly holdsDesired: boolean;

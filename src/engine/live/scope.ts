@@ -9,27 +9,29 @@ export interface ScopedKind {
   readonly metadataOnly: boolean;
 }
 
-/** The kinds that prune covers besides those of the desired set. */
+/** The kinds to check for objects to prune, in addition to the kinds of the desired objects. */
 export interface PruneScope {
   /** The prune list, as configured. */
   readonly kinds: readonly GroupVersionKind[];
   /** Kinds that are no longer desired, but may still have objects. */
   readonly alsoKinds: readonly GroupKind[];
-  /** Watches full objects of every kind, so that a kind is already known when it becomes desired. Default false. */
+  /**
+   * Watch full objects of every kind, so that no new list is needed when a kind first gets a desired object. Default false.
+   */
   readonly isWarm?: boolean;
   /** Kinds that are only read by name, never listed or watched. */
   readonly unwatched?: readonly GroupKind[];
 }
 
-/** A scope, and the entries of the prune list that the API server does not serve. */
+/** The kinds to watch, and the entries of the prune list that the API server does not serve. */
 export interface Scope {
   readonly kinds: readonly ScopedKind[];
   readonly unserved: readonly GroupVersionKind[];
 }
 
 /**
- * The kinds to watch: the desired objects' kinds, in the versions of their manifests, and the kinds of the prune list. A
- * group-kind that is desired in several versions is watched in each, because records of different versions are never
+ * The kinds to watch: the desired objects' kinds, in the API versions of their manifests, and the kinds in the prune list.
+ * If manifests use several versions of a kind, each version is watched, because records of different versions are never
  * compared.
  */
 export async function computeScope(desired: DesiredSet, prune: PruneScope, discovery: Discovery): Promise<Scope> {

@@ -15,9 +15,9 @@ import type { ScopedKind } from "./scope.ts";
 
 /** The result of a search. */
 export interface Found {
-  /** Group-kinds to watch from now on, because objects were found or the list failed. */
+  /** Group-kinds to watch from now on, because they have objects of the set or could not be listed. */
   readonly kinds: readonly string[];
-  /** Keys of the objects. */
+  /** The keys of the objects that were found. */
   readonly keys: readonly string[];
 }
 
@@ -25,8 +25,9 @@ export interface Found {
 const PARALLEL = 8;
 
 /**
- * Searches all unwatched kinds for objects with the set's labels. An older release or kube-addon-manager may have left
- * them, or the stored state may have been lost. Finds nothing without permission to list all kinds.
+ * Searches all unwatched kinds for objects with the set's labels. An older Keelson release or kube-addon-manager may have
+ * left such objects, or the stored state may have been lost. The search is skipped if Keelson lacks permission to list all
+ * kinds.
  */
 export async function searchElsewhere(
   cluster: Cluster,

@@ -33,8 +33,8 @@ export class UnservedKinds {
   }
 
   /**
-   * Call it when a CRD or APIService changed. The API server serves a new kind only 10 to 40 ms after the event, or later
-   * under load, so the check is repeated for a while.
+   * Call this when a CRD or APIService has changed. The API server starts serving a new kind 10 to 40 ms after the event,
+   * or later under load, so discovery is polled for a while.
    */
   check(): void {
     this.#cluster.client.discovery.invalidate();
@@ -62,8 +62,8 @@ export class UnservedKinds {
     for (const { manifest } of unserved) {
       const resource = await discovery.find(groupVersionKindOf(manifest), this.#port.signal());
       if (resource === undefined) continue;
-      // Do not await this, or it could deadlock: `onServed` declares a set, which waits for any running declaration, and
-      // the caller may be that running declaration.
+      // Do not await `onServed`, because that could deadlock. `onServed` calls `Engine.redeclare`, which waits for any
+      // running `declare` call, and this method may have been called from there.
       void this.#port.onServed().catch(() => this.#checkAfterFailure(RECHECK_MS.length));
       return;
     }

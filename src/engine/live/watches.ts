@@ -22,7 +22,7 @@ interface Watch {
   readonly stop: AbortController;
   /** For a watch by name: the object's key. */
   readonly key: string | undefined;
-  /** Reloads the kind's served versions, and retries immediately if it could not be watched. */
+  /** Reloads the kind's served versions. If the watch was failing, retries it immediately. */
   readonly refresh: () => Promise<void>;
   state: "listing" | "synced" | "unavailable";
 }
@@ -247,7 +247,7 @@ function isUnselected(row: ObjectRow | undefined): boolean {
 }
 
 const NAMED = "name:";
-/** The watchdog's time limit for discovery. Far longer than discovery takes, even with retries. */
+/** How long discovery may take before the watchdog treats it as stuck. Far longer than it needs, even with retries. */
 const VERSIONS_WITHIN_MS = 15 * 60_000;
 
 function watchId({ resource, metadataOnly }: ScopedKind, selector: string): string {
