@@ -11,7 +11,7 @@ export interface AddonChange {
   readonly changed: number;
   /** The keys of the removed objects. */
   readonly removed: readonly string[];
-  /** The files of the added and changed objects, or their chart. */
+  /** The files that declare the added and changed objects. For a chart, the package is named instead: see `sourceName`. */
   readonly files: readonly string[];
   /** The add-on's name in the previous revision, if it was renamed. */
   readonly formerName?: string;
@@ -40,7 +40,8 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
   for (const [key, entry] of after) {
     const was = before.get(key);
     if (was?.digest === entry.digest && was.mode === entry.mode) continue;
-    // Ignore a Namespace that packages share: it changes whenever a different package is the first to declare it.
+    // Ignore a change to a Namespace that several packages share. Its entry changes whenever a different package becomes
+    // the first to declare it.
     if (was?.package && entry.package && entry.mode === "EnsureExists" && key.startsWith("Namespace/")) continue;
     const change = changeOf(addonOfEntry(entry));
     change[was === undefined ? "added" : "changed"] += 1;
@@ -52,7 +53,10 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
   return changes;
 }
 
-/** Maps former names to new names. An add-on was renamed if it disappeared and a new add-on has one of its objects. */
+/**
+ * Maps the former names of renamed add-ons to their new names. An add-on counts as renamed if it disappeared and one of its
+ * objects is now in a new add-on.
+ */
 function renames(before: Members, after: Members): ReadonlyMap<string, string> {
   const [had, has] = [addonsOf(before), addonsOf(after)];
   const renamed = new Map<string, string>();
@@ -74,12 +78,15 @@ export function addonsOf(members: Members): ReadonlySet<string> {
   return new Set([...members.values()].map(addonOfEntry));
 }
 
-/** Whether a change is a new version, and not only a new name. */
+/** Whether a change added, changed or removed objects, as opposed to only renaming the add-on. */
 export function isNewVersion(change: AddonChange | undefined): change is AddonChange {
   return change !== undefined && change.added + change.changed + change.removed.length > 0;
 }
 
-/** The revisions in which the latest versions of these add-ons became active. Add-ons with only one version are skipped. */
+/**
+ * The numbers of the revisions in which the last `VERSIONS_PER_ADDON` versions of each add-on became active. Add-ons with
+ * only one version are skipped.
+ */
 export function revisionsOfVersions(
   history: readonly (Pick<RevisionSummary, "revision" | "unapplied"> & { readonly changes: AddonChanges })[],
   addons: Iterable<string>,
@@ -104,14 +111,14 @@ export function revisionsOfVersions(
 }
 
 /**
- * The name under which a revision's cause mentions an object: its file or, for a chart, its package. A chart's objects
- * change more often because of new values or a new chart version than because their template was edited.
+ * The name to show in a revision's cause if this object changed: the object's file or, for a chart, the package. Naming a
+ * chart's template would mislead, because its objects usually change due to new values or a new chart version.
  */
 export function sourceName({ file, package: of }: Pick<IndexEntry, "file" | "package">): string {
   return of?.isChart ? `package ${of.name}` : file;
 }
 
-/** A change as the cause of a revision: `dns.yaml changed`. */
+/** Formats a change for use as the cause of a revision: `dns.yaml changed`. */
 export function describeChange(
   { files, removed }: Pick<AddonChange, "files" | "removed">,
   isOverridden = false,

@@ -21,7 +21,10 @@ export interface Failure {
   readonly at: string;
   /** The failed hook, such as `the pre-upgrade hook Job migrate`. Absent for a rollback. */
   readonly hook?: string;
-  /** Identifies the failure: the hook's attempt or, for a rollback, the time of the pin. */
+  /**
+   * Identifies the failure. For a hook, this is the id of the attempt. For a rollback, it is the time at which the add-on
+   * was pinned.
+   */
   readonly id: string;
   readonly pods: readonly PodFailure[];
 }
@@ -58,7 +61,7 @@ export class FailureStore {
     this.#secrets = new SecretStore(options);
   }
 
-  /** Oldest first. Empty if the Secret is missing or damaged. */
+  /** Loads the failures, oldest first. Empty if the Secret is missing or damaged. */
   async load(signal: AbortSignal): Promise<readonly Failure[]> {
     const secret = await this.#secrets.get(failuresName(this.#options.set), signal);
     const parsed = v.safeParse(FAILURES, fieldOf(secret?.data, KEY));
@@ -66,8 +69,8 @@ export class FailureStore {
   }
 
   /**
-   * Replaces an add-on's stored failure, and returns the Pods that are now stored for it. If the same failure is saved
-   * again, its stored logs are kept even if a Pod or its log is gone by then.
+   * Replaces an add-on's stored failure, and returns the Pod failures that are now stored for the add-on. If the same
+   * failure is saved again after a Pod or its log has gone, the logs that were stored earlier are kept.
    */
   save(failure: Failure, signal: AbortSignal): Promise<readonly PodFailure[]> {
     return this.#writes.run(async () => {

@@ -6,8 +6,9 @@ import { importedSecret, packSelector, revisionSelector, SECRETS } from "./revis
 const PAGE = 20;
 
 /**
- * Copies a set's revisions from another namespace. They are marked as imported, because anyone with write access to
- * that namespace could have created them. Existing Secrets are kept. Returns the number of copied objects.
+ * Copies a set's revisions from another namespace. The copies are marked as imported and so not trusted, because anyone
+ * with write access to that namespace could have created them. Existing Secrets are kept. Returns the number of copied
+ * objects.
  */
 export async function importRevisions(
   client: KubeClient,

@@ -10,8 +10,8 @@
  * journal failure never blocks anything, and lost lines are recorded as a gap; Secret values leave this folder only in
  * manifests to be applied, and are masked in all output for users.
  *
- * It does not decide when a revision is stored or how it is used, and it does not know the engine: callers build the
- * journal entries.
+ * This module does not decide when a revision is stored or how it is used. It does not depend on the engine: callers
+ * build the journal entries.
  */
 export {
   type AddonChange,

@@ -21,7 +21,7 @@ import { checkLine, GENESIS, type JournalTail } from "./journal-line.ts";
 
 /** The size at which the file is rotated. */
 const MAX_BYTES = 10 << 20;
-/** The number of files, including the current one: 100 MiB of journal. */
+/** Maximum number of journal files, including the current file. This limits the journal to 100 MiB. */
 export const MOST_FILES = 10;
 /** How much of the file's end is read to find the last line. Larger than the longest possible line. */
 const TAIL_BYTES = 4 << 20;
@@ -50,8 +50,8 @@ export type MakeLines = (
 ) => { readonly text: string; readonly tail: JournalTail };
 
 /**
- * A journal file. Every append takes a lock and checks the file's tail first, because a one-shot run and a daemon may
- * share the file. It throws system errors; the caller buffers the lines.
+ * A journal file. Every append takes a lock and checks the file's last line first, because a one-shot run and a daemon may
+ * share the file. File system errors are thrown, and the caller must then buffer the lines.
  */
 export class JournalFile {
   readonly #directory: string;
@@ -102,7 +102,7 @@ export class JournalFile {
         fdatasyncSync(this.#descriptor);
         this.#writeHead(this.#seen.tail);
       } catch {
-        // Nothing more can be done here. The next start checks the file.
+        // Ignore the error. The next process checks the file when it starts.
       }
     }
     this.#release();
@@ -162,7 +162,7 @@ export class JournalFile {
     }
   }
 
-  /** The tail of the previous, rotated file. If the current file is empty, its hash chain continues from there. */
+  /** The tail of the most recently rotated file. If the current file is empty, the hash chain continues from this tail. */
   #tailBefore(): JournalTail {
     const path = journalPath(this.#directory, this.#set, 1);
     if (!existsSync(path)) return GENESIS;
@@ -260,6 +260,6 @@ function rmIfThere(path: string): void {
   try {
     unlinkSync(path);
   } catch {
-    // Another process was faster.
+    // Ignore the error: another process has already removed the file.
   }
 }

@@ -28,7 +28,7 @@ export interface JournalEntry {
   readonly set: string;
   /** The instance that made the write. */
   readonly instance: string;
-  /** The newest revision when the write was made; absent before the first. */
+  /** The newest revision at the time of the write; absent if no revision existed yet. */
   readonly revision?: number;
   /** The OCI artifact that was active. */
   readonly artifact?: Artifact;
@@ -43,7 +43,7 @@ export interface JournalEntry {
   readonly result: string;
   readonly error?: { readonly code: string; readonly message: string };
   readonly ms?: number;
-  /** For a gap: the number of lost lines. */
+  /** For the action `gap`: the number of journal lines that were lost. */
   readonly lost?: number;
 }
 
@@ -53,7 +53,7 @@ export interface JournalLine extends Omit<JournalEntry, "at"> {
   readonly seq: number;
   /** RFC 3339 with milliseconds. */
   readonly time: string;
-  /** `hash` of the line before; 64 zeros for the first. */
+  /** The `hash` of the previous line; 64 zeros for the first line. */
   readonly prev: string;
   /** SHA-256 of the line's text up to this field. */
   readonly hash: string;
@@ -68,7 +68,10 @@ export interface JournalTail {
 /** The tail of an empty journal. */
 export const GENESIS: JournalTail = { sequence: 0, hash: "0".repeat(64) };
 
-/** Longer values are truncated, so that one line cannot fill the journal. The journal is not meant as a backup. */
+/**
+ * Maximum length of a field value. Longer values are truncated, so that one line cannot fill the journal, which is not
+ * meant as a backup.
+ */
 const LONGEST_VALUE = 4_096;
 const MOST_FIELDS = 200;
 
@@ -86,7 +89,10 @@ export function writeEntry(entry: JournalEntry): string {
   return JSON.stringify(line, bigintAsNumberText).slice(1, -1);
 }
 
-/** Chains a serialised entry after `tail`. Returns the line, with its newline, and the new tail. */
+/**
+ * Adds the sequence number and hashes that link a serialised entry to `tail`. Returns the line, with its newline, and the
+ * new tail.
+ */
 export function chainEntry(text: string, tail: JournalTail): { readonly line: string; readonly tail: JournalTail } {
   const sequence = tail.sequence + 1;
   const body = `{"seq":${sequence},${text},"prev":"${tail.hash}"`;
@@ -108,7 +114,7 @@ export function checkLine(
   return { tail: { sequence: line.seq, hash }, prev: line.prev, isWhole };
 }
 
-/** Undefined if the text is not a journal line. */
+/** Parses a journal line. Undefined if the text is not a journal line. */
 export function parseLine(text: string): JournalLine | undefined {
   try {
     const value: unknown = JSON.parse(text);

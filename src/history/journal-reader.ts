@@ -17,7 +17,7 @@ export interface JournalPlace {
 
 /** A filter for journal lines. */
 export interface JournalQuery {
-  /** Wall clock, milliseconds; undefined: from the beginning. */
+  /** Returns only lines from this time on (wall clock, milliseconds). Default: all lines. */
   readonly since?: number | undefined;
   readonly object?: ObjectPattern | undefined;
   /** Returns only this many of the newest lines. */
@@ -71,7 +71,7 @@ export interface JournalCheck {
   /** The number of the oldest remaining line; older ones were rotated out. */
   readonly first: number;
   readonly last: number;
-  /** The number of gap lines; `lost` is the number of lines that they report as lost. */
+  /** `gaps` counts the entries that report lost lines. `lost` is the total number of lines that were lost. */
   readonly gaps: number;
   readonly lost: number;
   /** Empty if no line is altered or missing. */
@@ -87,7 +87,7 @@ export async function verifyJournal(place: JournalPlace): Promise<JournalCheck> 
     const text = await readText(path);
     const end = text.lastIndexOf("\n") + 1;
     for (const [at, line] of linesOf(text.slice(0, end)).entries()) chain.check(line, { file: path, line: at + 1 });
-    // Count a partial line from a crash as a gap, as the next write will.
+    // Count a partial last line, which a crash leaves behind, as a gap. The next write records it as a gap too.
     if (end < text.length) Object.assign(chain.sum, { gaps: chain.sum.gaps + 1, lost: chain.sum.lost + 1 });
   }
   const { sum, tail } = chain;
@@ -133,7 +133,7 @@ function breakOf(
   return prev === before.hash ? [] : ["the line before this one is not the one that was written"];
 }
 
-/** Detects a truncated journal. The head file is written after the line that it names, so that line must exist. */
+/** Detects a truncated journal. The head file names a line that had already been written, so that line must exist. */
 async function errorsOfHead(
   place: JournalPlace,
   read: { readonly path: string; readonly chain: Chain },

@@ -19,9 +19,9 @@ export interface JournalOptions {
 
 /** The journal's state, for status and metrics. */
 export interface JournalState {
-  /** Lines that this process has written. */
+  /** The number of lines that this process has written. */
   readonly written: number;
-  /** Lines that wait in memory. */
+  /** The number of lines that are buffered in memory. */
   readonly buffered: number;
   /** Lines dropped since startup because the buffer was full. */
   readonly lost: number;
@@ -40,12 +40,16 @@ const MOST_LINES = 5_000;
 const MOST_CHARACTERS = 4 << 20;
 const RETRY_MS = 5_000;
 /**
- * Lines that arrive within this time after a write are batched: opening, locking and closing cost far more than a line.
+ * Lines that arrive within this time after a write are batched, because opening, locking and closing the file costs far
+ * more than writing a line.
  */
 const TOGETHER_MS = 50;
 /** The retry delay if the journal is locked. Short, because another process holds the lock for only microseconds. */
 const BUSY_RETRY_MS = 20;
-/** A power failure can lose the lines written within this time. A process crash loses no written line. */
+/**
+ * The interval between syncs to disk. A power failure can lose the lines written since the last sync; a process crash
+ * cannot.
+ */
 const SYNC_EVERY_MS = 1_000;
 
 interface Lost {
@@ -138,7 +142,8 @@ export class Journal {
 
   #keep(text: string, at: number): void {
     const isFull = this.#waiting.length >= MOST_LINES || this.#characters + text.length > MOST_CHARACTERS;
-    // After a line is dropped, later ones are dropped too until the gap is recorded, so that lines stay in order.
+    // Buffer the line if there is room. Once a line has been dropped, drop later lines too until the gap is recorded, so
+    // that the journal stays in order.
     if (!isFull && this.#unrecorded === undefined) {
       this.#waiting.push(text);
       this.#characters += text.length;

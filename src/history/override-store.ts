@@ -17,7 +17,7 @@ export interface StoredOverrides {
   readonly environment?: readonly string[] | undefined;
 }
 
-/** The type of the Secret, and the annotation with the digest of its content. */
+/** Used both as the Secret's type and as the key of the annotation that contains the content digest. */
 const OVERRIDES = "keelson.dev/overrides";
 
 const CONTENT = v.pipe(
@@ -43,7 +43,7 @@ export class OverrideStore {
     this.#secrets = new SecretStore(options);
   }
 
-  /** Undefined if the Secret is missing or damaged. */
+  /** Loads the stored overrides. Undefined if the Secret is missing or damaged. */
   async load(signal: AbortSignal): Promise<StoredOverrides | undefined> {
     this.#digest = undefined;
     const secret = await this.#secrets.get(overridesName(this.#options.set), signal);
@@ -71,7 +71,7 @@ export class OverrideStore {
     signal: AbortSignal,
     isLost = false,
   ): Promise<void> {
-    // Latin-1 keeps every byte, whatever the file's encoding is.
+    // Decode the files as Latin-1, which preserves every byte regardless of a file's real encoding.
     const text = JSON.stringify({
       files: [...files].map(([path, bytes]) => [path, bytes.toString("latin1")]),
       mounts,

@@ -5,12 +5,12 @@ import type { ManifestObject } from "../manifest/index.ts";
 import { type Digest, gunzipOptions, sha256 } from "../object/index.ts";
 
 /**
- * The size of one Secret's value. Even in base64 and with metadata and managedFields, this stays well below the API
- * server's limit of 1 MiB of data and etcd's limit of 1.5 MiB per request.
+ * Maximum size of the value in one Secret. Even in base64 and with metadata and managedFields, this stays well below the
+ * API server's limit of 1 MiB of data and etcd's limit of 1.5 MiB per request.
  */
 export const CHUNK_BYTES: number = 700 * 1024;
 
-/** The uncompressed size of one pack. This bounds the memory that reading or writing a revision needs. */
+/** Maximum uncompressed size of one pack. This bounds the memory that reading or writing a revision needs. */
 const PACK_CHARACTERS = 4 << 20;
 
 /** Maximum decompressed size, in case another client has planted a Secret with a decompression bomb. */
@@ -21,7 +21,7 @@ const NEWLINE = 0x0a;
 const compress = promisify(gzip);
 const decompress = promisify(gunzip);
 
-/** Bodies by content digest. */
+/** The JSON text (body) of each object, keyed by its content digest. */
 export type Bodies = ReadonlyMap<Digest, string>;
 
 /** A compressed text, split into chunks that each fit into a Secret. */
@@ -92,7 +92,10 @@ function packName(bytes: Buffer): string {
   return sha256(bytes).slice(0, 20);
 }
 
-/** Splits bodies into groups of one pack each. Sorts by digest, so that equal sets produce equal packs. */
+/**
+ * Splits bodies into groups that each fit into one pack. Sorts by digest, so that the same bodies always give the same
+ * packs.
+ */
 export function groupBodies(bodies: Bodies): readonly Bodies[] {
   const groups: Map<Digest, string>[] = [];
   let room = 0;
@@ -125,7 +128,10 @@ export function readBodies(lines: readonly string[], isWanted: (digest: Digest) 
   return bodies;
 }
 
-/** The key of the extra line in a pack that stores an object's ignored fields. Older Keelson releases skip that line. */
+/**
+ * A pack stores an object's ignored fields in an extra line. Returns the key of that line. Older Keelson releases skip the
+ * line.
+ */
 export function initialOf(digest: Digest): Digest {
   return `${digest}+initial`;
 }

@@ -7,14 +7,15 @@ import type { EarlierRender, PackageRecord, Render } from "./package-record.ts";
 import { CHART } from "./revision-secrets.ts";
 
 /**
- * A render in its stored form. `input` contains the legacy digest of the files, because earlier Keelson releases compare
- * that field. The current input digest is in `digest`, which earlier releases drop when they write.
+ * A render in its stored form. `input` contains the digest of the files as earlier Keelson releases compute it, because
+ * they compare that field. The input digest in the current format is in `digest`, which earlier releases drop when they
+ * write.
  */
 export interface PackedRender extends Omit<EarlierRender, "legacyInput"> {
   readonly digest?: string | undefined;
 }
 
-/** The content of the Secret. */
+/** The content of a package's head Secret. */
 export type Head = PackageRecord<PackedRender>;
 
 /** The key in the Secret's `data` that contains the head. */
@@ -101,8 +102,8 @@ export function parseHead(secret: KubeObject, manager: string): Head | undefined
 }
 
 /**
- * Whether the Secret was restored from a backup. After a restore, managedFields are missing, assign the data to another
- * field manager, or have entries that are older than the Secret itself.
+ * Whether the Secret was restored from a backup. A restore leaves one of three signs: managedFields are missing, another
+ * field manager owns the data, or our entry is older than the Secret itself.
  */
 function isRestored({ metadata: { managedFields = [], creationTimestamp } }: KubeObject, own: string): boolean {
   const entry = managedFields.find(

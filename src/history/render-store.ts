@@ -35,7 +35,10 @@ const ENTRY = v.pipe(
   }),
 );
 
-/** Stores each package's record in Secrets. A render is written completely before the record's head points to it. */
+/**
+ * Stores each package's record in Secrets: one head Secret (see `render-head.ts`), and a pack for each render. A pack is
+ * written completely before the head points to it.
+ */
 export class RenderStore {
   readonly #options: SecretStoreOptions;
   readonly #secrets: SecretStore;
@@ -62,13 +65,14 @@ export class RenderStore {
     return Promise.all((await this.#heads(signal)).map((head) => reads.run(() => read(head), signal)));
   }
 
-  /** All records, without reading any objects. */
+  /** Loads all records, without the objects of their renders. */
   outlines(signal: AbortSignal): Promise<readonly PackageRecord<RenderDetails>[]> {
     return this.#heads(signal);
   }
 
   /**
-   * Loads the objects of an earlier render. Returns undefined if its pack is gone; older releases delete such packs.
+   * Loads the objects of an earlier render. Returns undefined if its pack is gone, which happens because older Keelson
+   * releases delete the packs of earlier renders.
    */
   open(render: EarlierRender, signal: AbortSignal): Promise<Render | undefined> {
     return this.#unpack(render, () => undefined, signal).catch(ifUnreadable);
@@ -76,7 +80,7 @@ export class RenderStore {
 
   /**
    * Converts a stored render to an entry of `PackageRecord.earlier`. Returns undefined if the render is not stored. Details
-   * about the input are dropped, because the files provide them again if the source returns to this version.
+   * about the input are dropped, because they can be recomputed from the files if the source returns to this version.
    */
   asEarlier({
     objects,
@@ -114,7 +118,7 @@ export class RenderStore {
     }, signal);
   }
 
-  /** The records whose head or renders are no longer stored. The next {@link save} writes them in full. */
+  /** Returns the records whose head or packs are missing from the cluster. The next {@link save} writes them in full. */
   lost(records: readonly PackageRecord[], signal: AbortSignal): Promise<readonly PackageRecord[]> {
     const { set } = this.#options;
     return this.#writes.run(async () => {

@@ -6,7 +6,7 @@ import { compareSets, type Revision, type RevisionObject, type SetMember } from 
 export interface RevisionChange {
   readonly action: "added" | "changed" | "removed";
   readonly ref: ObjectRef;
-  /** From the later revision, or from the earlier one if the object was removed. */
+  /** The object's file in the later revision or, if the object was removed, in the earlier revision. */
   readonly file: string;
   readonly line: number;
   /** The changed fields, with Secret values masked. Empty if only the mode differs. */

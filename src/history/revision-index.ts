@@ -11,13 +11,13 @@ export interface PackRef {
   readonly chunks: number;
 }
 
-/** One object of a revision's index: everything but its body. */
+/** The index entry for one object of a revision. It has everything except the object's JSON body. */
 export interface IndexEntry extends SetMember {
   readonly mode: RevisionMode;
   readonly digest: Digest;
   readonly file: string;
   readonly line: number;
-  /** The index of its pack in {@link RevisionIndex.packs}. */
+  /** The position in {@link RevisionIndex.packs} of the pack that contains the object's body. */
   readonly pack: number;
   readonly package?: PackageRef | undefined;
 }
@@ -86,8 +86,8 @@ export function readIndex(text: string): RevisionIndex {
 }
 
 /**
- * Parses the entries of an index. Earlier Keelson releases did not store `isChart`. For their entries, a package counts as
- * a chart if it has files under `templates/` and all its objects are at line 1.
+ * Parses the entries of an index. Earlier Keelson releases did not store `isChart`, so it is inferred for their entries: a
+ * package is a chart if it has files under `templates/` and every object's recorded line number is 1.
  */
 function readEntries(lines: readonly string[]): ReadonlyMap<string, IndexEntry> {
   const rows = lines.map((text) => v.parse(ENTRY, JSON.parse(text)));
@@ -96,7 +96,7 @@ function readEntries(lines: readonly string[]): ReadonlyMap<string, IndexEntry> 
   return new Map(
     rows.map(([key, letter, digest, pack, file, line, stored]) => {
       const mode = letter === "E" ? "EnsureExists" : "Reconcile";
-      // The release's Namespace, which Keelson adds, is not part of the chart.
+      // Do not mark the Helm release's Namespace as part of the chart, because Keelson adds it.
       const isAdded = key.startsWith("Namespace/") && file.endsWith("/keelson.yaml");
       const of = stored && markedAs(stored, stored.isChart ?? (templated.has(stored.name) && !isAdded));
       return [key, { mode, digest, file, line, pack, package: of }];

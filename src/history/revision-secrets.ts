@@ -6,7 +6,7 @@ import type { ChartVersion } from "../render/index.ts";
 import type { RevisionSummary } from "./revision.ts";
 import type { PackRef } from "./revision-index.ts";
 
-/** Every API server serves Secrets, so no discovery is needed. */
+/** The Secret resource. Defined statically, because every API server serves it and discovery is not needed. */
 export const SECRETS: ApiResource = defineResource("v1", "Secret", "secrets");
 
 /**
@@ -21,13 +21,13 @@ export const CHART: v.GenericSchema<ChartVersion> = v.object({
 });
 
 const TYPE = "keelson.dev/revision";
-/** The set's name; "" for the default set. */
+/** The label with the set's name; "" for the default set. */
 const SET_LABEL = "keelson.dev/set";
-/** The revision's number, on the Secret that is its index. */
+/** The label with the revision's number, on the Secret that contains the revision's index. */
 const REVISION_LABEL = "keelson.dev/revision";
 /**
- * For each kind of pack: the label that contains the pack's name on each of its chunks. Keelson releases without package
- * support know only the `plain` label, so they never garbage-collect the other kinds.
+ * The label key for each kind of pack. Every chunk Secret has this label, with the pack's name as its value. Keelson
+ * releases without package support know only the `plain` label, so they never garbage-collect the other kinds.
  */
 const PACK_LABELS: Readonly<Record<PackKind, string>> = {
   plain: "keelson.dev/pack",
@@ -42,9 +42,14 @@ const PACKAGE_INDEX_ANNOTATION = "keelson.dev/package-index";
 /** The summary as JSON, so that a metadata-only list of the Secrets returns the whole history. */
 const SUMMARY_ANNOTATION = "keelson.dev/revision";
 
-/** The names of the packs that contain a revision's objects. Includes the index's pack if it has more than one chunk. */
+/**
+ * The names of the packs that contain a revision's objects. If the index needs more than one chunk, its own pack is listed
+ * too.
+ */
 const PACKS_ANNOTATION = "keelson.dev/packs";
-/** The index's pack name and number of chunks. The first chunk is this Secret's own value. */
+/**
+ * The annotation with the index's pack name and number of chunks. The first chunk is stored in the annotated Secret itself.
+ */
 const INDEX_ANNOTATION = "keelson.dev/index";
 
 /** Marks a Secret that was copied from a namespace that other users can write to. */

@@ -33,7 +33,7 @@ import {
 import type { SecretStoreOptions } from "./secret-store.ts";
 import { SecretStore } from "./secret-store.ts";
 
-/** Locates a set's revisions. */
+/** The options that say where a set's revisions are stored. */
 export type RevisionStoreOptions = SecretStoreOptions;
 
 /** The data for a new revision. */
@@ -41,7 +41,10 @@ export interface RevisionDraft {
   /** {@link setDigest} of `objects`. */
   readonly digest: Digest;
   readonly objects: readonly RevisionObject[];
-  /** Describes the cause, given the difference from the previous revision. `before` is undefined for the first one. */
+  /**
+   * Returns the revision's cause, given the difference from the previous revision. `before` is undefined for the first
+   * revision.
+   */
   readonly cause: (difference: SetDifference, before: RevisionSummary | undefined) => string;
   /** Wall clock, milliseconds. */
   readonly now: number;
@@ -54,20 +57,20 @@ export interface RevisionDraft {
   readonly rollbackTo?: number | undefined;
   readonly source?: RevisionSource | undefined;
   readonly charts?: RevisionSummary["charts"] | undefined;
-  /** {@link layoutDigest} of `objects`. If absent, a changed layout alone creates no revision. */
+  /** {@link layoutDigest} of `objects`. If absent, merely moving objects between add-ons creates no revision. */
   readonly layout?: Digest;
   readonly details?: Pick<RevisionSummary, "renders" | "inputs" | "isUnfinished" | "limit">;
-  /** Maps the key of each object that is unapplied because of a pause or a failure to its add-on. Default: none. */
+  /** The objects that are not applied because of a pause or a failure, as a map from object key to add-on. Default: none. */
   readonly stuck?: ReadonlyMap<string, string>;
-  /** A rollback or resume caused the revision, so it does not continue the previous revision's source change. */
+  /** A rollback or resume caused this revision, so it is never merged with the previous revision in the history. */
   readonly isRequested?: boolean;
   readonly artifact?: RevisionSummary["artifact"] | undefined;
   readonly journal?: RevisionSummary["journal"] | undefined;
 }
 
 /**
- * If a revision uses this many packs, the next revision stores all its objects again. This limits the fragmentation from
- * years of small changes.
+ * Once a revision is spread over this many packs, the next revision stores all its objects in new packs. This limits the
+ * fragmentation from years of small changes.
  */
 const MOST_PACKS = 100;
 const MAX_ATTEMPTS = 4;
@@ -127,8 +130,9 @@ export class RevisionStore {
   }
 
   /**
-   * Stores a revision, unless the newest one has the same content. Returns the newest revision, whether it is new, and
-   * the total number of revisions. Two concurrent writers get consecutive numbers, never the same one.
+   * Stores a revision, unless the newest revision has the same content. Returns the newest revision, whether this call
+   * created it, and the total number of revisions. Two concurrent writers get consecutive revision numbers, never the same
+   * number.
    */
   async record(
     draft: RevisionDraft,
@@ -230,7 +234,7 @@ export class RevisionStore {
     return summary;
   }
 
-  /** Stores the bodies that are in none of `sources`, and returns the pack of every body. */
+  /** Stores the object bodies that no index in `sources` already has. Returns the pack that contains each body, by digest. */
   async #store(
     objects: readonly RevisionObject[],
     { sources, kind }: { readonly sources: readonly RevisionIndex[]; readonly kind: PackKind },
@@ -322,8 +326,8 @@ export class RevisionStore {
 }
 
 /**
- * The add-ons to record as unapplied. A changed add-on is unapplied if all its changed objects are paused or failed. An
- * unchanged add-on that was unapplied remains so while any of its objects is paused or failed.
+ * The add-ons to record as unapplied. An add-on that changed is unapplied if all its changed objects are paused or failed.
+ * An add-on that did not change stays unapplied if it was before, and any of its objects is still paused or failed.
  */
 function unappliedAddons(
   { stuck = new Map() }: RevisionDraft,

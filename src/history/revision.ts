@@ -49,12 +49,13 @@ export interface RevisionSummary extends RevisionCounts {
   readonly failedAddons?: readonly string[];
   /** The set's name; "" for the default set. */
   readonly set: string;
-  /** The instance that stored it. */
+  /** The Keelson instance that stored the revision. */
   readonly instance: string;
   /** If a rollback created this revision: the revision that it rolled back to. */
   readonly rollbackTo?: number;
   /**
-   * apiVersions and kinds (`policy/v1beta1 PodSecurityPolicy`) that were not served at the time; absent if all were.
+   * The revision's apiVersions and kinds (`policy/v1beta1 PodSecurityPolicy`) that the API server did not serve when the
+   * revision was stored. Absent if all were served.
    */
   readonly unserved?: readonly string[];
   /** The revision was copied from a namespace that other users can write to, so applying it needs a confirmation. */
@@ -74,18 +75,21 @@ export interface RevisionSummary extends RevisionCounts {
   readonly layout?: Digest;
   /** When the revision was stored, its source change was still waiting for a render, a hook or a dependency. */
   readonly isUnfinished?: true;
-  /** This revision and the previous revision are steps of the same source change. */
+  /** This revision and the previous revision were both caused by the same source change. */
   readonly continues?: true;
   /** The value of `--revisions` in the process that stored the revision. */
   readonly limit?: number;
   /**
-   * The add-ons whose version was not applied at all, because of a pause or an error. Another revision is stored when such
-   * a version is applied.
+   * The add-ons whose new version was not applied at all, because of a pause or an error. Another revision is stored once
+   * that version is applied.
    */
   readonly unapplied?: readonly string[];
   /** The OCI artifact that the revision came from. A later artifact with the same objects creates no new revision. */
   readonly artifact?: Artifact;
-  /** The last journal line of the instance that stored the revision, at that time. A complete journal must contain it. */
+  /**
+   * The position of the storing instance's audit journal when the revision was stored. A complete journal must contain this
+   * line.
+   */
   readonly journal?: { readonly sequence: number; readonly hash: string };
 }
 
@@ -160,11 +164,11 @@ export function manifestOfBody(body: string, { digest, origin }: { digest: Diges
 }
 
 /**
- * Identifies a directory's content without rendering it. Control-plane nodes compare it to find which has the newer
- * files.
+ * Identifies a source directory's content without rendering it. The instances on different control-plane nodes compare this
+ * value to find out which node has the newer files.
  */
 export interface RevisionSource {
   readonly digest: Digest;
-  /** The input digests of its packages, by name. */
+  /** The input digest of each package in the directory, by package name. */
   readonly packages: Readonly<Record<string, Digest>>;
 }

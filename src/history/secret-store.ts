@@ -26,7 +26,7 @@ export class SecretStore {
     this.#options = options;
   }
 
-  /** The field manager of its writes. */
+  /** The field manager that this store writes with. */
   get manager(): string {
     const { set } = this.#options;
     return `${set === "" ? "keelson" : `keelson.${set}`}-history`;
@@ -81,12 +81,15 @@ export class SecretStore {
     return { name: pack.name, chunks: pack.chunks.length };
   }
 
-  /** Reads a pack; `first` are the chunks that are known already. Rejects with `Unreadable` if it is damaged. */
+  /**
+   * Reads a pack. `first` has the leading chunks that the caller has already read. Rejects with `Unreadable` if the pack is
+   * damaged.
+   */
   async readPack(pack: PackRef, first: readonly Buffer[], signal: AbortSignal): Promise<string> {
     return unpackText(await this.#fetch(pack, first, signal));
   }
 
-  /** As {@link readPack}, line by line. */
+  /** Like {@link readPack}, but returns the text as separate lines. */
   async readLines(pack: PackRef, signal: AbortSignal): Promise<readonly string[]> {
     return unpackLines(await this.#fetch(pack, [], signal));
   }

@@ -25,7 +25,7 @@ function nameOf({ apiVersion, kind }: { readonly apiVersion: string; readonly ki
   return `${apiVersion} ${kind}`;
 }
 
-/** The served apiVersions and kinds of a set's CRDs. */
+/** The apiVersions and kinds that the CRDs in `contents` serve. */
 function definedKinds(contents: readonly RevisionObject[]): ReadonlySet<string> {
   const defined = new Set<string>();
   for (const { ref, manifest } of contents) {

@@ -1,5 +1,5 @@
-// Selects the revisions that the set's history lists. Other revisions are stored but not listed: the intermediate steps of
-// a change, and the earlier versions of single add-ons. Pure.
+// Selects the revisions that are shown in the set's history. Some revisions are stored but not shown: the intermediate
+// revisions of a source change, and revisions that are kept only as an earlier version of one add-on. Pure.
 import { NO_CHANGE } from "./addon-changes.ts";
 import type { RevisionSummary } from "./revision.ts";
 
@@ -24,15 +24,16 @@ export function changesOfSet(
   return changes;
 }
 
-/** The number of the oldest revision among the last `limit` changes. */
+/** The number of the oldest revision that belongs to one of the last `limit` source changes. */
 export function oldestListed(all: readonly RevisionSummary[], limit: number): number {
   const expired = changesOfSet(all).at(-limit - 1);
   return (expired?.revision ?? 0) + 1;
 }
 
 /**
- * The revisions to list: the last `--revisions` changes, and the pinned revisions. If the newest revision has no `limit`,
- * all revisions are listed: it comes from an earlier Keelson release, which stored no unlisted revisions.
+ * The revisions to list: one for each of the last `--revisions` source changes, plus the pinned revisions. If the newest
+ * revision has no `limit`, all revisions are listed. Such a revision comes from an earlier Keelson release, which listed
+ * every revision that it stored.
  */
 export function listedRevisions(
   all: readonly RevisionSummary[],
