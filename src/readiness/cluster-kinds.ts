@@ -54,7 +54,8 @@ export function disruptionBudgetReadiness(object: KubeObject): Readiness {
 }
 
 /**
- * Namespace: ready unless its phase is Terminating. The phase is checked because a snapshot may lack the deletionTimestamp.
+ * Namespace: ready unless its phase is Terminating. The phase is checked because a cluster snapshot may omit the
+ * Namespace's deletionTimestamp.
  */
 export function namespaceReadiness(object: KubeObject): Readiness {
   return textOf(object, "status", "phase") === "Terminating"

@@ -43,13 +43,13 @@ export function conditionsOf(object: KubeObject): readonly Condition[] {
   }));
 }
 
-/** The condition of a type. Its status is "" if it is missing. */
+/** The condition of the given type. If the object has no such condition, the result's `status` is "". */
 export function conditionOf(object: KubeObject, type: string): Condition {
   const found = conditionsOf(object).find((condition) => condition.type === type);
   return found ?? { type, status: "", reason: "", message: "" };
 }
 
-/** A condition's message, else its reason, else `otherwise`. */
+/** A condition's message. Falls back to its reason, and then to `otherwise`. */
 export function wordsOf(condition: Condition, otherwise: string): string {
   return condition.message || condition.reason || otherwise;
 }

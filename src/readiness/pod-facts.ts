@@ -1,4 +1,4 @@
-// Reduces a workload and its Pods to the fields that automatic rollback and dependencies use. Pure.
+// Reduces a workload and its Pods to the fields needed for automatic rollback and for dependency checks. Pure.
 import { isJsonObject, type KubeObject } from "../object/index.ts";
 import { conditionOf, numberOf, pathOf, section, textOf } from "./fields.ts";
 
@@ -41,7 +41,10 @@ export interface PodFacts {
 export interface WorkloadFacts extends PodCounts {
   readonly kind: string;
   readonly wanted: number;
-  /** `scheduled` is the number of Pods in the status; `available` counts those that have been ready for `minReadySeconds`. */
+  /**
+   * `scheduled` is the total number of Pods that the workload's status reports. `available` counts the Pods that have been
+   * ready for `minReadySeconds`.
+   */
   readonly scheduled: number;
   readonly available: number;
   readonly isOnDelete: boolean;
@@ -53,8 +56,8 @@ export interface WorkloadFacts extends PodCounts {
 const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
 const REVISION_LABEL = "controller-revision-hash";
 /**
- * A condition that changed within this time of the Pod's start counts as its initial value. The kubelet sets the start time
- * and the first conditions together, but records them in whole seconds.
+ * A condition whose last transition is within this time of the Pod's start is treated as never having changed. The kubelet
+ * sets the start time and the first conditions together, but records them in whole seconds.
  */
 const SAME_MOMENT_MS = 1_000;
 

@@ -4,7 +4,7 @@ import { conditionOf, numberOf, pathOf, textOf } from "./fields.ts";
 /** A container that has run, so its log may explain the problem. */
 export interface FailingContainer {
   readonly name: string;
-  /** If false, the container is running but not ready. */
+  /** Whether the container has exited. If false, it is running but not ready. */
   readonly hasEnded: boolean;
   /** Whether the relevant output is in the log of the previous run. */
   readonly isPrevious: boolean;

@@ -5,8 +5,8 @@ import { numberOf, section } from "./fields.ts";
 const MANY = 1_000_000;
 
 /**
- * A number that grows as a rollout advances: whenever a Pod is updated, and whenever an updated Pod becomes available or
- * succeeds. Undefined while the status describes an older generation.
+ * A number that grows as a rollout advances. It increases when a Pod is updated, and again when an updated Pod becomes
+ * available or succeeds. Undefined while the status describes an older generation.
  */
 export function rolloutProgress(object: KubeObject): number | undefined {
   const status = section(object, "status");

@@ -43,7 +43,7 @@ export function whyUnready({
   if (failing === undefined) return warning === undefined ? undefined : oneLine(warning, workload);
   const { pod, problem } = failing;
   const { reason, message, container } = problem;
-  // For a terminated container, show its output, because Events say only that it is being restarted.
+  // For a terminated container, show its output instead of Events, which say only that it is being restarted.
   const output = container?.hasEnded ? (hidesOutput ? "" : container.terminationMessage) || lastLine(log) : warning;
   const words = [
     `Pod ${pod.metadata.name}${isOfOtherRevision(workload, pod) ? " (of an earlier revision)" : ""}`,
@@ -79,7 +79,7 @@ function isOfOtherRevision(workload: KubeObject, { metadata }: KubeObject): bool
 
 /**
  * The Pod that best explains the problem. Pods whose status names a cause rank above Pods that are merely starting or
- * unready. Among equals, prefers a Pod of the workload's current revision, and then the newest Pod.
+ * unready. Ties go to a Pod of the workload's current revision, and then to the newest Pod.
  */
 function worstPod(
   workload: KubeObject,

@@ -56,7 +56,7 @@ export function replicaSetReadiness(object: KubeObject): Readiness {
   );
 }
 
-/** StatefulSet: ready if all replicas are ready, and all that the partition allows are at the updated revision. */
+/** StatefulSet: ready if all replicas are ready, and every replica that the partition allows to update has been updated. */
 export function statefulSetReadiness(object: KubeObject): Readiness {
   const [spec, status] = [section(object, "spec"), section(object, "status")];
   if (textOf(spec, "updateStrategy", "type") === "OnDelete") return current("updated on delete only");
