@@ -37,7 +37,7 @@ export class Burst {
     });
   }
 
-  /** Schedules a write. A long `afterMs` never postpones a write that is already due sooner. */
+  /** Schedules a write after `afterMs`. If a write is already scheduled for an earlier time, that time is kept. */
   changed(afterMs: number = this.#togetherMs): void {
     this.#queue.add(KEY, afterMs);
   }
@@ -51,7 +51,7 @@ export class Burst {
     this.#queue.begin(term);
   }
 
-  /** Starts no more writes, and resolves when the running one has finished. */
+  /** Starts no new writes, and resolves when the write in progress has finished. */
   drain(): Promise<void> {
     return this.#queue.drain();
   }

@@ -29,8 +29,8 @@ export interface ControllerOptions {
   /** Milliseconds between reconciles of all keys; default 5 minutes. */
   readonly resyncMs?: number;
   /**
-   * Makes the final writes of a graceful shutdown, while the Lease is still held. The term's signal fires if they take too
-   * long.
+   * Makes the final writes of a graceful shutdown, while the Lease is still held. `term.signal` fires if the writes take
+   * too long.
    */
   readonly onStop?: (term: Term) => Promise<void>;
 }
@@ -59,7 +59,9 @@ export class Controller implements Runnable {
     this.informers = [...new Set([...watches.map(({ informer }) => informer), ...needs])];
   }
 
-  /** Queues `key` to be reconciled after at least `afterMs`. If this instance is not the leader, the key waits until it is. */
+  /**
+   * Queues `key` to be reconciled after at least `afterMs`. On a follower, the key waits until the instance becomes leader.
+   */
   enqueue(key: string, afterMs = 0): void {
     if (this.#queue === undefined) this.#early.set(key, afterMs);
     else this.#queue.add(key, afterMs);
@@ -108,7 +110,7 @@ export class Controller implements Runnable {
     await this.#options.onStop?.(term);
   }
 
-  /** Reports whether the informers are synced, and the error of each one that is not. */
+  /** Reports whether the informers are synced, with the error of each unsynced informer. */
   components(): readonly HealthComponent[] {
     const missing = this.informers.filter(({ isSynced }) => !isSynced);
     const why = missing.map(({ kind, error }) => `${kind}: ${error?.message ?? "not listed yet"}`).join("; ");

@@ -49,8 +49,8 @@ export async function removeFinalizer(
 
 /**
  * Sends a merge patch of the finalizers only: a PUT would drop fields that our schema does not know or treats as empty
- * (sriov-network-operator#878). The patch replaces the whole list, so it includes the resourceVersion in case another
- * controller has added a finalizer.
+ * (sriov-network-operator#878). The patch replaces the whole list, so it has a resourceVersion precondition. Otherwise it
+ * could remove a finalizer that another controller has just added.
  */
 async function patchFinalizers(
   client: KubeClient,

@@ -1,7 +1,7 @@
 /**
  * # runtime: the controller runtime
  *
- * An {@link Informer} caches a projection of the objects of one kind. A {@link watch} maps their changes to keys. A
+ * An {@link Informer} caches selected fields of the objects of one kind. A {@link watch} maps their changes to keys. A
  * {@link Controller} reconciles by key. A {@link Manager} runs controllers, or any other {@link Runnable}, under one
  * leader election, one {@link Term} at a time. A {@link Burst} coalesces many changes into one write.
  *

@@ -7,7 +7,10 @@ import { groupKindKey, type KubeObject } from "../object/index.ts";
 /** Which objects an informer watches, and which of their fields it caches. */
 export interface InformerOptions<R> extends Selection {
   readonly resource: ApiResource;
-  /** Extracts the data to cache; the object itself is dropped. An exception becomes the informer's `error`. */
+  /**
+   * Extracts the data to cache; the object itself is dropped. If this function throws, the informer reports that as its
+   * `error`.
+   */
   readonly project: (object: KubeObject) => R;
 }
 

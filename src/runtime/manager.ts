@@ -89,7 +89,7 @@ export class Manager {
     }
   }
 
-  /** The health checks for `/readyz`. A follower is healthy; an instance that does not know the leader is not. */
+  /** The health checks for `/readyz`. A follower counts as healthy. An instance that does not know who leads is unhealthy. */
   components(): readonly HealthComponent[] {
     const { name, healthPrefix = `${name}-` } = this.#options;
     const { state } = this.#ports.elector;

@@ -13,7 +13,7 @@ export interface HealthComponent {
 
 /** The dependencies that a manager passes to its runnables. */
 export interface RunnablePorts {
-  /** For reading outside of terms. Writes go through the term's client. */
+  /** The client for reads, also while not leading. Writes must use `Term.client`. */
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly log: Logger;
@@ -35,8 +35,8 @@ export interface Runnable {
    */
   lead(term: ManagedTerm): Promise<void>;
   /**
-   * Makes the final writes of a graceful shutdown, while the Lease is still held. The term's signal fires if they take too
-   * long.
+   * Makes the final writes of a graceful shutdown, while the Lease is still held. `term.signal` fires if the writes take
+   * too long.
    */
   onStop?(term: Term): Promise<void>;
   components?(): readonly HealthComponent[];

@@ -37,8 +37,8 @@ interface Failing {
 }
 
 /**
- * A work queue that runs only during a leadership term and retries failed keys. Keys that a term did not finish are
- * processed again in the next.
+ * A work queue that runs only during a leadership term and retries failed keys. Keys that are unfinished when a term ends
+ * are processed again in the next term.
  */
 export class TermQueue {
   readonly #options: TermQueueOptions;

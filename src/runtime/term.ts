@@ -9,8 +9,8 @@ export interface Term {
    */
   readonly signal: AbortSignal;
   /**
-   * Checks leadership before each write, and throws `NotLeader` if it is lost. Requests without their own signal are
-   * aborted when the term ends. Use this client for all writes.
+   * The client to use for all writes. It checks leadership before each write, and throws `NotLeader` if leadership is lost.
+   * Requests without their own signal are aborted when the term ends.
    */
   readonly client: KubeClient;
 }
