@@ -5,7 +5,7 @@ import { isJsonObject, parseJson } from "../object/index.ts";
 export interface ApiStatus {
   /** HTTP status. */
   readonly code: number;
-  /** The Status reason. "" if the server sends none, as for schema errors in server-side apply. */
+  /** The Status's `reason` field. Empty if the server sends no reason, as for schema errors in server-side apply. */
   readonly reason: string;
   readonly message: string;
   /** Whether the response was a Status. A plain-text 404 means an unknown path, not a missing object. */
@@ -15,7 +15,7 @@ export interface ApiStatus {
     readonly name: string;
     readonly causes: KeelsonError["causes"];
     readonly retryAfterSeconds: number | undefined;
-    /** Whether there were any details. */
+    /** Whether the Status had a `details` field. */
     readonly isGiven: boolean;
   };
 }

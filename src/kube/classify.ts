@@ -36,7 +36,10 @@ export function classify(received: ApiStatus, asked: Asked, retryAfterMs?: numbe
   });
 }
 
-/** Masks the request's confidential values in a Status. The API server and webhooks quote values of a rejected object. */
+/**
+ * Masks the request's confidential values in a Status, because the API server and webhooks quote the values of an object
+ * that they reject.
+ */
 function withoutMaskedValues(status: ApiStatus, body = ""): ApiStatus {
   const values = maskedValuesIn(body);
   if (values.length === 0) return status;
@@ -117,8 +120,8 @@ function notFoundCode({ isStatus, message, details }: ApiStatus, asked: Asked): 
 }
 
 /**
- * Phrases that validation uses for immutable fields. The cause's reason must also be FieldValueInvalid or
- * FieldValueForbidden: neither the phrase nor the reason is enough alone.
+ * Phrases that the API server uses to reject a change to an immutable field. An error counts as `Immutable` only if it has
+ * one of these phrases and also the reason FieldValueInvalid or FieldValueForbidden.
  */
 const IMMUTABLE_WORDS: readonly RegExp[] = [
   /immutable|updates to .* (?:is|are) forbidden|once (?:set|created)/i,
@@ -128,7 +131,8 @@ const IMMUTABLE_WORDS: readonly RegExp[] = [
 ];
 
 function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
-  // A JSON patch whose `test` fails or whose path is missing: the object changed after the caller read it.
+  // Report a conflict if a JSON patch fails without causes. Either a `test` operation failed or a path is missing, so the
+  // object changed after the caller read it.
   if (asked.isJsonPatch && details.causes.length === 0) return "Conflict";
   const { causes } = details;
   // The uid in the request differs from the live object's uid, so the object was deleted and recreated in the meantime.
@@ -142,9 +146,9 @@ function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
 }
 
 /**
- * Messages caused by stale managedFields. The first means that an entry names a version that the CRD no longer has. The
- * others mean that an entry names a version whose schema lacks a field for which another version has a default. A message
- * that starts with one of SCHEMA_ERRORS is a schema error instead.
+ * Error messages caused by a managedFields entry for an old version of a CRD. The first message appears if that version was
+ * removed. The other two appear if that version lacks a field that has a default in another version. SCHEMA_ERRORS is
+ * checked first, because a schema error can contain the same text.
  */
 const UNRELIABLE_TRACKING = [
   "request to convert CR to an invalid group/version",
@@ -165,7 +169,7 @@ function serverErrorCode({ reason, message }: ApiStatus): ErrorCode {
   return "ServerError";
 }
 
-/** The confidential values of a request's body. */
+/** The confidential values in a request body: the values of the fields that its `keelson.dev/masked` annotations list. */
 export function maskedValuesIn(body = ""): readonly string[] {
   return body.startsWith("{") && body.includes(`"${MASKED_ANNOTATION}`) ? maskedValuesOf(JSON.parse(body)) : [];
 }

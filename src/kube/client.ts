@@ -53,7 +53,10 @@ export interface ClientSettings {
    */
   readonly readConfig?: ReadConfig | undefined;
   readonly login?: Omit<LoginOptions, "signal"> | undefined;
-  /** Upper limit for every back-off, including `Retry-After`. Default: only the built-in limits. */
+  /**
+   * Upper limit for every retry delay, including a delay that `Retry-After` requests. If unset, only the built-in limits
+   * apply.
+   */
   readonly maxRetryDelayMs?: number | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Injected environment variables: nothing in this folder reads `process.env`. */
+/** Environment variables. Callers pass them in, because nothing in this folder reads `process.env`. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** PEM text, or the file that contains it (reloaded when it rotates). */
@@ -10,7 +10,7 @@ export type PemSource =
 export interface TlsSettings {
   /** Default: the system's root certificates. */
   readonly certificateAuthority?: PemSource | undefined;
-  /** The value of SSL_CERT_FILE. This file and `rootsDirectories` (SSL_CERT_DIR) contain system root certificates. */
+  /** Sources of system root certificates: `rootsFile` is the value of SSL_CERT_FILE, `rootsDirectories` of SSL_CERT_DIR. */
   readonly rootsFile?: string | undefined;
   /** A file of additional root certificates, from a flag such as `--registry-ca`. */
   readonly extraRootsFile?: string | undefined;
@@ -53,7 +53,7 @@ export interface OidcProvider extends AuthProvider {
 /** The credentials, other than the client certificate in {@link TlsSettings}. */
 export type Authentication =
   | { readonly kind: "none" }
-  /** With `oidc`, the token is an ID token that is refreshed when it expires. */
+  /** A bearer token. If `oidc` is set, it is an ID token that is refreshed when it expires. */
   | { readonly kind: "token"; readonly token: string; readonly oidc?: OidcProvider | undefined }
   /** A token that is read from a file. The `fallback` token is sent until the file can be read. */
   | { readonly kind: "token-file"; readonly path: string; readonly fallback?: string | undefined }

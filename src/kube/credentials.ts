@@ -23,7 +23,7 @@ export interface CredentialSource {
   renew(used: Credential): Promise<boolean>;
 }
 
-/** How credentials that need a login are obtained. */
+/** Options for credentials that come from an exec plugin or an OIDC issuer. */
 export interface CredentialOptions extends LoginOptions {
   readonly maxRetryDelayMs?: number | undefined;
 }
@@ -62,8 +62,8 @@ function fixed(authorization: string | undefined): CredentialSource {
 }
 
 /**
- * How long a token from a file is cached. A ServiceAccount token lives at least ten minutes and the kubelet renews it after
- * 80 % of that time, so the old token stays valid for at least two more minutes. We cache for half of those two minutes.
+ * How long a token from a file is cached. The kubelet renews a ServiceAccount token at least two minutes before it expires
+ * (after 80 % of a lifetime of at least ten minutes). Caching for one minute therefore never sends an expired token.
  */
 const TOKEN_FILE_MS = 60_000;
 
@@ -121,7 +121,7 @@ function bearer(token: string): Credential {
 
 /** Minimum delay before rerunning a plugin that failed or whose credential was rejected. */
 const PLUGIN_PAUSE_MS = 5_000;
-/** Renewal starts this long before expiry, or a tenth of the credential's lifetime before expiry if that is shorter. */
+/** How long before expiry a credential is renewed. A short-lived credential uses a tenth of its lifetime instead. */
 const MAX_RENEWAL_LEAD_MS = 60_000;
 
 /**

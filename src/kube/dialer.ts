@@ -17,12 +17,12 @@ export interface DialerOptions {
 
 /** Timeout for connecting, including the TLS handshake. */
 const CONNECT_TIMEOUT_MS = 10_000;
-/** TCP keep-alive lets the kernel detect dead peers of idle watches. */
+/** The idle time before TCP keep-alive probes start. The probes let the kernel detect a dead server during a quiet watch. */
 const KEEP_ALIVE_PROBE_MS = 30_000;
 
 /**
- * Opens connections to one API server, through a proxy if one is set. All sockets share the last TLS session
- * of the server, so that a reconnect costs no full handshake.
+ * Opens connections to one API server, through a proxy if one is set. A new socket resumes the most recent TLS session, so
+ * that reconnecting does not need a full handshake.
  */
 export class Dialer {
   readonly #options: DialerOptions;
@@ -68,7 +68,8 @@ export class Dialer {
       // Send SNI only for host names, because SNI does not allow IP addresses. Without SNI, the certificate is checked
       // against the host.
       ...(isIP(name) === 0 && { servername: name }),
-      // A resumed session skips certificate verification, so only reuse it with the same root certificates.
+      // Resume the TLS session only if the root certificates are unchanged, because resuming skips certificate
+      // verification.
       ...(this.#session?.context === context && { session: this.#session?.ticket }),
     };
     const socket = connectTls(options);

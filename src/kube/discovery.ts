@@ -66,8 +66,8 @@ export class CachedDiscovery implements Discovery {
 
   invalidate(): void {
     this.#loaded = undefined;
-    // Forget any load in flight, so that later callers start a new load. The old one may predate the change that caused
-    // this call.
+    // Forget any load in flight, so that later callers start a new load. The load in flight may have started before the
+    // server's resources changed.
     this.#loading = undefined;
   }
 
@@ -130,8 +130,8 @@ export class CachedDiscovery implements Discovery {
       } catch (error) {
         // The group-version was removed after the group list was read.
         if (isKeelsonError(error, "NotFound", "NoMatch")) return [];
-        // As in client-go, a failing group (such as an aggregated API that distrusts the front proxy) is marked stale, and
-        // the other groups are still returned.
+        // If only this group fails, mark it as stale and still return the other groups, as client-go does. An example is an
+        // aggregated API server that does not trust the front proxy's certificate.
         const isOfGroup =
           gv.group !== "" && isKeelsonError(error) && (error.httpStatus !== undefined || error.code === "Timeout");
         if (!isOfGroup && !isKeelsonError(error, "ServerError")) throw error;

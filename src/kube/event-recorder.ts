@@ -23,12 +23,12 @@ export interface RecordedEvent {
   readonly note: string;
   /** The action that was taken or attempted, in CamelCase. Defaults to `reason`. */
   readonly action?: string | undefined;
-  /** The key that identifies repetitions of the same Event. Defaults to `note`. */
+  /** Events with the same object, reason and `about` count as repetitions of one Event. Defaults to `note`. */
   readonly about?: string | undefined;
   /**
    * Marks a routine, high-volume Event. Minor Events share one rate limit across all objects: a burst of 25, then five per
-   * second. They are also delayed until no minor Event has been recorded for half a second (at most 30 s), so that they do
-   * not slow down the work that they report.
+   * second. So that they do not slow down the work that they report, they are written only after half a second without a
+   * new minor Event, or after 30 s at the latest.
    */
   readonly isMinor?: boolean;
 }
@@ -99,7 +99,7 @@ class SeriesRecorder implements EventRecorder {
   readonly #series: Map<string, Series> = new Map();
   readonly #buckets: TokenBuckets;
   readonly #minor: TokenBuckets;
-  /** Minor Events that wait for a quiet period. */
+  /** Minor Events that are not written yet, because more minor Events keep arriving. */
   #held: Series[] = [];
   #cancelRelease: (() => void) | undefined;
   /** The time of the last minor Event, on the monotonic clock. */
@@ -238,8 +238,8 @@ class SeriesRecorder implements EventRecorder {
         if (this.#closed.signal.aborted) this.#dropped += 1;
         else await write();
       } catch (error) {
-        // Drop the Event. Report the failure only if an RBAC permission is missing, and not, for example, for a terminating
-        // namespace.
+        // Drop the Event. Report the failure only if an RBAC permission is missing. Other failures, such as a terminating
+        // namespace, are only counted.
         this.#dropped += 1;
         if (error instanceof KeelsonError && error.code === "Forbidden") this.#options.onForbidden?.(error);
       }

@@ -41,7 +41,7 @@ export class Identity {
   #readAt: number;
   #reading: Promise<void> | undefined;
 
-  /** Without `readConfig` the configuration is fixed, but the files that it refers to are still reloaded. */
+  /** Without `readConfig`, the configuration itself is never reloaded, but its token and certificate files still are. */
   constructor(config: ClusterConfig, clock: Clock, { readConfig, ...options }: IdentityOptions = {}) {
     this.#options = options;
     this.#clock = clock;
@@ -52,7 +52,7 @@ export class Identity {
     this.#tls = tlsOf(config, clock);
   }
 
-  /** Returns the same objects until the credentials or certificates change. */
+  /** The credential and TLS context for the next request. Each stays the same object until its content changes. */
   async current(): Promise<Proof> {
     if (this.#readConfig !== undefined && this.#clock.monotonic() - this.#readAt >= REREAD_MS) {
       await this.#read(this.#readConfig);

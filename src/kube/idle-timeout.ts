@@ -1,10 +1,10 @@
 import type { Clock } from "../async/index.ts";
 
-/** If a stream is cut after a silence shorter than this, an idle timeout is not the cause. */
+/** Shortest idle timeout that is detected. If a stream is cut after a shorter silence, the cause is something else. */
 const MIN_IDLE_MS = 4_000;
 /** Longest idle timeout that is detected. Bookmarks arrive every minute, so a longer silence has another cause. */
 const MAX_IDLE_MS = 75_000;
-/** Relative difference up to which two silences count as equally long. */
+/** Two silences count as equally long if they differ by at most this fraction. */
 const TOLERANCE = 0.15;
 /**
  * How long a detected idle timeout is trusted. It expires because the load balancer may be reconfigured, or the detection
@@ -13,9 +13,9 @@ const TOLERANCE = 0.15;
 const VALID_MS = 3_600_000;
 
 /**
- * Detects the idle timeout of a load balancer: two watches in a row are cut after equally long silences. Later watches
- * request a shorter `timeoutSeconds`, so that the API server ends them first. A normal end proves that the server was still
- * up, so the watch can resume without a relist.
+ * Detects a load balancer's idle timeout, by noticing that two watches in a row are cut after equally long silences. Later
+ * watches request a shorter `timeoutSeconds`, so that the API server ends them before the load balancer does. Such a normal
+ * end proves that the server was still up, so the watch can resume without a relist.
  */
 export class IdleTimeout {
   readonly #clock: Clock;

@@ -6,7 +6,8 @@ export async function requireServing(client: KubeClient, signal: AbortSignal): P
   try {
     await client.raw("GET", "/readyz", { signal, once: true });
   } catch (error) {
-    // A 401, 403 or 404 shows that the server is up. Lacking access to /readyz says nothing about other permissions.
+    // Treat 401, 403 and 404 as ready, because the server is up. A user who may not read /readyz may still have all other
+    // permissions.
     if (!isKeelsonError(error, "Unauthorized", "Forbidden", "NotFound", "NoMatch")) throw error;
   }
 }

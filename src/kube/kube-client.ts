@@ -13,8 +13,8 @@ export interface Discovery {
   /** Every served group-version-kind. */
   all(signal?: AbortSignal): Promise<readonly ApiResource[]>;
   /**
-   * Groups whose aggregated API server did not respond in the last discovery. Their kinds are unknown rather than
-   * absent, so the previously discovered ones are kept.
+   * Groups whose aggregated API server did not respond in the last discovery. The kinds of these groups may still exist, so
+   * discovery keeps returning the kinds that it found earlier.
    */
   unavailableGroups(): readonly string[];
   /**
@@ -24,7 +24,7 @@ export interface Discovery {
 }
 
 export interface RequestOptions {
-  /** Destroys the request at once; the call rejects with `Aborted`. */
+  /** Aborting this signal cancels the request at once, and the call rejects with `Aborted`. */
   readonly signal?: AbortSignal | undefined;
   /** Called right before each attempt is sent. If it throws, the call fails with that error. */
   readonly beforeSending?: (() => void) | undefined;
@@ -152,7 +152,7 @@ export interface RawResponse {
 export interface RawOptions extends RequestOptions {
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Sent once, without retries. */
+  /** Disables retries. */
   readonly once?: boolean;
 }
 
@@ -170,9 +170,9 @@ export interface KubeClient {
   /** URL of the API server. */
   readonly server: string;
   readonly discovery: Discovery;
-  /** Upper limit of the back-off of requests, and of reflectors that use this client. */
+  /** Upper limit for retry delays. Applies to this client's requests, and to reflectors that use this client. */
   readonly maxRetryDelayMs?: number | undefined;
-  /** Obtains credentials now, which may run a login plugin. Requests do this themselves if needed. */
+  /** Obtains credentials in advance, which may run a login plugin. Otherwise the first request obtains them. */
   authenticate?(signal?: AbortSignal): Promise<void>;
   get(resource: ApiResource, target: Target, options?: GetOptions): Promise<KubeObject>;
   /** Yields pages of the latest state, in the server's order. Throws `Expired` if the continue token expires. */
@@ -208,7 +208,7 @@ export interface ClientObserver {
     readonly isAborted: boolean;
   }) => void;
   /**
-   * Called when a watch ends without being aborted, and so will be restarted. `reason` is `ended` for a normal end,
+   * Called when a watch ends and will be restarted, but not when it is aborted. `reason` is `ended` for a normal end,
    * otherwise the error code.
    */
   readonly onWatchEnd?: (resource: ApiResource, reason: "ended" | ErrorCode) => void;

@@ -13,7 +13,7 @@ export interface ChosenEntries {
   readonly user: UserEntry;
 }
 
-/** Validates the selected entries by kubectl's rules. Returns one message clause per problem. */
+/** Validates the selected entries by kubectl's rules. Returns a short message for each problem. */
 export async function kubeconfigProblems(chosen: ChosenEntries): Promise<readonly string[]> {
   return [...clusterProblems(chosen), ...userProblems(chosen), ...(await fileProblems(chosen))];
 }
@@ -109,7 +109,7 @@ async function fileProblems({ cluster, user, clusterName, userName }: ChosenEntr
   return (await Promise.all(problems)).flat();
 }
 
-/** Whether a client certificate identifies the user. */
+/** Whether the user entry has a client certificate, as a file or inline. */
 export function hasCertificate(user: UserEntry): boolean {
   return user.clientCertificate !== "" || user.clientCertificateData !== undefined;
 }

@@ -5,7 +5,7 @@ import { inClusterConfig } from "./in-cluster.ts";
 import { type Kubeconfig, mergeKubeconfigs, readKubeconfig } from "./kubeconfig-file.ts";
 import { resolveKubeconfig } from "./resolve-kubeconfig.ts";
 
-/** Where to look for a cluster. */
+/** Where to look for the cluster's address and credentials. */
 export interface KubeconfigSources {
   readonly flags: KubeconfigFlags;
   readonly env: Environment;

@@ -21,7 +21,7 @@ export function parseResponse(text: string, object: string): { readonly [field: 
     const value = parseJson(text);
     if (isJsonObject(value)) return value;
   } catch {
-    // A proxy's error page or a truncated response; reported below.
+    // Fall through to the error below. The body is probably a proxy's error page, or was truncated.
   }
   throw new KeelsonError("ServerError", `${object}: the response is not a JSON object`);
 }

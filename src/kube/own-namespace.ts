@@ -6,9 +6,9 @@ import { defineResource } from "./resource.ts";
 const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
 
 /**
- * Runs a write into one of Keelson's own namespaces. The namespace is created only if the write fails because it is
- * missing, so the usual case needs no extra request. The write is then retried. If creating the namespace is forbidden,
- * rejects with a `Forbidden` error that suggests the command to create it.
+ * Runs `write`, which writes to one of Keelson's own namespaces. If the write fails because the namespace is missing,
+ * creates the namespace and retries the write. The usual case therefore needs no extra request. If creating the namespace
+ * is forbidden, rejects with a `Forbidden` error that suggests the command to create it.
  */
 export async function inOwnNamespace<T>(
   client: Pick<KubeClient, "create">,

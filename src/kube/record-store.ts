@@ -9,7 +9,7 @@ export interface Stored<R> {
 }
 
 interface Entry<R> extends Stored<R> {
-  /** The sequence number of the list during which the object was last seen. */
+  /** The sequence number of the latest list request at the time when the object was last seen. */
   list: number;
 }
 
@@ -21,8 +21,8 @@ export class RecordStore<R> {
   readonly #entries: Map<string, Entry<R>> = new Map();
   #list = 0;
   /**
-   * The sequence number of the first list since {@link distrust} was last called. resourceVersions from earlier lists are
-   * not trusted.
+   * The sequence number of the first list whose resourceVersions are trusted. {@link distrust} sets it to the number of the
+   * next list.
    */
   #trustedSince = 0;
 
@@ -37,8 +37,8 @@ export class RecordStore<R> {
   set(target: Target, { uid, resourceVersion, record }: Stored<R>): void {
     const key = keyOfTarget(target);
     const known = this.#entries.get(key);
-    // List the fields instead of spreading `stored`. A spread would give each of thousands of entries its own hidden class
-    // in V8.
+    // Copy each field by name instead of spreading `stored`. A spread would give each of thousands of entries its own
+    // hidden class in V8.
     const entry = { uid: known?.uid === uid ? known.uid : uid, resourceVersion, record, list: this.#list };
     this.#entries.set(known === undefined ? detach(key) : key, entry);
   }

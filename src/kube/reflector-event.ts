@@ -28,13 +28,13 @@ export type ReflectorEvent<R> =
       readonly terminalState: "deleted-or-unselected";
     }
   /**
-   * A list at this resourceVersion is complete, and all its events, including deletions, were emitted. Emitted again after
-   * each relist.
+   * A list has completed at this resourceVersion, and all its events, including deletions, were emitted. `synced` is
+   * emitted again after each relist.
    */
   | { readonly kind: "synced"; readonly resourceVersion: string }
   /**
-   * The kind cannot be listed or watched: 401, 403, 404, 405, an exception in the projection, or repeated server errors
-   * (such as a dead conversion webhook). Emitted once per change of error code. The reflector keeps its cache, retries
-   * at least every minute, and emits `synced` when it recovers.
+   * The kind cannot be listed or watched: 401, 403, 404, 405, an exception in the `project` callback, or repeated server
+   * errors (such as from a broken conversion webhook). Emitted again only if the error code changes. The reflector keeps
+   * its cache, retries at least every minute, and emits `synced` when it recovers.
    */
   | { readonly kind: "unavailable"; readonly error: KeelsonError };

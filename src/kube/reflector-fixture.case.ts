@@ -70,8 +70,8 @@ export function reflect(server: TestServer, options: Partial<ReflectorOptions<un
 const far = "1000000";
 
 /**
- * A server that responds to the n-th watch or list with the n-th of `answers`, and leaves later requests open. Probes of
- * the current resourceVersion use up no answer, and get a high resourceVersion.
+ * A server that handles the n-th watch or list with the n-th function in `answers`, and leaves later requests open.
+ * Requests that only probe the current resourceVersion are not counted, and always get a high resourceVersion.
  */
 export async function script(
   ...answers: readonly ((response: ServerResponse, request: Received) => void)[]

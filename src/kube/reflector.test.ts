@@ -183,7 +183,7 @@ describe("Reflector", () => {
       () => fixture.story().filter((each) => each === "synced").length === 2,
     );
 
-    // Every object is reported again, because the same versions may now mean different states.
+    // Every object is reported again, because after a restore the same resourceVersion may stand for different content.
     expect(fixture.story().slice(4)).toEqual([
       "list same@5",
       "list changed@7",

@@ -17,7 +17,7 @@ export interface ReflectorOptions<R> extends Selection {
   readonly client: KubeReader;
   readonly clock: Clock;
   readonly resource: ApiResource;
-  /** Extracts the data to cache. The object itself is dropped. */
+  /** Extracts the data to cache from an object. The object itself is not cached. */
   readonly project: (object: KubeObject) => R;
   /** Called synchronously, in order. Must not throw. */
   readonly onEvent: (event: ReflectorEvent<R>) => void;
@@ -51,7 +51,7 @@ const UNAUTHORIZED_MAX_MS = 15_000;
 
 /** After this many consecutive error responses (about ten seconds), the kind is reported as unavailable. */
 const MAX_ERROR_RESPONSES = 8;
-/** A stream that ends at most this long before its timeout counts as a normal end. */
+/** A stream may end up to this long before its `timeoutSeconds`, and still count as having ended normally. */
 const ENDS_EARLY_MS = 5_000;
 
 /**
@@ -60,8 +60,8 @@ const ENDS_EARLY_MS = 5_000;
  *
  * After etcd is restored from a backup, our resourceVersion is ahead of the server's. A watch from that version stays
  * silent until the server catches up, and misses the changes in between. So after every stream that ends unexpectedly,
- * a minimal list checks that the server has reached our version. If that check fails, the reflector relists, because
- * the server's versions may have caught up by the time it responds.
+ * a minimal list checks that the server has reached our version. If that request fails, the reflector relists too,
+ * because a restored server may catch up with our version before a later check succeeds.
  */
 export class Reflector<R> {
   readonly #options: ReflectorOptions<R>;
@@ -86,7 +86,7 @@ export class Reflector<R> {
   #timeoutSeconds = 0;
   /** Consecutive error responses from a reachable server. */
   #errorResponses = 0;
-  /** Set if the server must be probed before the next stream: its address may now lead to another server or etcd. */
+  /** Whether to probe the server before the next stream, because the server or its etcd may have been replaced. */
   #mustCheckServer = false;
   #unavailable: ErrorCode | undefined;
 
@@ -161,7 +161,7 @@ export class Reflector<R> {
     return this.#waitAfterEnd(clock.monotonic() - start, isShortened);
   }
 
-  /** Records a cut stream. Returns true if a load balancer's idle timeout cut it, so the watch can resume at once. */
+  /** Records that a stream was cut off. Returns true if the cause is an idle timeout, so the watch can resume at once. */
   #noteCut(): boolean {
     if (!this.#isListing) return this.#idle.noteCut();
     this.#unfinishedLists += 1;
@@ -176,13 +176,16 @@ export class Reflector<R> {
     }
     this.#mustCheckServer = isEarly;
     if (lasted < SHORT_STREAM_MS) return this.#breakBackoff.next();
-    // No event arrived, not even a bookmark. Our resourceVersion may be ahead of a restored etcd, in which case the
-    // server would stay silent, so relist.
+    // Relist if no event arrived, not even a bookmark. The server stays silent like this if etcd was restored and our
+    // resourceVersion is now ahead of the server's.
     if (this.#eventsOfStream === 0) this.#resourceVersion = undefined;
     return 0;
   }
 
-  /** Reads the server's current resourceVersion with a one-item list. Unlike a watch, a failed list states the cause. */
+  /**
+   * Reads the server's current resourceVersion with a one-item list. Distrusts the cache if the server is behind us. A list
+   * is used because, unlike a watch, it states the cause if it fails.
+   */
   async #checkServer(signal: AbortSignal): Promise<void> {
     const { client, resource, namespace, fieldSelector } = this.#options;
     this.#options.heartbeat?.expect("reading the current resourceVersion", LIST_WITHIN_MS);
@@ -194,7 +197,7 @@ export class Reflector<R> {
         break;
       }
     } catch (error) {
-      // Distrust the cache, because etcd may have been restored. A 429 is exempt: it shows that the server is still up.
+      // The server may be down for an etcd restore, so distrust the cache. A 429 is exempt: the server is still up.
       if (!isKeelsonError(error, "TooManyRequests") && !isAborted(error)) this.#forget();
       throw error;
     }
@@ -225,7 +228,7 @@ export class Reflector<R> {
     if (lists) this.#store.beginList();
     this.#isListing = lists;
     this.#options.heartbeat?.expect("opening a stream", LIST_WITHIN_MS);
-    // Jitter the timeout so that streams do not end together. With bookmarks to detect a dead stream, it can be longer.
+    // Use a longer timeout if bookmarks can reveal a dead stream. Add jitter, so that streams do not end together.
     const baseSeconds = this.#hasBookmarks ? 1_800 : 300;
     const timeoutSeconds = this.#idle.watchSeconds ?? Math.round(baseSeconds * (1 + clock.random()));
     this.#idle.noteActivity();
@@ -243,7 +246,7 @@ export class Reflector<R> {
   }
 
   #silenceMs(timeoutSeconds: number): number {
-    // While listing, only initial events extend the deadline. A server that ignores `sendInitialEvents` may send others.
+    // While listing, only ADDED events extend the deadline. A server that ignores `sendInitialEvents` then times out.
     if (this.#isListing) return Math.max(1, this.#listedAt + LISTING_SILENCE_MS - this.#options.clock.monotonic());
     return this.#hasBookmarks ? BOOKMARK_SILENCE_MS : timeoutSeconds * 1000 + END_SLACK_MS;
   }

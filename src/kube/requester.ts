@@ -51,7 +51,10 @@ export interface RequesterOptions {
 /** How long a watch, or a call without a timeout, waits for the response headers. */
 const HEADERS_TIMEOUT_MS = 30_000;
 
-/** Maximum retries without back-off. Each discards one stale keep-alive socket; further failures have another cause. */
+/**
+ * Maximum number of immediate retries after a stale keep-alive socket. Each retry discards one such socket, so further
+ * failures must have another cause.
+ */
 const MAX_IMMEDIATE_RETRIES = 4;
 
 /**

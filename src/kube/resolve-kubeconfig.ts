@@ -21,7 +21,7 @@ import { type ChosenEntries, hasCertificate, kubeconfigProblems } from "./kubeco
 import { proxyFromEnvironment } from "./proxy-environment.ts";
 import { requestTimeoutOf } from "./request-timeout.ts";
 
-/** A merged kubeconfig and its overrides. */
+/** A merged kubeconfig, with the flags and environment variables that apply to it. */
 export interface KubeconfigToResolve {
   readonly kubeconfig: Kubeconfig;
   readonly flags: KubeconfigFlags;
@@ -72,8 +72,8 @@ function choose({ kubeconfig, flags, place }: KubeconfigToResolve): ChosenEntrie
   const userName = flags.user || context?.user || "";
   const cluster = kubeconfig.clusters.get(clusterName);
   const user = kubeconfig.users.get(userName);
-  // A cluster or user that a flag names must exist. One that only the context names may be missing, as long as flags supply
-  // its settings.
+  // Fail if `--cluster` or `--user` names a missing entry. If only the context names a missing entry, continue, because
+  // other flags may supply the settings.
   if (flags.cluster && cluster === undefined) {
     throw new KeelsonError("InvalidKubeconfig", `${place}: cluster ${JSON.stringify(clusterName)} does not exist`);
   }

@@ -10,7 +10,7 @@ export interface ApiResource extends GroupVersionKind {
   readonly verbs: readonly string[];
   /** `status`, `scale`, … */
   readonly subresources: readonly string[];
-  /** Such as `deploy`; absent if there are none. */
+  /** Abbreviations of the resource name, such as `deploy`; absent if there are none. */
   readonly shortNames?: readonly string[];
 }
 

@@ -97,7 +97,7 @@ export async function startServer(
   };
 }
 
-/** A configuration for a server, without credentials unless `overrides` give some. */
+/** A client configuration for a server. It has no credentials unless `overrides` sets them. */
 export function configFor(server: string, overrides: Partial<ClusterConfig> = {}): ClusterConfig {
   return {
     server,
@@ -110,7 +110,7 @@ export function configFor(server: string, overrides: Partial<ClusterConfig> = {}
   };
 }
 
-/** A client that is closed with the test. */
+/** A client that is closed when the test ends. */
 export function clientFor(
   server: string,
   options: { config?: Partial<ClusterConfig>; clock?: Clock; observer?: ClientObserver; maxSockets?: number } = {},

@@ -78,8 +78,8 @@ export class Transport {
 
   constructor(options: TransportOptions) {
     this.#options = options;
-    // Limit concurrency here and not in Node's Agent. The Agent counts only connected sockets, so it would open one for
-    // each request of a burst. It also loses its queued requests after a failed connection.
+    // Limit concurrency here and not in Node's Agent. The Agent counts only connected sockets, so in a burst it would open
+    // a socket for every request. It also loses its queued requests after a failed connection.
     this.#limiter = new Limiter(options.maxSockets);
     this.#basePath = options.server.pathname.replace(/\/+$/, "");
   }
@@ -97,8 +97,8 @@ export class Transport {
       const response = await exchange.headers;
       const { statusCode: status = 0, headers, socket } = response;
       const text = await exchange.guard(readText(response));
-      // Close the socket after a 5xx, so that the retry opens a new connection. Only one server behind a load balancer may
-      // be broken.
+      // Close the socket after a 5xx, so that the retry opens a new connection. Behind a load balancer, the new connection
+      // may reach a healthy server.
       if (status >= 500) socket.destroy();
       return { status, headers, text };
     } finally {
@@ -178,7 +178,7 @@ function destroyPool(pool: Pool): void {
 
 type OnSocket = (error: Error | null, socket?: Duplex) => void;
 
-/** Node's connection pool, with sockets from our dialer. */
+/** An HTTP Agent (Node's connection pool) that opens its sockets with our {@link Dialer}. */
 class DialAgent extends Agent {
   readonly #dialer: Dialer;
   readonly #context: SecureContext | undefined;
@@ -263,8 +263,8 @@ class Exchange {
   /** Destroys the request, which then fails with the error `why`. */
   stop(why: Error): void {
     this.#stopped = why;
-    // Reject directly: if the request is still connecting, Node reports its destruction only when the connection attempt
-    // ends.
+    // Reject the promise here. If the request is still connecting, Node would not emit the error until the connection
+    // attempt ends.
     this.#rejectHeaders(why);
     this.#request.destroy(why);
   }

@@ -87,7 +87,7 @@ function parseEvent(line: string, resource: ApiResource, asked: Asked): WatchEve
       };
     }
     case "ERROR":
-      // The stream's HTTP status was 200. The Status object has the real code.
+      // Classify by the code in the Status object, because the HTTP status of the stream was 200.
       throw classify(statusOf(object, 500), asked);
     default:
       throw malformed(asked, `unknown event type ${String(type)}`);
@@ -99,7 +99,7 @@ function parseLine(line: string, asked: Asked): { readonly type?: unknown; reado
     const value = parseJson(line);
     if (isJsonObject(value)) return value;
   } catch {
-    // Discard the parser's error. The error below omits the line's content, which may belong to a Secret.
+    // Discard the parser's error, because it may quote the line, and the line may contain a Secret.
   }
   throw malformed(asked, "an event is not a JSON object");
 }
