@@ -1,6 +1,9 @@
 /** Whether this instance is the leader. */
 export type LeaderState =
-  /** This instance leads. `term` changes whenever another instance may have been the leader since this one last led. */
+  /**
+   * This instance leads. `term` identifies the period of leadership: it changes if another instance may have led in
+   * between.
+   */
   | { readonly kind: "leading"; readonly holder: string; readonly term: string }
   /** Another instance leads, or none does. `holder` is undefined if the Lease is missing or has no holder. */
   | { readonly kind: "following"; readonly holder: string | undefined; readonly reason: string }

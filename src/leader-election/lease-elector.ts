@@ -12,7 +12,7 @@ export interface LeaseElectorOptions {
   readonly name: string;
   /** Must be unique to this process. */
   readonly identity: string;
-  /** Whether a holder is known to have exited without releasing the Lease. By default, no holder is assumed to have exited. */
+  /** Returns true if a holder is known to have exited without releasing the Lease. By default, always false. */
   readonly isGone?: LeaseHolderOptions["isGone"];
   readonly clock?: Clock;
   readonly log?: Logger;

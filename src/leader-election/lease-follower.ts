@@ -15,9 +15,9 @@ export interface LeaseFollowerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   /**
-   * Returns undefined if this host is provably the only control-plane node, and otherwise the reason why it may not lead
-   * alone. Called if there is no Lease, because a single controller manager may run without one, as in k3s. If this option
-   * is absent, the host never leads without a Lease.
+   * Called if there is no Lease, which happens if a single controller manager runs without leader election, as in k3s.
+   * Returns undefined if this host is provably the only control-plane node and may therefore lead. Otherwise returns the
+   * reason why it may not lead. If this option is absent, the host never leads without a Lease.
    */
   readonly obstacleToActingAlone?: (signal: AbortSignal) => Promise<string | undefined>;
   /** The Lease's name in messages; default `kube-system/kube-controller-manager`. */
@@ -31,8 +31,8 @@ export interface LeaseFollowerOptions {
  */
 const SILENCE_MS = 10_000;
 /**
- * The interval of further direct reads while the controller manager is down. It can be long, because the watch reports
- * changes.
+ * The interval between direct reads if the watch stays silent after the first read, as it does while the controller manager
+ * is down. The interval can be long, because the watch still reports changes.
  */
 const IDLE_SILENCE_MS = 60_000;
 const READ_TIMEOUT_MS = 4000;
@@ -132,7 +132,7 @@ export class LeaseFollower implements LeaderElector {
     return { kind: "following", holder, reason: `${holder} holds the Lease ${this.#name}` };
   }
 
-  /** Sets the state and then logs it. In this order, logging cannot delay the end of a leadership term. */
+  /** Sets the state and logs it. The state is set first, so that logging cannot delay the end of a leadership term. */
   #settle(state: LeaderState): void {
     this.#cell.set(state);
     if (state.kind === "unknown") {
@@ -153,8 +153,8 @@ export class LeaseFollower implements LeaderElector {
   }
 
   /**
-   * Gives up leadership if the scheduled read is overdue. That means the process was suspended, and another host may have
-   * acquired the Lease meanwhile.
+   * Gives up leadership if the scheduled read of the Lease is overdue. An overdue read means that the process was
+   * suspended, and another host may have acquired the Lease meanwhile.
    */
   #stepDownIfOverdue(): void {
     const overdueAt = this.#nextReadAt + READ_TIMEOUT_MS + OVERDUE_SLACK_MS;

@@ -28,8 +28,8 @@ export const RETRY_PERIOD_MS = 2000;
 /** The timeout of one request. It is shorter than the renew deadline, so that a hanging request leaves time for a retry. */
 const REQUEST_TIMEOUT_MS = 4000;
 /**
- * The timeout for releasing the Lease. It is short, because this is the last step of a shutdown that must finish within
- * five seconds.
+ * The timeout for releasing the Lease. It is short, because the release is the last step of a shutdown that must finish
+ * within five seconds.
  */
 const RELEASE_TIMEOUT_MS = 1000;
 

@@ -42,10 +42,10 @@ export interface LeaseWatch {
 
 /** The namespace of the controller manager's Lease and of Keelson's own. */
 export const LEASE_NAMESPACE = "kube-system";
-/** The Lease that is followed by default. */
+/** The name of the Lease that Keelson follows by default to decide which host leads. */
 export const CONTROLLER_MANAGER_LEASE = "kube-controller-manager";
 
-/** The name of Keelson's own Lease; `set` is "" for the default set. */
+/** The name of Keelson's own Lease for an add-on set. `set` is the set's name, or "" for the default set. */
 export function ownLeaseName(set: string): string {
   return set === "" ? "keelson-addon" : `keelson-addon-${set}`;
 }

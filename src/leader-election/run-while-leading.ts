@@ -4,7 +4,7 @@ import type { LeaderElector, LeaderState } from "./leader-elector.ts";
 
 /** One period of leadership. */
 export interface LeadingTerm {
-  /** Changes whenever another instance may have been the leader since the previous term. */
+  /** Identifies the term. It differs from the previous term's ID if another instance may have led in between. */
   readonly id: string;
   /** Fires as soon as the loss of leadership is detected (reason: `NotLeader`), or on shutdown. */
   readonly signal: AbortSignal;
@@ -22,13 +22,13 @@ export interface RunWhileLeadingOptions {
   readonly elector: LeaderElector;
   /** Runs once per term. A new term waits until the previous term's work has ended. */
   readonly work: (term: LeadingTerm) => Promise<void>;
-  /** Stops the work first and then the elector, so that the Lease is released only after the last write. */
+  /** Aborting this signal stops the work first and then the elector, so that the Lease is released after the last write. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Joins the election and runs `work` in each term. Resolves when `signal` has fired or the work returns during a term.
- * Rejects with errors from the work or the elector, except the abort caused by losing leadership.
+ * Joins the election and runs `work` in each term. Resolves when `signal` has fired, or when `work` returns while this
+ * instance still leads. Rejects if `work` or the elector fails. An abort caused by losing leadership is not a failure.
  */
 export async function runWhileLeading(options: RunWhileLeadingOptions): Promise<void> {
   const { elector, signal } = options;
@@ -52,8 +52,8 @@ export async function runWhileLeading(options: RunWhileLeadingOptions): Promise<
 }
 
 /**
- * Waits for the first state other than "unknown". For one-shot runs, which do not wait to be elected. The elector must be
- * running.
+ * Waits until the elector's state is no longer "unknown". One-shot runs use this instead of waiting to become leader. The
+ * elector must be running.
  */
 export async function waitUntilDecided(elector: LeaderElector, signal: AbortSignal): Promise<LeaderState> {
   return waitForState(elector, (state) => state.kind !== "unknown", signal);
