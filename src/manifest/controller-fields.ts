@@ -1,4 +1,4 @@
-/** Fields that a controller maintains, and that manifests contain by accident: as a placeholder, or from an export. */
+/** Handles fields that a controller maintains. Manifests often contain them as a placeholder, or from exported YAML. */
 import { fieldOf, isJsonObject, type JsonObject, parseApiVersion } from "../object/index.ts";
 
 const LEADER = "control-plane.alpha.kubernetes.io/leader";
@@ -47,7 +47,10 @@ export function controllerAnnotationsOf(object: JsonObject): readonly string[] {
   return ANNOTATIONS.get(kindOf(object)) ?? [];
 }
 
-/** The path of the CA bundle field, if the manifest sets that field and also has an annotation that requests CA injection. */
+/**
+ * The paths of the fields that a CA injector overwrites. Empty unless the manifest both sets a CA bundle and requests CA
+ * injection with an annotation.
+ */
 export function injectedFieldsOf(object: JsonObject): readonly string[] {
   const path = FILLED_IN.get(kindOf(object));
   if (path?.endsWith("caBundle") !== true || !hasInjector(object)) return [];

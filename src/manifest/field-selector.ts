@@ -95,7 +95,7 @@ function keyOf(text: string): readonly [string, string] {
   ];
 }
 
-/** Whether a selector matches a list item. `[="a"]` matches the scalar `a` of a set. */
+/** Whether a selector matches a list item. In a list of scalars, `[="a"]` matches the item `a`. */
 export function selectsItem(selector: Selector, item: unknown, index: number): boolean {
   switch (selector.kind) {
     case "field":

@@ -16,8 +16,8 @@ interface Lines {
 }
 
 /**
- * The objects of a document: `kind: List` and typed lists (`ConfigMapList`) are replaced by their items, at any depth.
- * As in kubectl, an item without a kind gets it from its typed list.
+ * The objects of a document: `kind: List` and typed lists (`ConfigMapList`) are replaced by their items, at any depth. As
+ * in kubectl, an item of a typed list may omit its kind, which is then derived from the list's kind.
  */
 export function flatten(document: ValueDocument, lines: Lines): readonly FlatItem[] {
   const items: FlatItem[] = [];

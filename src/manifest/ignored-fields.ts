@@ -21,7 +21,10 @@ type Path = readonly Selector[];
 /** The fields that identify an object cannot be ignored. */
 const IDENTITY = new Set(["apiVersion", "kind", "metadata", "metadata.name", "metadata.namespace"]);
 
-/** The fields that a manifest leaves to other managers, and the entries of `keelson.dev/ignore-fields` that are invalid. */
+/**
+ * The paths of the fields that a manifest leaves to other field managers. `invalid` lists the entries of
+ * `keelson.dev/ignore-fields` that cannot be used.
+ */
 export function ignoredFieldsOf(object: JsonObject): {
   readonly paths: readonly Path[];
   readonly invalid: readonly string[];
@@ -108,7 +111,10 @@ function inList(list: readonly unknown[], [selector, ...rest]: Path, live: Live 
   });
 }
 
-/** Finds the matching live item for each declared item: by a key such as `name`, else by equal content, else by position. */
+/**
+ * Finds the matching live item for each list item of the manifest. Matches by a key such as `name` first, then by equal
+ * content, then by position.
+ */
 function counterpartsOf(list: readonly unknown[], current: readonly unknown[], ignored: Path): readonly unknown[] {
   const [ours = [], theirs = []] = [list, current].map((items) =>
     items.map((item) => inValue(item, ignored, undefined)),

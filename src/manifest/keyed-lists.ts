@@ -16,7 +16,7 @@ const TYPES: ReadonlyMap<string, Fields> = new Map(
   ]),
 );
 
-/** A keyed list from which items with duplicate keys were dropped. */
+/** A list from which items with duplicate keys were dropped. A key, such as `name`, identifies an item of the list. */
 export interface DuplicateKeys {
   readonly path: FieldPath;
   /** The duplicate keys, formatted for users: `name=A`. */
@@ -132,7 +132,7 @@ function lastOfEachKey(list: readonly unknown[], keys: readonly string[], walk: 
   return list.filter((_, index) => names[index] === undefined || last.get(names[index] ?? "") === index);
 }
 
-/** Whether the meaning of a list changes if the item at `dropped` is dropped in favour of the one at `kept`. */
+/** Whether a list's meaning changes if the item at index `dropped` is removed and its duplicate at index `kept` stays. */
 type IsLost = (dropped: number, kept: number) => boolean;
 
 /**
@@ -164,7 +164,7 @@ function differingItems(list: readonly unknown[], keys: readonly string[]): IsLo
   };
 }
 
-/** The item's formatted key. Undefined if a key field without a default is missing; the server reports that error. */
+/** Formats a list item's key, such as `name=A`. Undefined if a required key field is missing, which the API server reports. */
 function keyOf(item: unknown, keys: readonly string[]): string | undefined {
   if (keys[0] === "*") return typeof item === "object" ? undefined : canonicalJson(item);
   if (!isJsonObject(item)) return undefined;

@@ -56,8 +56,8 @@ type LoadError = Pick<ProblemParts, "message" | "identity"> & {
 };
 
 /**
- * Converts one item of a document to an object. On error, returns a function that builds the `Problem`, so that problems
- * beyond the per-file limit are never built.
+ * Converts one item of a document to an object. On error, returns a function that builds the `Problem`. The caller can then
+ * skip building problems once a file has too many.
  */
 export function loadObject(item: FlatItem, context: DocumentContext): ManifestObject | (() => Problem) {
   return new ObjectLoader(item, context).load();
@@ -90,8 +90,8 @@ class ObjectLoader {
     const { fault: lossy } = normalised;
     if (lossy !== undefined) return () => this.#problem({ ...lossy, identity });
     const remarks = [...findings, ...normalised.findings, ...mistypedMarks(normalised.object.metadata)];
-    // Only warn about this placeholder, with its location. The API server may accept the object, so it is applied as
-    // kubectl would apply it.
+    // A placeholder outside the identity fields is only a warning. The API server may accept the object, so it is applied,
+    // as kubectl would do.
     if (placeholder !== undefined) remarks.push({ message: placeholderMessage(placeholder), path: placeholder.path });
     return this.#object(normalised, identity, remarks);
   }
@@ -141,8 +141,8 @@ class ObjectLoader {
 }
 
 /**
- * Corrects the letter case of the keys `apiVersion` and `kind`. Go's decoder accepts any case, but the server's strict
- * decoder does not.
+ * Corrects the letter case of the keys `apiVersion` and `kind`. kubectl's decoder accepts any case, but the API server's
+ * strict decoder does not.
  */
 function withCanonicalKeys(value: JsonObject): { readonly object: JsonObject; readonly findings: readonly Finding[] } {
   const findings: Finding[] = [];

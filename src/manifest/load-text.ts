@@ -9,7 +9,9 @@ import { type Document, type InvalidDocument, lineAt, readDocuments } from "./ya
 
 /** The maximum file size in bytes. The API server accepts objects of at most 3 MiB. */
 export const MAX_FILE_BYTES: number = 20 * 1024 * 1024;
-/** The maximum size of one file's objects, in characters of JSON. Aliases can expand a file far beyond its size. */
+/**
+ * The maximum total size of one file's objects, in characters of JSON. Needed because YAML aliases can expand a small file.
+ */
 const MAX_CONTENT = 2 * MAX_FILE_BYTES;
 /** The maximum number of problems reported for one file, since each is logged and displayed. */
 const MAX_PROBLEMS = 100;

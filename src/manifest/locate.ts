@@ -24,8 +24,8 @@ export function lineOf(text: string | Uint8Array, line: number, path: string): n
 }
 
 /**
- * Finds line numbers in one document. Caches the line index and the result of the second parse, which records field
- * positions, because a List may have thousands of items with an error in each.
+ * Finds line numbers in one document. Finding a field's line requires parsing the document again. That result and the line
+ * index are cached, because a List may have thousands of items with an error in each.
  */
 export class DocumentLines {
   readonly #document: ValueDocument;

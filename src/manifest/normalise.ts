@@ -20,7 +20,7 @@ export interface Finding {
   readonly path: FieldPath;
 }
 
-/** An object as it is applied. */
+/** The result of normalising an object. `object` is the form that is sent to the API server. */
 export interface Normalised {
   readonly object: JsonObject;
   /**
@@ -37,9 +37,9 @@ export interface Normalised {
  * Normalises an object for server-side apply, without modifying the input.
  *
  * - Server-set fields are stripped: status, managedFields, resourceVersion, uid, creationTimestamp, generation,
- *   selfLink, deletionTimestamp, the last-applied annotation, and our own applied annotation. This gives one finding if
- *   they indicate exported YAML, but none for the placeholders of kubectl and controller-gen (`status: {}`,
- *   `creationTimestamp: null`).
+ *   selfLink, deletionTimestamp, the last-applied annotation, and our own applied annotation. If they show that the
+ *   YAML was exported from a cluster, one warning is reported. The empty fields that kubectl and controller-gen write
+ *   (`status: {}`, `creationTimestamp: null`) cause no warning.
  * - null fields are dropped, because a server-side apply would own them. The content of a custom resource keeps them,
  *   because null can be a value there.
  * - Placeholders for values that a controller fills in are dropped ({@link withoutPlaceholders}).
@@ -48,7 +48,7 @@ export interface Normalised {
  * - `rules` is dropped if `aggregationRule` is set, because each forced apply would remove the aggregated rules.
  * - Keyed lists keep the last item of each key ({@link withoutDuplicateKeys}). It is an error if that changes the
  *   meaning.
- * - Empty containers are dropped only if they make the server write on every apply ({@link stripEmptyContainers}).
+ * - Empty lists and maps are dropped only if they make the server write on every apply ({@link stripEmptyContainers}).
  * - The fields of `keelson.dev/ignore-fields` are dropped; {@link Normalised.initial} has them.
  */
 export function normalise(input: JsonObject): Normalised {
@@ -125,7 +125,7 @@ function without(object: JsonObject, names: readonly string[]): JsonObject {
   return fromEntries(Object.entries(object).filter(([name]) => !names.includes(name)));
 }
 
-/** `Object.fromEntries` defines fields rather than assigning them, so that a `__proto__` key stays data. */
+/** Builds an object with `Object.fromEntries`, which treats `__proto__` as an ordinary key. An assignment would not. */
 const fromEntries = (entries: readonly (readonly [string, unknown])[]): JsonObject => Object.fromEntries(entries);
 
 /**

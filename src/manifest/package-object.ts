@@ -2,7 +2,10 @@ import type { KubeObject } from "../object/index.ts";
 import { detach, digestOf, MODE_LABEL, PACKAGE_LABEL, parseJson } from "../object/index.ts";
 import type { ManifestObject, PackageRef } from "./snapshot.ts";
 
-/** Marks an object as a member of a package. The body is not copied, because release manifests can be megabytes in size. */
+/**
+ * Marks an object as a member of a package, and updates its labels and digest. `body` is not rewritten, because an add-on's
+ * manifests can be megabytes in size.
+ */
 export function inPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
   return withPackage({ ...manifest, digest: detach(digestOf([manifest.digest, of.name, of.mode])) }, of);
 }
@@ -33,6 +36,6 @@ export function addonOf(manifest: Pick<ManifestObject, "origin" | "package">): s
 /** The add-on name for a file outside any package: its top-level folder, or else the file name. */
 export function addonOfFile(file: string): string {
   const slash = file.indexOf("/");
-  // An override has an absolute path, which is returned unchanged.
+  // Return the whole path if it has no folder, or if it is absolute, as the path of an override file is.
   return slash <= 0 ? file : file.slice(0, slash + 1);
 }

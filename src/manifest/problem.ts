@@ -24,7 +24,7 @@ function nameOf(identity: ManifestIdentity | undefined): DocumentName | undefine
   return identity === undefined ? undefined : { kind: identity.kind, name: identity.name };
 }
 
-/** Digest of unusable content: 32 hexadecimal digits of SHA-256. */
+/** A short digest of a file's or document's content: the first 32 hexadecimal digits of its SHA-256. */
 export function contentDigest(content: string | Uint8Array): string {
   return sha256(content).slice(0, 32);
 }

@@ -17,7 +17,7 @@ export interface ObjectWarning {
   readonly line: number;
 }
 
-/** An object's identity as written, before the scope of its kind is known. */
+/** An object's identity as written in its manifest. Whether the kind is namespaced is not known yet. */
 export interface ManifestIdentity {
   readonly apiVersion: string;
   readonly kind: string;
@@ -56,8 +56,8 @@ export interface ManifestObject extends ManifestIdentity {
    */
   readonly parsedFrom?: { readonly text: string; readonly digest: Digest };
   /**
-   * Only set in plans. `fields` lists the fields for which the chart generates a new value in each render. `digest` is the
-   * object's digest without those values.
+   * Set only in the output of a plan. `fields` lists the fields for which the chart generates a new value in each render,
+   * such as a random password. `digest` is the object's digest without those values.
    */
   readonly generated?: { readonly fields: readonly string[]; readonly digest: Digest };
   /**
@@ -67,7 +67,7 @@ export interface ManifestObject extends ManifestIdentity {
   readonly overridden?: readonly OverriddenField[];
 }
 
-/** A field that an override changes. `before` is the add-on's own value; the values of a Secret are masked. */
+/** A field that an override changes. `before` is the value without the override. The values of a Secret are masked. */
 export interface OverriddenField extends FieldChange {
   /** Where the override is declared. `file` is an absolute path in the overrides directory. */
   readonly origin: Origin;
@@ -107,20 +107,20 @@ export interface Problem {
   /** 1-based line of the error; undefined if it affects the whole file. */
   readonly line: number | undefined;
   /**
-   * Whether the content may declare objects that we cannot identify, because it is unreadable, does not parse, or has no
-   * identity.
+   * True if the file or document may declare objects that we cannot identify, because it is unreadable, does not parse, or
+   * has no kind or name. A prune could then delete an object that is still in the source.
    */
   readonly holds: boolean;
   /** Digest of the unusable bytes or document text; the system error code if nothing could be read. */
   readonly digest: string;
-  /** `FILE@DIGEST`: the same problem in two snapshots has the same key. */
+  /** Identifies the problem across snapshots: `FILE@DIGEST`. */
   readonly key: string;
-  /** Set if the document identifies an object that cannot be applied. That object still counts as declared. */
-  readonly identity: ManifestIdentity | undefined;
   /**
-   * The object name that could be read from the document. Undefined if none could be read, so the document may declare any
-   * object.
+   * Set if the object's identity is readable although the object cannot be applied. The object still counts as being in the
+   * source.
    */
+  readonly identity: ManifestIdentity | undefined;
+  /** The object's name, if it could be read from the document. If undefined, the document may declare any object. */
   readonly named: DocumentName | undefined;
   /** Set if an override cannot be merged: the name of the add-on whose object the override targets. */
   readonly addon?: string;
@@ -180,7 +180,7 @@ export interface SourceFailure {
   readonly rejected?: string | undefined;
 }
 
-/** The environments of a source. */
+/** A source's environments. Each environment is a folder of overrides in `_environments`. */
 export interface Environments {
   /** The folders in `_environments`, sorted; undefined if the source has no such folder. */
   readonly available: readonly string[] | undefined;
@@ -206,10 +206,10 @@ export interface ManifestSnapshot {
   /** The number of manifest files, including those that could not be read. */
   readonly files: number;
   /**
-   * Files that disappeared, shrank or lost an object, each with the monotonic time in milliseconds of its last change.
-   * Another write resets that time and produces a new snapshot. An object last seen in such a file must not be pruned
-   * until the prune settle time has passed, because the file may be half written and end between two documents. Entries
-   * expire after ten minutes.
+   * Files that disappeared, shrank or lost an object, each with the time of its last change in monotonic milliseconds. Such
+   * a file may be only half written, and end between two documents. Its missing objects must therefore not be pruned until
+   * the file has been unchanged for the prune settle time. Each further write resets the file's time and produces a new
+   * snapshot. Entries expire after ten minutes.
    */
   readonly reduced: ReadonlyMap<string, number>;
   /** Files that exist but are empty or contain only comments. Removed files are not listed. */
@@ -222,11 +222,9 @@ export interface ManifestSnapshot {
    * first read.
    */
   readonly lastChange: ContentChange | undefined;
-  /** Files that are being written. The snapshot has the objects of their last stable content. */
+  /** Files that are being written. For these files, the snapshot still has the objects from before the write began. */
   readonly unsettled: ReadonlySet<string>;
-  /**
-   * The time at which the earliest change since the previous snapshot was detected, in milliseconds on the monotonic clock.
-   */
+  /** The time at which the first of this snapshot's changes was detected, in milliseconds on the monotonic clock. */
   readonly oldestChange: number | undefined;
   /**
    * The manifest files in sub-folders, by path, from which packages are built. Absent if the source is not a directory.
@@ -239,13 +237,13 @@ export interface ManifestSnapshot {
    */
   readonly overrides?: ManifestSnapshot;
   /**
-   * The digest of the paths and stored bytes of the source's manifests, packages and selected environments. Absent if the
-   * source could not be read.
+   * A digest of the source's manifests, packages and selected environments. It covers each file's path and its bytes before
+   * decryption. Absent if the source could not be read.
    */
   readonly contentDigest?: string;
   /**
-   * The ConfigMaps from which the directory was built, as `NAMESPACE/NAME`, according to the marker keys in the volume.
-   * Present only if the directory is a volume.
+   * If the directory is a mounted volume: the ConfigMaps that it was built from, as `NAMESPACE/NAME`. The names come from
+   * the marker key that Keelson adds to each ConfigMap.
    */
   readonly configMaps?: readonly string[];
   /** Present if the source has the folder `_environments`, or if an environment is selected. */

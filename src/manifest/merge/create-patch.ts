@@ -64,8 +64,8 @@ function setPatch(name: string, { from, to }: Pair<readonly unknown[]>): Entries
 }
 
 /**
- * Returns the `$setElementOrder` directive, if the merged list would be in the wrong order without it. `from`, `to` and
- * `named` contain the keys of the items, not the items.
+ * Returns the `$setElementOrder` directive, if the merged list would be in the wrong order without it. The arguments
+ * contain only the items' keys. `named` has the keys of the items that appear in the patch.
  */
 function orderEntry(name: string, { from, to }: Pair<readonly unknown[]>, named: readonly unknown[]): Entries {
   const remaining = new Set(to.map(canonicalJson));

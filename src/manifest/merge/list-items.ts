@@ -9,8 +9,8 @@ interface PatchItem {
 }
 
 /**
- * The list items that match the patch item in all the key fields that the patch item sets. `kubectl patch` compares only
- * the first key field, and so confuses 53/UDP with 53/TCP.
+ * The list items that match a patch item. Compares every key field that the patch item specifies. `kubectl patch` compares
+ * only the first key field, and so confuses port 53/UDP with 53/TCP.
  */
 export function matchingItems(items: readonly unknown[], { item, at }: PatchItem, list: KeyedList): readonly unknown[] {
   const mergeKey = list.keys[0]?.name ?? "";
@@ -33,9 +33,9 @@ export function matchingItem(items: readonly unknown[], wanted: PatchItem, list:
 }
 
 /**
- * Orders a merged list as the API server does. The items that appear in the patch (`named`) keep the patch's order. Any
- * other item precedes a patch item only if it also preceded that item in `original`. As a result, new items are placed as
- * early as possible.
+ * Orders a merged list as the API server does. The items that appear in the patch (`named`) keep the patch's order. An item
+ * that is not in the patch comes before a patch item only if it also did in `original`. As a result, new items are placed
+ * as early as possible.
  */
 export function inPatchOrder(
   merged: readonly unknown[],

@@ -15,8 +15,8 @@ import { normalise } from "../normalise.ts";
 import { createPatch } from "./create-patch.ts";
 
 /**
- * The field managers of interactive tools. Excludes `kubectl create`, which installs objects, and `kubectl rollout
- * restart`, which changes no setting.
+ * Matches the field managers whose changes count as manual edits. Excludes `kubectl create`, which installs objects, and
+ * `kubectl rollout restart`, which changes no setting.
  */
 const INTERACTIVE = /^(?:kubectl(?!-create$|-rollout$)|k9s$|oc$)/;
 
@@ -28,7 +28,7 @@ export interface Editors {
   readonly editors: readonly string[];
 }
 
-/** One field in the manifest, in the live object, and in managedFields. */
+/** One field's value in the manifest and in the live object, and its managedFields entries by owner. */
 interface Field {
   readonly declared: unknown;
   readonly live: unknown;
@@ -37,15 +37,16 @@ interface Field {
   /** The fields of all managers, which show whether a value is atomic and how a list is keyed. */
   readonly shape: FieldSet | undefined;
   /**
-   * True if we have no Apply entry, because we created the object instead of applying it. We then do not own the zero
-   * values that the API server dropped.
+   * True if Keelson created the object and has never applied it, so managedFields has no Apply entry for Keelson. In that
+   * case, managedFields does not list the manifest's zero values that the API server dropped.
    */
   readonly isCreated: boolean;
 }
 
 /**
- * The patch that adds the manual changes of a live object to its manifest: declared fields that were changed or removed,
- * and fields that an editor added. It omits defaults and controllers' additions. The values of a Secret are not masked.
+ * Builds the patch that copies manual changes from a live object into its manifest. The patch covers manifest fields that
+ * were changed or removed, and fields that were added with a tool such as kubectl. It omits defaults, and fields that
+ * controllers added. The values of a Secret are not masked.
  */
 export function manualPatch(manifest: KubeObject, live: KubeObject, { manager, editors }: Editors): JsonObject {
   const entries = live.metadata.managedFields ?? [];
@@ -68,7 +69,7 @@ function fieldsOf(live: KubeObject, managedFields: readonly ManagedFieldsEntry[]
   return shapeOf({ ...live, metadata: { managedFields } });
 }
 
-/** The field's value in a manifest that includes the manual change. Undefined if that manifest would omit the field. */
+/** The value that the field should have in the manifest, once manual changes are included. Undefined to omit the field. */
 function editedValue(field: Field): unknown {
   const { declared, live, ours, manual, shape } = field;
   if (equalJson(declared, live) || (declared === undefined && manual === undefined)) return declared;
@@ -133,8 +134,9 @@ function editedList(field: Field, items: readonly unknown[], shape: FieldSet): r
 }
 
 /**
- * Whether a declared and a live list item agree in one key field. If the manifest omits the field, any live value except
- * UDP and SCTP matches: a port's protocol defaults to TCP, and a custom resource's defaults are unknown.
+ * Whether a manifest's list item and a live list item have the same value in one key field. If the manifest omits the
+ * field, the live value is assumed to be a default, because a custom resource's defaults are unknown. UDP and SCTP are
+ * exceptions, because a port's protocol defaults to TCP.
  */
 function hasSameKey(declared: unknown, live: unknown, key: string): boolean {
   const [written, actual] = [fieldOf(declared, key), fieldOf(live, key)];

@@ -51,7 +51,7 @@ export function strategicMerge(target: JsonObject, patch: JsonObject): JsonObjec
   return mergeObject(target, patch, rootOf(typeOfObject(target)));
 }
 
-/** The fields that {@link strategicMerge} sets or removes, without those that only identify the object or an item. */
+/** Lists the fields that {@link strategicMerge} sets or removes. Omits fields that only identify the object or a list item. */
 export function patchedFields(target: JsonObject, patch: JsonObject): readonly PatchedField[] {
   const fields: PatchedField[] = [];
   mergeObject(target, patch, { ...rootOf(typeOfObject(target)), fields });
@@ -99,8 +99,8 @@ function mergeObject(target: JsonObject, patch: JsonObject, place: Place): JsonO
 }
 
 /**
- * Removes from `data` the keys that the patch sets to null in `stringData`. Loading a Secret moves `stringData` into
- * `data`, so the patch alone would not remove those keys.
+ * If the patch sets a key of `stringData` to null, removes that key from `data`. Loading a Secret moves `stringData` into
+ * `data`, so the patch alone would not remove the key.
  */
 function withoutRemovedData(secret: JsonObject, patch: JsonObject): JsonObject {
   if (!isJsonObject(secret.data)) return secret;

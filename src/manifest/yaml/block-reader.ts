@@ -14,8 +14,8 @@ const EMPTY_COLLECTION = /\{\}|\[\]/y;
 const LINE_END = / *\n| +#/y;
 
 /**
- * Documents near the token limit or the depth limit are left to the general parser, which enforces those limits. The
- * divisor 8 is safe because a key with its value takes at most six tokens.
+ * The fast path's limits on the number of values and on indentation. Larger documents are left to the general parser, which
+ * enforces MAX_TOKENS and MAX_DEPTH. Dividing by 8 is safe, because a key with its value takes at most six tokens.
  */
 const MAX_VALUES = MAX_TOKENS / 8;
 const MAX_COLUMN = MAX_DEPTH / 4;

@@ -13,7 +13,7 @@ export interface Cost {
   readonly height: number;
 }
 
-/** The budget's counters at the start of a node, saved to measure the node's cost. */
+/** A copy of the {@link Budget}'s counters at the start of a node. The node's cost is the increase since then. */
 export interface Mark {
   readonly nodes: number;
   readonly characters: number;
@@ -62,7 +62,7 @@ export class Budget {
     return { nodes: this.#nodes - mark.nodes, characters: this.#characters - mark.characters, height };
   }
 
-  /** Charges the cost of the node that an alias refers to. */
+  /** Adds the cost of expanding an alias to the counters. Throws if a limit is exceeded. */
   spend(cost: Cost, offset: number): void {
     this.#nodes += 1 + cost.nodes;
     this.#aliasedNodes += cost.nodes;

@@ -354,8 +354,8 @@ class Composer {
   }
 
   /**
-   * Rejects infinities and NaN as values; as keys they are allowed, because keys become strings. Converts `-0` to `0`, as
-   * JSON does.
+   * Rejects infinities and NaN, which JSON cannot represent, and converts `-0` to `0`. Not used for keys, because keys
+   * become strings.
    */
   #finite(value: unknown, index: number): unknown {
     if (value === 0) return 0;
@@ -382,7 +382,7 @@ class Composer {
 }
 
 interface Pair {
-  /** undefined for `<<`. */
+  /** The key's text; undefined for the merge key `<<`. */
   readonly key: string | undefined;
   readonly value: unknown;
   /** The index of the key's token. */

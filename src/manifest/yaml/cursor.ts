@@ -33,8 +33,8 @@ export function isBreakOrEnd(code: number): boolean {
 }
 
 /**
- * Whether the character separates tokens: a blank, a line break or the end. The first check quickly rules out most
- * characters.
+ * Whether the character separates tokens: a blank, a line break or the end of the text. The range check comes first because
+ * it quickly rules out most characters.
  */
 export function isSeparator(code: number): boolean {
   return (code <= SPACE || code >= 0x85) && (isBlank(code) || isBreakOrEnd(code));
@@ -107,8 +107,8 @@ export class Cursor {
 
   /**
    * Matches a sticky pattern at the cursor, and returns the end of the match, or the cursor's position if there is no
-   * match. This is faster than a loop: V8 compiles a regular expression immediately, but interprets a loop for most of a
-   * short CLI run. The speed matters because half of a large CRD is indentation.
+   * match. A regular expression is faster than a loop here: V8 compiles it immediately, but would interpret a loop for most
+   * of a short CLI run. The speed matters because half of a large CRD is indentation to skip.
    */
   endOf(pattern: RegExp): number {
     pattern.lastIndex = this.pos;

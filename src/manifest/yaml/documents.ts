@@ -7,7 +7,7 @@ import { newPositions, type Positions } from "./positions.ts";
 import { findTemplateMark } from "./template-mark.ts";
 import { YamlError } from "./yaml-fault.ts";
 
-/** Control characters that YAML forbids. Strict decoding has already ruled out lone surrogates. */
+/** Matches the control characters that YAML forbids. Lone surrogates need no check, because decoding rejects them. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern exists to find them.
 const FORBIDDEN = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ufffe\uffff]/;
 
@@ -91,7 +91,7 @@ interface Chunk {
   readonly text: string;
   /** 1 if a `---` line follows the chunk, otherwise 0. That line belongs to no document. */
   readonly separatorLines: number;
-  /** The text starts with a separator that has content on its line, which kubectl rejects. */
+  /** True if the chunk starts with a `---` line that has other content after the dashes. kubectl rejects such a line. */
   readonly hasBadSeparator: boolean;
 }
 

@@ -150,7 +150,7 @@ class JsonReader {
   #unescape(start: number, end: number): string {
     try {
       const value: unknown = JSON.parse(this.#text.slice(start, end));
-      // Go replaces a lone surrogate with U+FFFD.
+      // Replace each lone surrogate with U+FFFD, as Go does.
       return String(value).replaceAll(/\p{Surrogate}/gu, "\ufffd");
     } catch (cause) {
       throw new YamlError(`a string has a wrong escape${cause instanceof SyntaxError ? "" : "?"}`, start);

@@ -16,7 +16,7 @@ const WORDS: ReadonlyMap<string, boolean | null | number> = new Map<string, bool
 const FIRST_OF_WORD = "yYnNtTfFoO~";
 const FIRST_OF_NUMBER = "+-0123456789";
 
-/** A resolved scalar. `isFloat` distinguishes `1e6` from `1000000`, which differ as map keys. */
+/** A scalar's typed value. `isFloat` distinguishes `1e6` from `1000000`, which become different strings as map keys. */
 export interface Resolved {
   /** string, boolean, null, number (NaN and infinities too), or bigint beyond 2^53. */
   readonly value: unknown;

@@ -28,7 +28,7 @@ export interface PlainContext {
   readonly indent: number;
 }
 
-/** A plain scalar. `endsAfterBreak` means that line breaks after it were consumed, so a key may follow. */
+/** A plain scalar. `endsAfterBreak` is true if the cursor has moved on to a later line, where a key may start. */
 export interface PlainScalar {
   readonly value: string;
   readonly endsAfterBreak: boolean;
@@ -142,7 +142,7 @@ function takeSimpleQuoted(cursor: Cursor, quote: number): string | undefined {
   return value;
 }
 
-/** Part of a quoted scalar without blanks. `endsLine` is set if an escaped line break ended it. */
+/** A run of non-blank characters in a quoted scalar. `endsLine` is true if the run ends at an escaped line break. */
 interface QuotedRun {
   readonly text: string;
   readonly endsLine: boolean;
@@ -307,7 +307,7 @@ function scanBlockHeader(cursor: Cursor): BlockHeader {
   return { chomping, increment };
 }
 
-/** Consumes empty lines and indentation. Detects the block's indentation if `known` is 0. */
+/** Consumes a block scalar's empty lines and indentation. `known` is the block's indentation, or 0 to detect it. */
 function takeBlockBreaks(
   cursor: Cursor,
   known: number,

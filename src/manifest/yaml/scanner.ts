@@ -48,9 +48,9 @@ interface SimpleKey {
 }
 
 /**
- * Tokenises one document by the YAML 1.1 rules of libyaml, which Go's YAML library follows. They differ from YAML 1.2
- * in where tabs are allowed, what ends a plain scalar and which keys are simple, and following them gives a document
- * the same meaning as in kubectl. Indentation becomes explicit block start and end tokens.
+ * Tokenises one document. Indentation becomes explicit block start and end tokens. So that a document means the same as in
+ * kubectl, the scanner follows the YAML 1.1 rules of libyaml, like Go's YAML library. These rules differ from YAML 1.2 in
+ * where tabs are allowed, what ends a plain scalar, and which keys may be written without `?`.
  */
 export class Scanner {
   readonly tokens: TokenList = new TokenList();
@@ -92,8 +92,8 @@ export class Scanner {
   }
 
   /**
-   * A fast path for `word:` in a block, which starts most lines. It emits the same tokens as the general path, but in
-   * order, so that no token has to be inserted afterwards.
+   * A fast path for `word:` in a block, which starts most lines. It emits the same tokens as the general path. Unlike that
+   * path, it looks ahead for the `:`, so it need not insert the key token afterwards.
    */
   #scanWordKey(): boolean {
     if (!this.#isKeyAllowed || this.#flowDepth > 0) return false;
@@ -242,7 +242,7 @@ export class Scanner {
     this.#cursor.pos += 1;
   }
 
-  /** The node that starts here may be a key, but later nodes on this line may not. */
+  /** Records that the node at the cursor may turn out to be a key. The next node on the same line cannot start a key. */
   #beginNode(): void {
     this.#saveSimpleKey();
     this.#isKeyAllowed = false;

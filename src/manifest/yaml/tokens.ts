@@ -1,6 +1,6 @@
 import { YamlError } from "./yaml-fault.ts";
 
-/** The kinds of token. They are small integers, because a megabyte of YAML has about 150,000 tokens. */
+/** The kinds of token. They are small integers to save time and memory: a megabyte of YAML has about 150,000 tokens. */
 export const TOKEN = {
   end: 0,
   documentStart: 1,
