@@ -11,13 +11,14 @@ import type { Workspace } from "./workspace.ts";
 interface ClusterView {
   readonly client: Pick<KubeClient, "raw">;
   readonly crds?: PromisedCrds;
-  /** Called if Helm reads objects, which it does only for a chart's `lookup`. */
+  /** Called when Helm reads objects from the cluster, which happens only if the chart calls `lookup`. */
   readonly onLookup?: () => void;
 }
 
 /**
- * Gives Helm read-only access to the cluster through Keelson's own client, on loopback, while `work` runs. Helm then needs no
- * credentials, login plugin or proxy, cannot write, and every Secret that a chart looks up is known for masking.
+ * While `work` runs, serves a read-only proxy on loopback that forwards Helm's requests through Keelson's own client. Helm
+ * then needs no credentials, login plugin or proxy settings, and cannot write. Keelson also sees every Secret that a chart
+ * looks up, and so can mask its values.
  *
  * @param work called with the path of a kubeconfig that points to the gateway
  */

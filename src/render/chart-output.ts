@@ -10,7 +10,7 @@ import type { Workspace } from "./workspace.ts";
 
 const CRD_FILE = /^(?:charts\/[^/]+\/)*crds\/.*\.(?:ya?ml|json)$/i;
 
-/** Parses text that Helm has rendered. An invalid hook is skipped if Keelson would not run it. */
+/** Parses text that Helm has rendered. An invalid document is an error, unless it is a hook that Keelson would never run. */
 export function parseHelmOutput(
   text: string,
   file: string,

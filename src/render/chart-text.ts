@@ -7,12 +7,12 @@ const NOT_TEMPLATES = /^(?:charts\/[^/]+\/)*(?:crds\/|Chart\.yaml$|values\.schem
  * literal.
  */
 const API_USE = /\bAPIVersions(\.Has\b(?:\s+"([^"]*)")?)?/g;
-/** A `lookup` that may find a CRD or an APIService. */
+/** Matches a `lookup` call that may return a CRD or an APIService. */
 const API_LOOKUP = /\{\{[^}]*\blookup\s+(?:"api(?:extensions|registration)\.|[$.(])/;
 
 /**
- * Searches a chart's text to find out whether the chart may read the cluster or the Helm release. If the search is
- * inconclusive, it assumes that the chart does. Values and other files are searched too, because `tpl` can execute them.
+ * Searches a chart's text to find out whether its templates may read from the cluster or from `.Release`. If the search is
+ * inconclusive, the answer is yes. Values and other files are searched too, because `tpl` can execute them as templates.
  */
 export class ChartText {
   readonly #texts: readonly Buffer[];

@@ -28,7 +28,7 @@ export interface Invocation {
   readonly command: string;
   readonly args: readonly string[];
   readonly cwd: string;
-  /** The whole environment. */
+  /** All environment variables of the child process. No others are inherited. */
   readonly env: Environment;
   readonly limits: Limits;
 }
@@ -53,7 +53,7 @@ export function runProgram(
     const kill = (error: Error): void => {
       failure ??= error;
       child.kill("SIGKILL");
-      // Close the pipes, because the children of a wrapper script would keep them open.
+      // Close the pipes too. If the program is a wrapper script, its own child processes would keep them open.
       child.stdout.destroy();
       child.stderr.destroy();
     };

@@ -16,7 +16,7 @@ export class ChildSlots {
     this.#clock = clock;
   }
 
-  /** Rejects with `Aborted`, without having started the task, if `signal` fires first. */
+  /** Runs `task` when a slot is free. If `signal` fires during the wait, rejects with `Aborted` and never starts the task. */
   run<T>(task: () => Promise<T>, signal: AbortSignal): Promise<T> {
     const start = async (): Promise<{ readonly result: Promise<T> }> => {
       const result = task();

@@ -14,7 +14,7 @@ import {
 
 /**
  * Lists the differences between two renders of a package, without values: `Secret db: data.password`, `Service web: added`.
- * If both renders had the same input, the differing fields are those that the chart generates.
+ * If both renders had the same input, the result shows the values that the chart generates, such as random passwords.
  */
 export function differences(before: readonly ManifestObject[], after: readonly ManifestObject[]): readonly string[] {
   const [earlier, later] = [byIdentity(before), byIdentity(after)];
@@ -24,8 +24,8 @@ export function differences(before: readonly ManifestObject[], after: readonly M
 }
 
 /**
- * Sets `generated` on each object that differs in `second`, another render of the same input. The fields that differ are
- * those that the chart generates.
+ * Finds the values that a chart generates, such as random passwords, by comparing `objects` with `second`, another render
+ * of the same input. Records the differing fields in each object's `generated` property.
  */
 export function withGenerated(
   objects: readonly ManifestObject[],
@@ -42,8 +42,8 @@ export function withGenerated(
 }
 
 /**
- * Takes only two kinds of change from `rendered`: new objects, and new `apiVersion`s of existing objects. These are safe to
- * apply after an automatic render, because they cannot replace a value that the chart generated.
+ * Updates `objects` from a newer render, but takes only new objects and changed `apiVersion`s. These two changes are safe
+ * to apply automatically, because they cannot replace a value that the chart generated, such as a password.
  */
 export function withAdditions(
   objects: readonly ManifestObject[],
@@ -64,7 +64,7 @@ function withApiVersion(object: ManifestObject, apiVersion = object.apiVersion):
   return changed === undefined ? object : inPackage({ ...changed, warnings: [] }, ref);
 }
 
-/** A copy of `value` with null for every scalar that differs in `other`. */
+/** A copy of `value` in which every scalar that differs from its counterpart in `other` is replaced by null. */
 function common(value: unknown, other: unknown): unknown {
   if (Array.isArray(value)) return value.map((item, at) => common(item, Array.isArray(other) ? other[at] : undefined));
   if (!isJsonObject(value)) return value === other ? value : null;

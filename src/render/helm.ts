@@ -55,7 +55,7 @@ export interface ChartTraits {
   /** This render has called `lookup`. */
   readonly looksUp: boolean;
   readonly usesRevision: boolean;
-  /** The APIs from the chart's `crds/` that were reported to Helm as served, although the cluster did not serve them yet. */
+  /** The APIs that the CRDs in the chart's `crds/` will add to the cluster. They were reported to Helm as already served. */
   readonly promised: readonly CustomApi[];
 }
 
@@ -122,8 +122,8 @@ export async function renderChart(
   const seesCrds = client !== undefined && readsCluster && found.descriptor.spec.crds !== "Skip";
   let crds = new PromisedCrds(seesCrds ? await output.parseCrds(files) : []);
   let objects = await run(crds);
-  // Render again if Helm saw the CRDs of a disabled subchart and the chart may depend on them. Only Helm's output shows
-  // which subcharts are disabled.
+  // The first render saw the CRDs of all subcharts, because only Helm's output shows which subcharts are disabled. If the
+  // chart may depend on a CRD of a disabled subchart, render again with only the CRDs in the output.
   const own = crds.shown.size === 0 ? [] : objects.filter(isFromCrds);
   const applied = customApisOf(own);
   const isApplied = (api: CustomApi): boolean => applied.some((each) => equalJson(each, api));
@@ -136,7 +136,7 @@ export async function renderChart(
   return { objects, chart: loaded.chart, blank, traits: { readsCluster, usesRevision, looksUp, promised } };
 }
 
-/** Reads a package's chart. Runs Helm only for an OCI chart that is not in the state directory. */
+/** Reads a package's chart. Runs Helm only to pull an OCI chart that is not yet cached in the state directory. */
 export async function loadChart({ chart: written, tree }: ChartPackage, workspace: Workspace): Promise<LoadedChart> {
   const path = posix.join(written, ".");
   const archive = written.startsWith("oci://") ? await ociArchive(written, workspace) : tree.get(path)?.read();
@@ -151,8 +151,8 @@ export async function loadChart({ chart: written, tree }: ChartPackage, workspac
 }
 
 /**
- * Writes the chart and its values, and returns Helm's arguments. Values go in a file, because arguments are visible to
- * all processes.
+ * Writes the chart and its values to the workspace, and returns the arguments for Helm. The values are passed in a file,
+ * because other processes can read command-line arguments.
  */
 async function placeInput(
   {
@@ -166,7 +166,7 @@ async function placeInput(
   const { name, namespace } = descriptor.metadata;
   if (archive === undefined) for (const [path, content] of files) await workspace.write(`chart/${path}`, content);
   workspace.secrets.addValues(values);
-  // Escape these characters: Helm reads the JSON as YAML, which rejects or folds them.
+  // Escape control characters and Unicode line separators. Helm parses this JSON as YAML, which would reject or alter them.
   const json = stringifyJson(values).replace(
     /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,

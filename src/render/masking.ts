@@ -15,19 +15,19 @@ import { isFromCrds } from "../source/index.ts";
 
 /** The data that is used to find a render's secret fields. */
 export interface MaskingEvidence {
-  /** The secret inputs. */
+  /** The package's secret inputs: values that come from Secrets or from encrypted files. */
   readonly values: readonly string[];
   /**
    * The objects of a second render, in which placeholders replace the secret inputs. Empty if that render failed. Undefined
-   * if no second render is needed, because no program can have transformed the inputs.
+   * if there was no second render, for example because the package only copies its inputs verbatim.
    */
   readonly twins: readonly ManifestObject[] | undefined;
 }
 
 /**
- * Annotates each object with its secret fields. A field is secret if it contains a secret input in a known encoding, or if
- * it differs in the second render, which uses placeholders for the secret inputs. Fields that the chart generates also
- * differ, and are masked too, because they may contain secrets.
+ * Adds an annotation to each object that lists its secret fields. A field is secret if it contains a secret input in a
+ * known encoding. A field is also secret if it differs in the second render, which uses placeholders for the secret inputs.
+ * This includes random values that the chart generates, which may be secrets too.
  */
 export function withMaskedFields(
   objects: readonly ManifestObject[],
@@ -35,8 +35,8 @@ export function withMaskedFields(
 ): readonly ManifestObject[] {
   const reveals = searchFor(values);
   const twinOf = pairsOf(objects, twins ?? []);
-  // Map each object's name in the second render to its real name, since a hash suffix differs between the renders. Names
-  // are never masked, so references to a name must not be masked either.
+  // Map each object's name in the second render to its real name, because a name's hash suffix differs between the renders.
+  // A field that only refers to such a name must not count as secret, because the name itself is never masked.
   const renamed = new Map([...twinOf].map(([{ name }, twin]) => [twin.name, name]));
   return objects.map((manifest) => {
     const [object, twin] = [manifest, twinOf.get(manifest)].map((each) => each && parseJson(each.initial ?? each.body));
@@ -53,8 +53,9 @@ export function withMaskedFields(
 }
 
 /**
- * Masks the words of an error message that may encode a secret. A word is masked if it is missing from `twin`, the error
- * message of the render with placeholders. Ordinary words and file positions are never masked.
+ * Masks the words of an error message that may encode a secret. `twin` is the error message of a second render, with
+ * placeholders for the secrets. A word that is not also in `twin` is masked, unless it is an ordinary word or a file
+ * position.
  */
 export function withoutDifferingWords(message: string, twin: string): string {
   const shared = new Set(twin.split(" "));
@@ -64,8 +65,8 @@ export function withoutDifferingWords(message: string, twin: string): string {
 }
 
 /**
- * Returns a test for whether a text contains any of the values. A value of fewer than four characters must match the whole
- * text.
+ * Returns a function that checks whether a text contains any of the values. A value of fewer than four characters counts
+ * only if it is the whole text.
  */
 function searchFor(values: readonly string[]): (text: string) => boolean {
   const whole = new Set(values.flatMap((value) => [value, Buffer.from(value).toString("base64")]));

@@ -5,7 +5,7 @@ import { fieldOf } from "../object/index.ts";
 import { type PackageFiles, pathInPackage } from "../source/index.ts";
 import { withEmptyStrings } from "./string-maps.ts";
 
-/** How long parsing may block the event loop, and so delay reverting drift. */
+/** Parsing yields to the event loop after this many milliseconds, so that it does not delay reverting drift. */
 const SLICE_MS = 10;
 
 /** How a program's output is read. */
@@ -13,7 +13,7 @@ interface OutputOptions {
   readonly interner?: Interner;
   /** Parse as Helm does: if a key is duplicated the last value wins, and `null` in a map of strings becomes "". */
   readonly isHelm?: boolean;
-  /** Whether a document that is not a valid object is skipped instead of failing the render. */
+  /** Returns true for a document that may be skipped if it is not a valid object. Other invalid documents fail the render. */
   readonly isOptional?: (value: unknown) => boolean;
 }
 
@@ -53,7 +53,7 @@ export function hookEventsOf(object: unknown): readonly string[] | undefined {
   return typeof written === "string" ? written.split(",").map((event) => event.trim().toLowerCase()) : undefined;
 }
 
-/** Whether Keelson runs the hooks of an event. Test and rollback hooks never run. */
+/** Whether Keelson runs Helm hooks for this `helm.sh/hook` event. Test and rollback hooks never run. */
 export function isRunEvent(event: string): boolean {
   return /^(?:pre|post)-(?:install|upgrade|delete)$/.test(event);
 }

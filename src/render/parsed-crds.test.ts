@@ -14,7 +14,10 @@ function document(name: string, { kind = "CustomResourceDefinition", metadata = 
 
 const parse = (text: string): Promise<readonly ManifestObject[]> => parseOutput(text, "file", { isHelm: true });
 
-/** Reads through the cache, and checks that the result equals a direct parse. Also returns the names of the cache misses. */
+/**
+ * Parses `text` through the cache, and checks that the result equals a direct parse. Also returns the names of the objects
+ * that were not in the cache.
+ */
 async function read(text: string, previous: readonly ManifestObject[] = []) {
   const parsed: string[] = [];
   const objects = await new ParsedCrds(previous).read(text, "file", async (part) => {

@@ -10,7 +10,7 @@ import type { Workspace } from "./workspace.ts";
  * selected the object.
  */
 const TRACE = "keelsonTrace";
-/** Replaces `null` while kustomize runs, because a strategic merge removes every `null` from the object that it patches. */
+/** The placeholder for `null` while kustomize runs. A strategic merge would remove every real `null` from the object. */
 const NULL = "keelson.dev/null";
 
 /** One document of an entry of `spec.patches`. */
@@ -35,7 +35,8 @@ export async function applyPatches(
   const patches = (spec.patches ?? []).flatMap((patch, entry) => targeted(patch, entry, tree));
   if (patches.length + images.length === 0) return { objects, warnings: [] };
   await workspace.write("patched/kustomization.yaml", kustomizationOf(patches, images, workspace));
-  // CRDs bypass kustomize unless a patch may target them: they are most of a large package, and have no images.
+  // Do not pass CRDs to kustomize unless a patch may target them. CRDs make up most of a large package, and have no images
+  // to replace.
   const isBypassed = ({ kind }: ManifestObject): boolean =>
     kind === "CustomResourceDefinition" &&
     patches.every(({ target }) => /^\w+$/.test(String(target.kind ?? "")) && target.kind !== kind);
@@ -88,8 +89,8 @@ function unusedImages(images: readonly JsonObject[], objects: readonly ManifestO
 }
 
 /**
- * Splits an entry of `spec.patches` into its documents, and gives each document a target. Without a target, kustomize fails
- * if the patch matches nothing.
+ * Splits an entry of `spec.patches` into its documents, and gives each document a `target`. If a patch matches no object,
+ * kustomize skips it only if it has a `target`, and fails otherwise.
  */
 function targeted(
   { patch, path = "", target, options }: PackagePatch,
@@ -163,8 +164,9 @@ function withTrace({ initial, body }: ManifestObject, at: number, namespace: str
 }
 
 /**
- * Protects two things that kustomize changes even without a patch: `null` values, and port lists in which only some entries
- * have a protocol. For example, kustomize drops 53/UDP if the entry for 53/TCP omits the protocol.
+ * Prepares a value for kustomize, which would otherwise damage it even without a patch. Replaces each `null` with a
+ * placeholder. If only some entries of a port list have a protocol, adds the protocol to the others: kustomize drops 53/UDP
+ * if the entry for 53/TCP omits its protocol.
  */
 function guarded(value: unknown, field?: string): unknown {
   if (isJsonObject(value))
@@ -191,8 +193,8 @@ function unguarded(value: unknown): unknown {
 }
 
 /**
- * Removes the default namespace that was added before running kustomize, because only the cluster knows whether the kind is
- * namespaced.
+ * Removes the default namespace that was added for kustomize. The object must not keep it, because its kind may be
+ * cluster-scoped, which only the cluster knows.
  */
 function withoutNamespace(object: JsonObject, defaulted: string): JsonObject {
   if (!isJsonObject(object.metadata)) return object;

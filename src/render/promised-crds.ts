@@ -32,12 +32,12 @@ export function customApisOf(objects: readonly ManifestObject[]): readonly Custo
 }
 
 /**
- * Adds the CRDs in a chart's `crds/` to the API responses that Helm receives. `helm install` creates these CRDs before it
- * renders, so that `lookup` and `.Capabilities` see them. Keelson has to simulate this, because it applies nothing until
- * the render is stored, and a plan writes nothing at all.
+ * Makes the CRDs in a chart's `crds/` appear installed, by adding them to the API responses that Helm receives. `helm
+ * install` creates these CRDs before it renders, so that `lookup` and `.Capabilities` see them. Keelson cannot create them
+ * first: it applies nothing until the render is stored, and a plan writes nothing at all.
  */
 export class PromisedCrds {
-  /** The APIs that Helm was shown although the cluster lacks them. */
+  /** The APIs that were added to Helm's discovery responses because the cluster does not serve them yet. */
   readonly shown: Set<CustomApi> = new Set();
   readonly #crds: readonly ManifestObject[];
   readonly #apis: readonly CustomApi[];

@@ -66,7 +66,10 @@ function usersHelm({ settings, limits, signal }: Workspace): (args: readonly str
   return (args) => runProgram({ name: "helm", ...helm, args }, signal);
 }
 
-/** The archive of `oci://…@sha256:…`. It is kept in the state directory, because Helm's own cache does not work offline. */
+/**
+ * Returns the archive of the chart `oci://…@sha256:…`. The archive is cached in the state directory, because Helm's own
+ * cache does not work offline.
+ */
 export async function ociArchive(chart: string, workspace: Workspace): Promise<Uint8Array> {
   const paths = (workspace.settings.stateDirs ?? []).map((folder) => join(folder, "charts", `${chart.slice(-64)}.tgz`));
   for (const path of paths) {
@@ -132,7 +135,7 @@ async function pull(
     ([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]),
   );
   await helm(["pull", ...flags, "--", chart]).catch((error: unknown) => {
-    // Retry over plain HTTP only for a registry on loopback, as container runtimes do.
+    // If the registry is on loopback, retry over plain HTTP, as container runtimes do.
     if (!LOOPBACK_REGISTRY.test(chart)) throw error;
     return helm(["pull", ...flags, "--plain-http", "--", chart]);
   });

@@ -47,12 +47,15 @@ export interface Rendered extends Partial<RenderedChart> {
    * new render.
    */
   readonly hooks: readonly ManifestObject[];
-  /** The rollback hooks of a chart, which never run: `pre-rollback Job undo`. */
+  /** Describes the chart's rollback hooks, such as `pre-rollback Job undo`. Keelson never runs these hooks. */
   readonly rollbackHooks?: readonly string[];
   readonly warnings: readonly string[];
 }
 
-/** Options for the second render, which uses placeholders for the secret inputs to find the secret fields. */
+/**
+ * Options for finding the secret fields of a render. By default, this takes a second render with placeholders for the
+ * secrets.
+ */
 interface MaskingContext extends ChartContext {
   /** Skip the second render, and only search the objects for the secret values. */
   readonly isSearchOnly?: boolean;
@@ -86,7 +89,8 @@ export class Renderer {
   }
 
   /**
-   * Builds a render from text that Helm rendered earlier, such as a release's manifest. Patches and images are applied.
+   * Like {@link render}, but starts from text that Helm rendered earlier, such as a Helm release's manifest. The
+   * descriptor's `patches` and `images` are still applied.
    */
   async fromManifest(found: ValidPackage, manifest: string, context: MaskingContext): Promise<Rendered> {
     const rendered = await this.#run(found, context.signal, async (own, workspace) =>
@@ -145,9 +149,9 @@ export class Renderer {
   }
 
   /**
-   * Renders with placeholders for the secret inputs, and returns the result or the error message. Never store or display
-   * the return value. Returns undefined if no input is secret, or if the package has only patches, which copy values
-   * verbatim.
+   * Renders the package with placeholders for its secret inputs, and returns the result or the error message. Never store
+   * or display the return value: the placeholders are derived from the secrets. Returns undefined if no input is secret, or
+   * if the package has neither a chart nor a kustomization, since patches alone copy values verbatim.
    */
   async #twin(found: ValidPackage, context: ChartContext, signal: AbortSignal): Promise<Rendered | string | undefined> {
     const { chart, kustomize } = found.descriptor.spec;

@@ -2,14 +2,15 @@ import { fieldOf } from "../object/index.ts";
 
 const SENSITIVE_KEY = /pass|secret|token|key|credential|auth|cert/i;
 /**
- * The minimum lengths of values to mask: for sensitive values, and for all others. Masking shorter text would garble every
- * message.
+ * The minimum length of a value to mask. Masking shorter text would garble every message. Values that are known to be
+ * sensitive, such as a Secret's data, have the lower minimum.
  */
 const MIN_SENSITIVE = 3;
 const MIN_OTHER = 6;
 
 /**
- * Values that a program may quote in an error message. Includes all chart values, because any may end up in a Secret.
+ * Values to mask in the error messages of Helm and kustomize. Includes all chart values, because any of them may end up in
+ * a Secret.
  */
 export class SecretValues {
   readonly #texts: Set<string> = new Set();
@@ -24,7 +25,8 @@ export class SecretValues {
     const text = String(value);
     const minimum = isSensitive ? MIN_SENSITIVE : MIN_OTHER;
     if (text.length < minimum) return;
-    // Mask the encoded forms too, and the first seven characters, which Go's YAML parser quotes from a long value.
+    // Also mask the value's base64 and JSON forms. Mask its first seven characters too, because Go's YAML parser shortens a
+    // long value to these in its errors.
     const forms = [Buffer.from(text).toString("base64"), JSON.stringify(text).slice(1, -1), `${text.slice(0, 7)}...`];
     for (const form of [...forms, ...text.split("\n").map((line) => line.trim())])
       if (form.length >= minimum) this.#texts.add(form);
@@ -41,7 +43,7 @@ export class SecretValues {
     this.addValues([data, decoded, fieldOf(object, "stringData")], true);
   }
 
-  /** The message with `***` for every value. */
+  /** Replaces every collected value in the message with `***`. */
   mask(message: string): string {
     return [...this.#texts]
       .sort((a, b) => b.length - a.length)

@@ -13,9 +13,9 @@ const BY_KIND: ReadonlyMap<unknown, readonly string[]> = new Map([
 ]);
 
 /**
- * Replaces `null` with "" in string maps. A template's `key: {{ "" }}` renders as `null`. Helm sends that, and the API
- * server stores "". In a custom resource only `metadata` is changed, because finding its other string maps requires the
- * schema.
+ * Replaces `null` with "" in maps of strings, such as labels. This matches `helm install`: a template's `key: {{ "" }}`
+ * renders as `null`, which the API server stores as "". In a custom resource only `metadata` is changed, because finding
+ * its other maps of strings would require the schema.
  */
 export function withEmptyStrings(object: unknown): unknown {
   if (!isJsonObject(object)) return object;

@@ -29,7 +29,7 @@ export interface RenderSettings {
 
 /** The settings of one workspace. */
 interface WorkspaceSettings extends RenderSettings {
-  /** Shared by the workspaces whose programs must not run at the same time. */
+  /** Limits how many child processes run at once, across all workspaces that share this object. */
   readonly children?: ChildSlots;
 }
 
@@ -38,7 +38,7 @@ const PREFIX = ".keelson-workspace-";
 const ABANDONED_MS = 10 * 60_000;
 const INHERITED = /^(?:PATH|SSL_CERT_(?:FILE|DIR)|(?:HTTPS?|NO)_PROXY)$/i;
 
-/** The private folder of one render, and the programs that run in it. */
+/** A private temporary folder for one render. Also runs Helm and kustomize in that folder. */
 export class Workspace {
   readonly root: string;
   readonly settings: WorkspaceSettings;
@@ -80,7 +80,7 @@ export class Workspace {
   }
 }
 
-/** The command of a program. A relative path is relative to Keelson's working directory. */
+/** The path or name with which to start a program. A relative path is resolved against Keelson's working directory. */
 export function commandOf(settings: RenderSettings, name: ProgramName): string {
   const command = settings[name] ?? name;
   return command.includes("/") ? resolve(command) : command;
