@@ -7,7 +7,7 @@ import { buildProblem, contentDigest, loadText, MAX_FILE_BYTES } from "../manife
 import { stringifyJson } from "../object/index.ts";
 import { compareBytes } from "./directory/build-snapshot.ts";
 
-/** Template options. The defaults match those of operators that render their manifests from templates. */
+/** Template options. The defaults match how Go operators, such as the SR-IOV operator, render their manifest templates. */
 export interface RenderOptions {
   /**
    * The available template functions. `builtin` has only Go's functions. `sprig`, the default, adds the Sprig library and

@@ -85,7 +85,8 @@ class PairedSource implements Source {
       ...addons,
       overrides,
       sequence: addons.sequence + overrides.sequence,
-      // Report the later change of the two directories, so that a prune waits until both have settled.
+      // Report the more recent of the two directories' last changes, so that a prune waits until both have stopped
+      // changing.
       lastChange: isLater ? { ...change, file: resolve(overrides.root, change.file) } : addons.lastChange,
       oldestChange: (addons === last?.addons ? overrides : addons).oldestChange,
       ignored: [

@@ -10,15 +10,15 @@ import type { Unpacked } from "./unpack.ts";
 
 /** Settings of an {@link ArtifactSource}. */
 export interface ArtifactSourceOptions extends PullerOptions {
-  /** The average time between two checks of the tag. */
+  /** The average interval at which the registry is polled for the tag's current digest. */
   readonly intervalMs: number;
   /** How the artifact's files are read. */
   readonly files: Omit<DirectorySourceOptions, "root">;
 }
 
 /**
- * How long to wait for the registry at startup, after becoming leader, and before a prune. After this time, the check
- * continues in the background.
+ * How long to wait for the registry at startup, after becoming leader, and before a prune. After this time, the caller gets
+ * the last good files, and the pull continues in the background.
  */
 const PULL_WAIT_MS = 10_000;
 const MAX_RETRY_AFTER_MS = 15 * 60_000;

@@ -10,7 +10,7 @@ import type { Downloaded } from "./unpack.ts";
 
 const MAX_HEADER_BYTES = 16 << 20;
 
-/** Replaces the cache in one step. @throws for a file that cannot be written */
+/** Replaces the cache file atomically. @throws if the file cannot be written */
 export function saveCache(path: string, reference: string, { manifest, signature, file, offset }: Downloaded): void {
   const [folder, partial] = [dirname(path), `${basename(path)}.partial-`];
   for (const name of readdirSync(folder)) if (name.startsWith(partial)) rmSync(join(folder, name), { force: true });

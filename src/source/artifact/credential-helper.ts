@@ -43,8 +43,8 @@ export function runCredentialHelper(
 }
 
 /**
- * A failed helper's error text. Includes stdout, where helpers print their errors, unless stdout contains JSON, which may
- * include the secret.
+ * Builds the error text for a failed credential helper. Includes stdout, because helpers print their errors there. Omits
+ * stdout if it contains JSON, because the JSON may include the secret.
  */
 function explanation(stdout: string, stderr: string): string {
   const text = `${stdout.includes("{") ? "" : stdout} ${stderr}`.replace(/[\s\p{Cc}]+/gu, " ").trim();

@@ -45,7 +45,7 @@ export const DOCKER_HUB = "https://index.docker.io/v1/";
 /**
  * Reads the credentials for a repository, in the order in which to try them. A credential helper's result comes first.
  * The matching entries of `auths` follow, most specific first, as in the kubelet. Entries for other paths on the same
- * host come last; crane uses these too.
+ * host come last. They are included because the `crane` CLI uses them too.
  *
  * @throws KeelsonError Unreadable; the message never quotes the file
  */

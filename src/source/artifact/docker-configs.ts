@@ -1,8 +1,8 @@
 import type { CredentialSource } from "./credentials.ts";
 
 /**
- * The credentials for an `oci://` reference, in the order in which to try them. Each is returned as the text of a separate
- * Docker config, for use by another program such as Helm.
+ * The credentials for an `oci://` reference, in the order in which to try them. Each credential is formatted as a separate
+ * Docker config.json, for use by another program such as Helm.
  */
 export async function dockerConfigsFor(
   reference: string,

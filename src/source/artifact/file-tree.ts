@@ -27,8 +27,8 @@ const MAX_PATH = 1024;
 const MAX_LINKS = 40;
 
 /**
- * The files of an artifact by path. These paths are never passed to the host's file system, so they cannot refer to host
- * files.
+ * An in-memory index of an artifact's files, by path. The paths are never passed to the host's file system, so a malicious
+ * path cannot reach host files.
  */
 export class FileTree {
   readonly #root: Node = { kind: "directory", path: TREE_ROOT, parent: undefined, children: new Map() };

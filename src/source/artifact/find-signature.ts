@@ -8,12 +8,12 @@ import { judge, type Signature, signaturesInBundle, type Verdict } from "./signa
 const BUNDLE = "application/vnd.dev.sigstore.bundle";
 const SIGNATURE = "dev.cosignproject.cosign/signature";
 /**
- * The artifact types that are likely to be signatures. Includes `empty`, because a referrers index may list a Sigstore
- * bundle under the media type of its empty config.
+ * Matches the artifact types that are likely to be signatures. `empty` is included because a referrers index may report a
+ * Sigstore bundle's config type (`application/vnd.oci.empty.v1+json`) as its artifact type.
  */
 const LIKELY = /sigstore|cosign|empty|^$/;
 
-/** The error message for each failed verdict, most informative first. */
+/** The error message for each way in which a signature can fail verification, most informative first. */
 const REASONS: readonly (readonly [Verdict, string])[] = [
   ["attestation", "it has an attestation, but no signature by a key of --verify-key"],
   ["other artifact", "its signature was made for another artifact"],

@@ -15,8 +15,8 @@ export interface HttpRequest {
 }
 
 /**
- * The connections for one check of the registry. They stay open until {@link close}, so a pull costs one handshake per
- * host.
+ * The HTTP connections that are used during one poll of the registry. They stay open until {@link close}, so a pull needs
+ * only one TLS handshake per host.
  */
 export class Connections {
   readonly #dial: Dial;

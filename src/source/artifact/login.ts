@@ -23,7 +23,7 @@ const ANONYMOUS: Grant = { header: undefined, expiresAt: Number.POSITIVE_INFINIT
 const NO_CREDENTIALS: FoundCredentials = { candidates: [{}] };
 const MAX_SCOPES = 8;
 
-/** Authenticates the requests to one host. It keeps accepted credentials, and reloads them after a rejection. */
+/** Authenticates the requests to one host. Reuses credentials until the host rejects them, and then reloads them. */
 export class Login {
   readonly #options: LoginOptions;
   readonly #transport: Transport;
@@ -34,8 +34,8 @@ export class Login {
   /** The secrets sent in the last login attempt, to be removed from messages. */
   #secrets: readonly string[] = [];
   /**
-   * Whether a 404 should trigger a login attempt, which happens once per check. Some registries respond to anonymous
-   * requests with 404 instead of 401.
+   * Whether a 404 should trigger a login, because some registries respond to anonymous requests with 404 instead of 401.
+   * True only for the first request of each poll of the registry.
    */
   #mayBeHidden = true;
 
@@ -45,7 +45,7 @@ export class Login {
     this.#scopes = [`repository:${options.reference.repository}:pull`];
   }
 
-  /** Resets the state at the end of a check. */
+  /** Called after each poll of the registry, so that a 404 in the next poll can trigger a login again. */
   rest(): void {
     this.#mayBeHidden = true;
   }
@@ -93,8 +93,8 @@ export class Login {
       if (!(outcome instanceof Error || isRefusal(outcome) || outcome === refusal)) return outcome;
       outcomes.push(outcome);
     }
-    // All credentials failed. Return a registry response if there is one, instead of throwing the token service's error:
-    // the registry may reject only this type of request, such as a HEAD.
+    // All credentials failed. Prefer returning the registry's response to throwing the token service's error. The registry
+    // may reject only this type of request, such as a HEAD, so the caller may succeed with another.
     const reply = outcomes.find((each): each is Reply => !(each instanceof Error));
     if (reply === undefined) throw outcomes[0];
     return reply;
@@ -126,16 +126,16 @@ export class Login {
     const state = (): string => JSON.stringify([{ ...this.#challenge, scope: "" }, this.#scopes]);
     const before = state();
     this.#challenge = challenge ?? this.#challenge;
-    // Add the challenge's scope only after a token was rejected. Like crane, the first token request has only the
-    // repository's scope. The new scope goes first, because some token services read only one scope.
+    // If the registry rejected a token, add the scope that it asks for. The first token request has only the repository's
+    // scope, as in `crane`. The new scope goes first, because some token services read only one scope.
     if (challenge?.kind === "bearer" && challenge.scope !== "" && refused.header !== undefined)
       this.#scopes = [...new Set([challenge.scope, ...this.#scopes])].slice(0, MAX_SCOPES);
     return state() !== before;
   }
 
   /**
-   * Gets a challenge by requesting `/v2/`, the only path for which some registries send one. Like crane, falls back to
-   * Basic if the response has no challenge.
+   * Requests `/v2/` to get a `WWW-Authenticate` challenge, because some registries send a challenge only for that path. If
+   * the response has no challenge, falls back to Basic authentication, as `crane` does.
    */
   async #ping(signal: AbortSignal): Promise<Challenge | undefined> {
     const transport = this.#transport;

@@ -93,8 +93,8 @@ export function describeArtifact(
 
 function layerOf({ digest, size, mediaType, annotations }: OciDescriptor, isOnly: boolean): Layer {
   const title = annotations["org.opencontainers.image.title"];
-  // Strip the folder name from the paths only if this is the only layer. `oras push REF addons` pushes the add-on directory
-  // itself, while `oras push REF dns web` pushes two of its folders.
+  // oras puts a folder's name at the start of each path. Strip that name only if the artifact has a single layer: `oras
+  // push REF addons` pushes the add-on directory itself, while `oras push REF dns web` pushes two of its sub-folders.
   if (annotations["io.deis.oras.content.unpack"] === "true")
     return { kind: "archive", digest, size, folder: isOnly ? (title ?? "") : "" };
   if (mediaType.endsWith("tar+gzip")) return { kind: "archive", digest, size, folder: "" };

@@ -22,14 +22,14 @@ export interface PullerOptions extends RegistryOptions {
   readonly temporaryFolder: string;
 }
 
-/** Why the last check failed. */
+/** Why the last attempt to pull the artifact failed. */
 export interface PullFailure {
   readonly error: KeelsonError;
   /** See `SourceFailure.rejected`. */
   readonly rejected?: string | undefined;
 }
 
-/** The time limit for one check, including the download. */
+/** The time limit for one call of {@link Puller.check}, including the download. */
 export const CHECK_WITHIN_MS: number = 5 * 60_000;
 
 /**
@@ -45,7 +45,7 @@ export class Puller {
   readonly #warn: (message: string) => void;
   /** Replaced artifacts. They stay open until {@link closeReplaced}, because a snapshot may still read their files. */
   readonly #replaced: Unpacked[] = [];
-  /** An artifact with invalid content, which is not downloaded again. */
+  /** The last artifact that had invalid content. It is remembered so that it is not downloaded again. */
   #invalid: { readonly digest: string; readonly error: KeelsonError } | undefined;
 
   constructor(options: PullerOptions, warn: (message: string) => void) {

@@ -29,8 +29,8 @@ export interface Resolved {
 
 const MAX_PAGES = 10;
 /**
- * How long to use GET after a HEAD gave no usable result. HEAD is then tried again, because each GET may count towards a
- * pull limit.
+ * How long to resolve tags with GET after a HEAD request gave no usable result. After this time HEAD is tried again,
+ * because each GET may count towards the registry's pull rate limit.
  */
 const WITHOUT_HEAD_MS = 60 * 60_000;
 const INDEX = "application/vnd.oci.image.index.v1+json";
@@ -53,7 +53,7 @@ export class Registry {
   readonly #repository: string;
   readonly #transport: Transport;
   readonly #login: Login;
-  /** Logins without credentials for the hosts that the registry redirects to, keyed by origin. */
+  /** Anonymous logins for the other hosts that the registry redirects to, keyed by origin. These hosts get no credentials. */
   readonly #anonymousLogins: Map<string, Login> = new Map();
   #headFrom = Number.NEGATIVE_INFINITY;
 
@@ -67,8 +67,8 @@ export class Registry {
   }
 
   /**
-   * Resolves a tag or digest to a digest, and fetches the manifest unless `isKnown` accepts that digest. An unchanged tag
-   * costs one request, and a known digest needs no request.
+   * Resolves a tag or digest to a digest. Also fetches the manifest, unless `isKnown` returns true for that digest. If the
+   * artifact is already known, a tag costs one request, and a digest costs none.
    */
   async resolve(version: string, isKnown: (digest: string) => boolean, signal: AbortSignal): Promise<Resolved> {
     const { clock } = this.#options;
@@ -88,8 +88,8 @@ export class Registry {
       const what = `${isTag ? "tag " : ""}${version} (${this.#login.describe(reply)})`;
       throw unavailable(`the registry has no ${what}: push it, or correct the reference`);
     }
-    // The GET succeeded where the HEAD did not, so stop using HEAD for a while. Make an exception for a transient error,
-    // 401 or 403. A 401 or 403 may only mean that the credentials were renewed between the two requests.
+    // The GET succeeded although the HEAD failed, so stop using HEAD for a while. Keep using HEAD if its error was
+    // transient, or was a 401 or 403, because the credentials may just have been renewed between the two requests.
     if (head !== undefined && !isTransient(head) && head.status !== 401 && head.status !== 403)
       this.#headFrom = clock.monotonic() + WITHOUT_HEAD_MS;
     const digest = digestOfContent(manifest);
@@ -146,7 +146,7 @@ export class Registry {
     return found;
   }
 
-  /** Ends a check, and closes its connections. */
+  /** Closes the connections and resets the login state. Called after each poll of the registry. */
   close(): void {
     this.#transport.close();
     this.#login.rest();

@@ -7,7 +7,8 @@ import { TREE_ROOT } from "./file-tree.ts";
 import { invalid } from "./manifest.ts";
 
 /**
- * Rejects an artifact that was pushed from the wrong path. If it were used, every add-on would be removed.
+ * Rejects an artifact that is not an add-on directory, as happens if the wrong folder was pushed. Using such an artifact
+ * would remove every add-on.
  *
  * @throws KeelsonError InvalidArtifact
  */
@@ -16,7 +17,8 @@ export function requireAddons(fileSystem: FileSystem): void {
   const bytesOf = (file: ScannedFile): Uint8Array =>
     file.kind === "file" ? fileSystem.read(file.readPath, MAX_FILE_BYTES).bytes : new Uint8Array();
   const top = files.get(DESCRIPTOR_FILE);
-  // A plain manifest may also be named keelson.yaml, so check the content.
+  // Reject a package descriptor at the top level. Check the content, because a plain manifest may also be named
+  // keelson.yaml.
   if (top !== undefined && !loadText(bytesOf(top), top.path).objects.some(isOrdinary))
     throw invalid(`it has a ${DESCRIPTOR_FILE} at its top, so it is one package: push the directory of all add-ons`);
   if ([...files.keys()].some(isDescriptorPath)) return;

@@ -21,8 +21,8 @@ const IN_TOTO = "application/vnd.in-toto+json";
 const SIGNED = "https://sigstore.dev/cosign/sign/v1";
 const PUBLIC_KEY = /-----BEGIN (?:RSA )?PUBLIC KEY-----[^-]*-----END (?:RSA )?PUBLIC KEY-----/g;
 /**
- * A signature does not name its hash algorithm, so all are tried. The algorithm depends on the key, its KMS and cosign's
- * version.
+ * The hash algorithms to try. A signature does not name its algorithm, which depends on the key, the key management service
+ * and cosign's version.
  */
 const HASHES = ["sha256", "sha384", "sha512"];
 /**

@@ -19,8 +19,8 @@ export interface TransportOptions {
 
 export interface Request extends HttpRequest {
   /**
-   * Receives the body of a 200 response, instead of {@link Reply.body}. It is called again if a broken connection causes a
-   * retry.
+   * If set, the body of a 200 response is streamed to this function, and {@link Reply.body} stays undefined. The function
+   * is called again if a broken connection causes a retry.
    */
   readonly stream?: ((body: IncomingMessage) => Promise<void>) | undefined;
 }
@@ -41,8 +41,8 @@ export interface Reply {
 export const MAX_DOCUMENT_BYTES: number = 4 << 20;
 const MAX_REDIRECTS = 10;
 /**
- * The maximum attempts per request. GET and POST get one more than in go-containerregistry. HEAD needs fewer, because a
- * failed HEAD falls back to GET.
+ * The maximum number of attempts per request. GET and POST get one more attempt than in go-containerregistry. HEAD needs
+ * fewer attempts, because a failed HEAD falls back to GET.
  */
 const ATTEMPTS = { GET: 4, POST: 4, HEAD: 2 } as const;
 /** The status codes to retry, as in go-containerregistry. 499 comes from nginx, and 522 from Cloudflare. */
@@ -151,7 +151,7 @@ function isLoopback({ hostname }: URL): boolean {
   return isLoopbackName(hostname.replace(/^\[(.*)\]$/, "$1"));
 }
 
-/** Recognises the errors that OpenSSL raises if a plain HTTP server responds to its handshake. */
+/** Whether the error means that a server responded to a TLS handshake with plain HTTP. */
 function isPlainServer(error: unknown): boolean {
   const codes = ["ERR_SSL_WRONG_VERSION_NUMBER", "ERR_SSL_PACKET_LENGTH_TOO_LONG", "EPROTO"];
   return codes.includes(String(fieldOf(error, "code")));

@@ -29,7 +29,7 @@ export interface Unpacked {
 }
 
 /**
- * Verifies the digest of each layer, and unpacks it into one anonymous file in one of `folders`.
+ * Verifies the digest of each layer, and unpacks all layers into a single unlinked temporary file in one of `folders`.
  *
  * @throws KeelsonError InvalidArtifact if the content cannot be used
  */
@@ -81,7 +81,7 @@ class Unpacker {
       await write(chunks);
       return this.tree.add(layer.path, { kind: "file", content: contentIn(output, start, layer.size) });
     }
-    // Save the error of the last step, because `pipeline` reports it only as an abort of the preceding stream.
+    // Save any error from `write`. `pipeline` would report only that the preceding stream was aborted.
     let failure: unknown;
     const last = (content: AsyncIterable<Buffer>): Promise<void> =>
       write(content).catch((error: unknown) => {

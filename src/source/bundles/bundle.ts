@@ -4,8 +4,8 @@ import * as v from "valibot";
 import { FileError } from "../directory/file-system.ts";
 
 // A bundle packs a directory into files that fit in ConfigMaps. Its payload consists of the length of the index (4 bytes),
-// the index (deflated JSON) and each file, deflated. The payload is split into parts. Each part starts with a header line
-// that has the format's version, the payload's SHA-256 and the number of parts that contain payload.
+// the index (deflated JSON), and the deflated content of each file. The payload is split into parts. Each part starts with
+// a header line that has the format's version, the payload's SHA-256 and the number of parts that the payload occupies.
 
 /** A file to bundle. */
 export interface DirectoryFile {
@@ -39,8 +39,8 @@ export function isPartName(name: string): boolean {
 }
 
 /**
- * Packs files into at least `count` parts of about `partBytes` each. If the payload needs fewer parts, the rest contain
- * only the header. A reader that finds only a header-only part can then detect that the other parts are missing.
+ * Packs files into at least `count` parts of about `partBytes` each. Unused parts still get the header, so a reader can
+ * tell from any single part that others are missing.
  */
 export function packBundle(files: readonly DirectoryFile[], count: number, partBytes: number): readonly Buffer[] {
   const packed = files.map(({ bytes }) => deflateRawSync(bytes));

@@ -43,8 +43,8 @@ export function readDirectory(root: string): DirectoryContent {
     if (bytes.length > MAX_BUNDLED_BYTES) throw new FileError("EFBIG", `${root}/${path} is larger than 50 MiB`);
     return { path, bytes };
   });
-  // A bundle cannot contain empty folders. Add a README to each environment without overrides, so that it does not appear
-  // deleted.
+  // Add a README to each environment folder that has no overrides. A bundle cannot contain empty folders, so the
+  // environment would otherwise appear deleted.
   const markers = (scan.environments ?? [])
     .map((name) => `${ENVIRONMENTS_FOLDER}/${name}/`)
     .filter((folder) => !manifests.some((path) => path.startsWith(folder)))
@@ -57,8 +57,8 @@ export function readDirectory(root: string): DirectoryContent {
 }
 
 /**
- * Lists a package's files, and rejects symlinks that point outside the package. The check must happen here, because a
- * bundle contains no symlinks.
+ * Lists a package's files, and rejects symlinks that point outside the package. The daemon cannot check this later, because
+ * a bundle replaces each symlink with a copy of its target.
  */
 function packageFiles(root: string, folder: string): readonly string[] {
   const inside = `${nodeFileSystem.realPath(`${root}/${folder}`)}/`;

@@ -21,7 +21,8 @@ interface Unpacked {
 
 /**
  * Wraps a file system so that a directory with bundle parts shows the bundled files and folders instead. The bundle is
- * unpacked when the directory is listed. Listing fails if the bundle is incomplete, so none of its files counts as removed.
+ * unpacked when the directory is listed. If the bundle is incomplete, the listing fails, so that its files are not mistaken
+ * for removed files.
  */
 export function withBundles(inner: FileSystem): FileSystem {
   const bundles = new Map<string, Unpacked>();
@@ -69,7 +70,8 @@ function unpack(
   }: { readonly directory: string; readonly entries: readonly DirectoryEntry[]; readonly known: Unpacked | undefined },
 ): Unpacked {
   try {
-    // In a ConfigMap volume, read from `..data`: the kubelet swaps it before it adds the symlinks for new keys.
+    // In a ConfigMap volume, read the parts from `..data`. The kubelet switches `..data` to the new version first, so the
+    // top-level symlinks for new keys may still be missing.
     const isVolume = entries.some(({ name }) => name === "..data");
     const from = isVolume ? inner.realPath(`${directory}/..data`) : directory;
     const names = (isVolume ? inner.list(from) : entries).map(({ name }) => name).filter(isPartName);

@@ -15,8 +15,8 @@ export interface SnapshotParts {
 }
 
 /**
- * Builds a snapshot from the settled content of the files in the {@link FileLedger}. If the root is missing, the snapshot
- * has no files, even if the ledger still tracks some.
+ * Builds a snapshot from the last stable content of each file in the {@link FileLedger}. If the root directory is missing,
+ * the snapshot has no files, even if the ledger still tracks some.
  */
 export function buildSnapshot({
   root,

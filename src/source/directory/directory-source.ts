@@ -22,14 +22,14 @@ export interface DirectorySourceOptions {
   readonly root: string;
   /** Default: the real clock. */
   readonly clock?: Clock;
-  /** How long a file must stay unchanged before its new content takes effect; default 250. */
+  /** The settle time: how long a file must stay unchanged before its new content takes effect. Default: 250. */
   readonly settleMs?: number;
   /**
-   * The settle time for a file that shrank or disappeared. It can be longer than `settleMs`, because the writer may only
-   * have paused, but never shorter.
+   * How long a file that shrank or disappeared must stay unchanged before the change takes effect. Never shorter than
+   * `settleMs`. A longer time protects against a writer that pauses halfway through a file.
    */
   readonly shrinkSettleMs?: number;
-  /** Like `shrinkSettleMs`, for the files of an environment. */
+  /** Like `shrinkSettleMs`, but for the files in `_environments`. */
   readonly environmentShrinkMs?: number;
   /** Default: `addons`. */
   readonly role?: DirectoryRole;
@@ -57,8 +57,8 @@ export interface DirectorySourceOptions {
 const COALESCE_MS = 10;
 const MAX_COALESCE_MS = 60;
 /**
- * After a file shrinks or disappears, poll at a short interval for a while, so that a lost notification cannot cause a
- * prune.
+ * After a file shrinks or disappears, the directory is polled this long at a short interval. If the file is restored but
+ * the notification is lost, polling finds the file before its objects are pruned.
  */
 const AFTER_REDUCTION_MS = 5_000;
 const AFTER_REDUCTION_POLL_MS = 200;
@@ -78,8 +78,8 @@ export class DirectorySource implements Source {
   readonly #newLedger: () => FileLedger;
   #ledger: FileLedger;
   /**
-   * Environment names. `#selected` are those whose files are in the ledger, `#wanted` are those that the next scan will
-   * read, and `#available` are those that exist in the directory.
+   * Environment names. `#selected`: the environments that the last scan read. `#wanted`: the environments that the next
+   * scan will read. `#available`: all environments that exist in the directory.
    */
   #selected: readonly string[] = [];
   #wanted: readonly string[] = [];
@@ -118,8 +118,8 @@ export class DirectorySource implements Source {
   }
 
   /**
-   * Reads all files now. Files older than the settle time are used immediately. Waits up to `loadPatienceMs` for newer
-   * files to settle, and reports files that are still being written as problems.
+   * Reads all files now. Files that have been unchanged for `settleMs` are used immediately. Waits up to `loadPatienceMs`
+   * for the other files to stop changing, and reports those that are still being written as problems.
    */
   async load(signal: AbortSignal): Promise<ManifestSnapshot> {
     const deadline = this.#clock.monotonic() + this.#options.loadPatienceMs;
@@ -237,7 +237,7 @@ export class DirectorySource implements Source {
     return pass;
   }
 
-  /** Scans if needed, and loads the files that are due. */
+  /** Scans the directory if needed. Then loads the changed files that have stopped changing, and retries failed reads. */
   async #scanOnce(signal: AbortSignal): Promise<ScanResult> {
     throwIfAborted(signal);
     const { scan, now } = this.#stillScanned() ?? this.#scan();
@@ -263,8 +263,8 @@ export class DirectorySource implements Source {
   }
 
   /**
-   * Returns the last scan if it can be reused: there has been no event since, and all unsettled changes are writes, not
-   * removals. Reuse is safe because each file is checked against the scan when it is read.
+   * Returns the last scan if it can be reused: no notification or other event has arrived since, and no removal is pending.
+   * Reuse is safe, because reading a file checks that the file still matches the scan.
    */
   #stillScanned(): { readonly scan: ScanResult; readonly now: number } | undefined {
     if (this.#scanned?.news !== this.#news || !this.#ledger.isMerelyWritten) return undefined;
@@ -276,7 +276,8 @@ export class DirectorySource implements Source {
     const notifiedAt = this.#notifiedAt;
     this.#notifiedAt = undefined;
     if (this.#selected !== this.#wanted) {
-      // Start a new ledger, as after a restart, so that the new environment's files do not count as just written.
+      // The selected environments have changed. Start a new ledger, as after a restart, so that the files of the newly
+      // selected environments do not count as just written.
       [this.#selected, this.#ledger, this.#shownRevision] = [this.#wanted, this.#newLedger(), -1];
     }
     const role = this.#selected.length > 0 ? "overridden" : this.#options.role;
@@ -291,7 +292,10 @@ export class DirectorySource implements Source {
     return { scan, now };
   }
 
-  /** Immediately settles the files whose timestamps changed but whose content is the same. */
+  /**
+   * Finds files whose timestamps changed but whose content is the same, and accepts them without waiting for the settle
+   * time.
+   */
   #settleTouched(now: number): void {
     for (const { path, seen, shown } of this.#ledger.touched) {
       if (seen === undefined || shown === undefined) continue;
@@ -300,10 +304,10 @@ export class DirectorySource implements Source {
     }
   }
 
-  /** Records the parts of a snapshot that the ledger does not track. */
+  /** Records the scan results that the ledger does not track: ignored files, mounts, environments and ConfigMap names. */
   #noteSurroundings({ ignored, mounts: found, environments, configMaps }: ScanResult): void {
-    // While any file is unsettled, keep listing mounts that have disappeared. Their files stay in snapshots until the
-    // removal has settled.
+    // While any file change is pending, keep listing mounts that have disappeared, because their files stay in snapshots
+    // until the removal takes effect.
     const mounts = this.#ledger.unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
     const isSame = isSameList(
       [ignored, [...mounts], environments, configMaps],

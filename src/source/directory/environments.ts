@@ -14,8 +14,8 @@ export function withEnvironments(
   return {
     ...whole,
     ...filesOf(whole, (path) => (isEnvironmentPath(path) ? undefined : path)),
-    // Keep the environments' files in these two fields: lint lists every ignored file, and a prune waits for every
-    // unsettled file.
+    // Keep the environments' files in `ignored` and `unsettled`, because lint lists every ignored file, and a prune must
+    // wait for every file that is being written.
     ignored: whole.ignored,
     unsettled: whole.unsettled,
     environments: { available, selected: selected.map((name) => ({ name, directory: folderOf(whole, name) })) },
@@ -32,7 +32,7 @@ function folderOf(whole: ManifestSnapshot, name: string): ManifestSnapshot {
 type FileLists = Pick<ManifestSnapshot, "problems" | "warnings" | "ignored" | "blank" | "mounts" | "unsettled"> &
   Required<Pick<ManifestSnapshot, "nested">>;
 
-/** A snapshot's per-file entries with renamed paths. Drops an entry if `rename` returns undefined. */
+/** Copies a snapshot's per-file lists, and maps each path through `rename`. Drops an entry if `rename` returns undefined. */
 function filesOf(snapshot: ManifestSnapshot, rename: (path: string) => string | undefined): FileLists {
   const entries = <T extends { readonly file: string }>(list: readonly T[]): readonly T[] =>
     list.flatMap((entry) => {

@@ -16,8 +16,8 @@ export interface ScanTime {
   /** Monotonic milliseconds. */
   readonly now: number;
   /**
-   * The monotonic time of the observed changes, according to file notifications. Equal to `now` if there was no
-   * notification.
+   * The monotonic time at which the changes in this scan happened, taken from the latest file notification. Equal to `now`
+   * if there was no notification.
    */
   readonly changedAt: number;
   /** Milliseconds since the epoch; only compared with file times, and only at the first scan. */
@@ -29,7 +29,7 @@ export interface TrackedFile {
   readonly path: string;
   /** The result of the last scan; undefined if the file was absent. */
   readonly seen: ScannedFile | undefined;
-  /** The content that snapshots contain; undefined if the file has never settled. */
+  /** The file's published content, which snapshots use; undefined if no content has been published yet. */
   readonly shown: LoadedFile | undefined;
 }
 
@@ -40,7 +40,7 @@ interface Entry extends TrackedFile {
   since: number;
   /** The time of the oldest change that is not published yet. */
   changedAt: number;
-  /** `seen` differs from `shown`. */
+  /** True if the file has a change that is not published yet: `seen` differs from `shown`. */
   isUnsettled: boolean;
   retryAt: number | undefined;
   /** The file existed at the first scan. */
@@ -48,13 +48,13 @@ interface Entry extends TrackedFile {
 }
 
 /**
- * Decides which content of each file is published. A change takes effect when the file has been unchanged for the
- * settle time; until then the previous content stays. It does no I/O: callers pass in scans and times.
+ * Decides which version of each file is published in snapshots. A file has settled once it has been unchanged for the
+ * settle time. Until then, its previous version stays published. This class does no I/O: callers pass in scans and times.
  *
- * Writers truncate and append, editors delete and recreate, and a YAML file cut off between two documents is still
- * valid. So partial content is never published within the settle time. A file published with less content than before
- * is listed in {@link reduced}, with a time that every further write resets. A removed file keeps its objects while
- * other files are being written, because the objects may be moving there.
+ * The wait is needed because writers truncate and append, editors delete and recreate, and a YAML file cut off between
+ * two documents is still valid. A file published with less content than before is listed in {@link reduced}, with a time
+ * that every further write resets. A removed file's objects stay published while other files are being written, because
+ * the objects may be moving to those files.
  * While a file of an environment changes, all changes are published together: an add-on change must not be applied
  * without the override that was written along with it.
  */
@@ -65,12 +65,12 @@ export class FileLedger {
    * it reappears.
    */
   readonly #shrinkSettleMs: number;
-  /** The settle time for a file of an environment that shrank or disappeared. */
+  /** Like `#shrinkSettleMs`, but for the files in `_environments`. */
   readonly #environmentShrinkMs: number;
   readonly #entries: Map<string, Entry> = new Map();
   readonly #reduced: Map<string, number> = new Map();
   #state: SnapshotState | undefined;
-  /** A new state of the root that is waiting for the settle time to pass. */
+  /** A pending change in whether the root directory is readable. It takes effect after the settle time. */
   #nextState: { readonly state: SnapshotState; readonly since: number } | undefined;
   #revision = 0;
   /** The last published change of content. */
@@ -92,7 +92,7 @@ export class FileLedger {
     return this.#state ?? { kind: "missing", error: "ENOENT", message: "it has not been read yet" };
   }
 
-  /** Every path that is known, in no order. */
+  /** All tracked files, in no particular order. */
   get files(): Iterable<TrackedFile> {
     return this.#entries.values();
   }
@@ -119,7 +119,7 @@ export class FileLedger {
     return last;
   }
 
-  /** Written files that have the same size as their published content, so perhaps only their timestamps changed. */
+  /** Modified files whose size has not changed. Possibly only their timestamps changed, as after `touch`. */
   get touched(): readonly TrackedFile[] {
     return [...this.#entries.values()].filter(
       ({ isUnsettled, seen, shown }) => isUnsettled && seen?.kind === "file" && seen.size === shown?.size,
@@ -144,7 +144,7 @@ export class FileLedger {
     return latest;
   }
 
-  /** Returns the time of the oldest change that settled since the last call. */
+  /** Returns the time of the oldest change that was published since the last call of this method. */
   takeOldestChange(): number | undefined {
     const oldest = this.#oldestChange;
     this.#oldestChange = undefined;
@@ -162,8 +162,8 @@ export class FileLedger {
     if (isFirst) this.#noteContent("", time.now - Math.max(0, time.wall - newestDirectory(scan)));
     for (const file of scan.files.values()) this.#observeFile(file, time, isFirst);
     for (const entry of this.#entries.values()) {
-      // Record removals with the same time as writes, so that an object that moves between files does so within one
-      // snapshot.
+      // Give removals the same timestamp as writes, so that both are published together. An object that moves to another
+      // file then appears in every snapshot.
       if (!scan.files.has(entry.path)) this.#update(entry, undefined, time.changedAt);
     }
   }
@@ -175,7 +175,10 @@ export class FileLedger {
     }
   }
 
-  /** The files to load now, because they have settled or are due for a retry. Also drops removed files. */
+  /**
+   * The files to load now: changed files whose settle time has passed, and files whose read should be retried. Also drops
+   * the removed files whose settle time has passed.
+   */
   due(now: number): readonly TrackedFile[] {
     const next = this.#nextState;
     if (next !== undefined && next.since + this.#shrinkSettleMs <= now) {
@@ -189,7 +192,7 @@ export class FileLedger {
     return due.filter(({ seen }) => seen !== undefined);
   }
 
-  /** The time at which the next file is due to be loaded. Undefined if everything is published. */
+  /** The time at which {@link due} should be called next. Undefined if no change or retry is pending. */
   nextDueAt(now: number): number | undefined {
     let next = this.#nextState === undefined ? undefined : this.#nextState.since + this.#shrinkSettleMs;
     const together = this.#togetherAt();
@@ -200,7 +203,10 @@ export class FileLedger {
     return next;
   }
 
-  /** Publishes a due file's content. `loaded` is undefined if the file changed meanwhile and must settle again. */
+  /**
+   * Publishes the content that was loaded for a file. `loaded` is undefined if the file changed again before it was read,
+   * which restarts its settle time.
+   */
   settle(path: string, loaded: LoadedFile | undefined, now: number): void {
     const entry = this.#entries.get(path);
     if (entry === undefined) return;
@@ -278,9 +284,8 @@ export class FileLedger {
   }
 
   /**
-   * While an environment's file is changing, all changes are published together. Returns the time at which all files will
-   * have settled, or -Infinity if no environment file is changing. A file that keeps changing delays the others only for a
-   * limited time.
+   * The earliest time at which any change may be published. While a file in `_environments` is changing, all changes wait
+   * until every file has settled, but at most VANISH_PATIENCE_MS. Returns -Infinity if no such file is changing.
    */
   #togetherAt(): number {
     const moving = [...this.#entries.values()].filter(({ isUnsettled }) => isUnsettled);

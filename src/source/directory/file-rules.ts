@@ -41,12 +41,15 @@ export function ruleFor(name: string): NameRule {
   return { kind: "manifest", warning: ending === ending.toLowerCase() ? undefined : warning };
 }
 
-/** The marker key that records a ConfigMap's name in its volume. The same key covers the ConfigMaps `NAME-2` to `NAME-8`. */
+/**
+ * The marker key that records a ConfigMap's name in its volume. If the content is split over further ConfigMaps (`NAME-2`
+ * to `NAME-8`), the key stands for those too.
+ */
 export function originKey(namespace: string, name: string): string {
   return `${namespace}.${name}.keelson-configmaps`;
 }
 
-/** `ManifestSnapshot.configMaps` for a directory with these entries. */
+/** Derives `ManifestSnapshot.configMaps` from the marker keys among the names of a directory's entries. */
 export function configMapsAmong(names: readonly string[]): readonly string[] | undefined {
   const named = names.filter((name) => ORIGIN_KEY.test(name)).map((name) => name.replace(ORIGIN_KEY, "$1/$2"));
   return named.length > 0 || names.includes("..data") ? named.sort() : undefined;
@@ -79,7 +82,7 @@ export function isLeftByEditor(name: string): boolean {
  */
 export type DirectoryRole = "addons" | "overridden" | "overrides";
 
-/** The top-level folder that has a folder of overrides for each environment. It is not an add-on. */
+/** The top-level folder for environments. Each sub-folder has one environment's overrides. The folder is not an add-on. */
 export const ENVIRONMENTS_FOLDER = "_environments";
 
 /** Whether a path, relative to the root, is inside {@link ENVIRONMENTS_FOLDER}. */

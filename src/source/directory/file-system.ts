@@ -37,7 +37,7 @@ export interface DirectoryEntry {
   readonly kind: "file" | "directory" | "link" | "other";
 }
 
-/** A file's content, and its identity when it was read. */
+/** A file's content, and its `FileStat.identity` at the time of the read. */
 export interface ReadFile {
   readonly bytes: Uint8Array;
   readonly identity: string;

@@ -6,7 +6,7 @@ import { TimeLimit } from "./time-limit.ts";
 
 const fixture = useSourceFixture();
 
-/** Reads the directory with a time limit per file. Each of these inputs once took minutes or more in quadratic code. */
+/** Reads the directory with a time limit per file. The inputs below would take minutes to parse with a quadratic algorithm. */
 function load(readWithinMs = 60_000): Promise<ManifestSnapshot> {
   const source = new DirectorySource({ root: fixture.path, settleMs: 0, loadPatienceMs: 0, readWithinMs });
   return source.load(fixture.signal);

@@ -19,12 +19,12 @@ export interface LoadedFile extends SourceFile {
   readonly identity: string;
   /** In bytes; 0 if nothing could be read. */
   readonly size: number;
-  /** Set if the file has ciphertext: a digest that is the same whether or not decryption succeeds. */
+  /** Set if the file is encrypted: a digest derived from the encrypted content, whether or not decryption succeeds. */
   readonly storedDigest?: string;
 
   readonly warnings: readonly FileWarning[];
   readonly isKustomization: boolean;
-  /** Set if the read failed but may succeed after this many milliseconds, even if the file does not change. */
+  /** Set if the read failed for a reason that may be temporary: the delay in milliseconds before the file is read again. */
   readonly retryMs: number | undefined;
 }
 
@@ -39,7 +39,7 @@ export interface LoadOptions {
   readonly previous: LoadedFile | undefined;
 }
 
-/** Reads and parses one file. Undefined if it no longer matches the scan, so the caller must scan again. */
+/** Reads and parses one file. Returns undefined if the file has changed since the scan, so the caller must scan again. */
 export function loadFile(file: ScannedFile, options: LoadOptions): LoadedFile | undefined {
   if (file.kind === "unreadable") return unreadable(file.path, file, undefined);
   try {
@@ -73,8 +73,8 @@ export function loadFile(file: ScannedFile, options: LoadOptions): LoadedFile | 
 }
 
 /**
- * Reads a file whose timestamps changed. If its bytes are the same, returns `shown` with the new identity; otherwise
- * undefined.
+ * Rereads a file whose timestamps changed. If its bytes are unchanged, returns the previous content (`shown`) with an
+ * updated `identity`. Otherwise returns undefined.
  */
 export function reloadTouched(file: ScannedFile, shown: LoadedFile, fileSystem: FileSystem): LoadedFile | undefined {
   if (file.kind === "unreadable") return undefined;

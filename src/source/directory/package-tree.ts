@@ -50,7 +50,7 @@ interface LoadedTree extends SourceFile {
   readonly retryMs: undefined;
 }
 
-/** Whether an entry of a snapshot stands for the files of a package. */
+/** Whether a snapshot entry represents all files of a package, instead of a single file. */
 export function isTree(file: SourceFile | undefined): file is LoadedTree {
   return file !== undefined && "members" in file;
 }

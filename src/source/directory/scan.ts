@@ -41,7 +41,7 @@ export type ScannedFile =
 export interface WatchTarget {
   readonly inode: string;
   readonly changedMs: number;
-  /** The entries to watch; undefined for all of them. */
+  /** The names of the directory entries to watch; undefined to watch all entries. */
   readonly names: ReadonlySet<string> | undefined;
 }
 
@@ -58,7 +58,7 @@ export interface ScanResult {
   readonly environments?: readonly string[] | undefined;
   /** See `ManifestSnapshot.configMaps`. */
   readonly configMaps?: readonly string[] | undefined;
-  /** An entry disappeared during the scan, so scan again soon. */
+  /** True if an entry disappeared during the scan. The caller should then scan again soon. */
   readonly hasRaced: boolean;
 }
 
@@ -197,8 +197,8 @@ class Scan {
   }
 
   /**
-   * The key prefix for tracking visited real paths. Each environment has its own prefix, because environments may share
-   * files through symlinks.
+   * The key prefix under which a file is recorded as visited. Each environment has its own prefix, so that a file that
+   * several environments share through symlinks is listed in each of them.
    */
   #scopeOf(path: string): string {
     return isEnvironmentPath(path) ? `${path.split("/", 2)[1]}/` : "";
@@ -228,8 +228,8 @@ class Scan {
   }
 
   /**
-   * The entries of a directory to scan individually. A chart's or kustomization's files are not manifests: they are
-   * recorded together as one tree, and only the descriptor is returned.
+   * Returns the directory entries to scan one by one. For a package with a chart or kustomization, that is only the
+   * descriptor. The package's other files are not manifests, so they are recorded together as one {@link ScannedTree}.
    */
   #outsideTree({ real, path }: Place, entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
     const descriptor = path === "" ? undefined : entries.find(({ name }) => name === DESCRIPTOR_FILE);

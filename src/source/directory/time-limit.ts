@@ -12,7 +12,7 @@ function newRunner(): Runner {
   return { script: new Script("work()"), context };
 }
 
-/** Checks only `code`: the error is created in the script's VM context, so `instanceof Error` is false. */
+/** Whether the script timed out. Checks only `code`: the error comes from another VM context, so `instanceof` fails. */
 function isTimeout(error: unknown): boolean {
   return (
     typeof error === "object" && error !== null && "code" in error && error.code === "ERR_SCRIPT_EXECUTION_TIMEOUT"
@@ -23,17 +23,20 @@ function isTimeout(error: unknown): boolean {
 export type Limited<T> = { readonly kind: "done"; readonly value: T } | { readonly kind: "ended" };
 
 /**
- * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. The margin means that one attempt is enough
- * on an idle machine.
+ * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. It is above 1, so that on an idle machine
+ * the work reaches its CPU limit in one attempt.
  */
 const FIRST_ATTEMPT = 1.25;
-/** The maximum factor by which the timeout grows between attempts. It bounds the CPU time if the machine becomes idle. */
+/**
+ * The maximum factor by which the timeout grows between attempts. Without this cap, the work could use far too much CPU
+ * time if a busy machine becomes idle.
+ */
 const MAX_GROWTH = 4;
 
 /**
  * Aborts work that uses too much CPU time, even inside a regular expression, where no deadline check can run. V8 supports
- * only wall-clock timeouts, so work that times out below its CPU limit is restarted with a longer timeout. The work must be
- * synchronous and repeatable.
+ * only wall-clock timeouts. If the work times out before it has used its CPU time, it is therefore restarted with a longer
+ * timeout. The work must be synchronous and repeatable.
  */
 export class TimeLimit {
   readonly #ms: number;

@@ -38,7 +38,8 @@ export class WatcherSet {
   }
 
   /**
-   * Updates the watchers to match a scan. Returns true if it added a watcher, which may have missed changes since the scan.
+   * Updates the watchers to match a scan. Returns true if it added a watcher. Changes between the scan and the start of
+   * that watcher were not reported.
    */
   sync(targets: ReadonlyMap<string, WatchTarget>): boolean {
     if (this.#isExhausted) return false;

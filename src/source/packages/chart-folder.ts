@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import type { PackageFiles } from "../directory/package-tree.ts";
 
-/** Whether a `.helmignore` rule leaves out a file or folder. */
+/** Returns true if a `.helmignore` rule excludes the file or folder. */
 type Rule = (path: string, isFolder: boolean) => boolean;
 
 /** The file with a chart's ignore rules. */

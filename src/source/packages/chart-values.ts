@@ -6,7 +6,7 @@ import type { PackageFiles } from "../directory/package-tree.ts";
 import { withTarget } from "../values-from/target-path.ts";
 import type { Descriptor } from "./descriptor.ts";
 
-/** One of the sets of values that are merged for a chart. */
+/** The chart values from one source, such as a values file. The layers are merged to get the chart's final values. */
 export interface ValuesLayer {
   /** Where the values come from: a file path, or `ConfigMap NAME`. */
   readonly source: string;
@@ -44,7 +44,7 @@ export function chartValues({
   return clusterTargets.reduce(withTarget, merged);
 }
 
-/** Sets the descriptor's `unsetValues` to the fields under `spec.values` that overrides have set to `null`. */
+/** Records in `unsetValues` which fields of `spec.values` the overrides changed to `null`. */
 export function withUnsetValues(descriptor: Descriptor, nulls: readonly { readonly path: FieldPath }[]): Descriptor {
   const unset = nulls
     .filter(({ path: [section, field] }) => section === "spec" && field === "values")

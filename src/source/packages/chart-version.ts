@@ -25,8 +25,8 @@ export function chartVersionOf(chartYaml: Uint8Array | undefined): ChartVersion 
 }
 
 /**
- * The name and version of a package's chart, read without rendering. Undefined if the package's files contain no chart, or
- * an invalid chart, which the render reports.
+ * The name and version of a package's chart, read without rendering. Undefined if the package's files contain no chart.
+ * Also undefined if the chart is invalid; rendering reports that error.
  */
 export function chartOfPackage(found: FoundPackage): ChartVersion | undefined {
   if (found.kind !== "valid" || found.descriptor.spec.chart === undefined) return undefined;

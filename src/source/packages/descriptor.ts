@@ -40,8 +40,8 @@ export interface Descriptor {
     readonly mode: "Reconcile" | "EnsureExists" | "Unmanaged";
   };
   /**
-   * The chart values that overrides set to `null`. Kept separately because a merge patch removes them from `spec.values`,
-   * but Helm needs them to remove the chart's defaults.
+   * The chart values that overrides set to `null`. Helm needs these nulls to remove the chart's defaults. They are kept
+   * here because merging an override removes null fields from `spec.values`.
    */
   readonly unsetValues?: JsonObject;
   /** The merged values files of `spec.valuesFrom`. Set after they have been read from the cluster. */
@@ -248,8 +248,8 @@ function parse(source: string | Uint8Array): ParsedDescriptor {
 }
 
 /**
- * Whether a document is intended as a descriptor. True for any kind or version in the group keelson.dev, because no API
- * server serves that group.
+ * Whether a document is meant to be a package descriptor. True for any kind or version in the group keelson.dev: no API
+ * server serves that group, so the document cannot be an ordinary manifest.
  */
 function isMeant(document: Document): boolean {
   if (document.kind === "fault") return GROUP_IN_TEXT.test(document.text);

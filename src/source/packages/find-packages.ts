@@ -41,7 +41,7 @@ export type DescriptorAnnotations = Readonly<Record<string, { readonly value: st
 /** A package with an error in its descriptor or files. */
 export interface InvalidPackage {
   readonly kind: "invalid";
-  /** Undefined if neither the descriptor nor a stored render has the name. */
+  /** The package's name. Undefined if it can be read neither from the descriptor nor from a stored render. */
   readonly name: string | undefined;
   readonly folder: string;
   readonly input: Digest;
@@ -76,8 +76,8 @@ export function findPackages(
 }
 
 /**
- * Adds the digests of an invalid package's files to its input digest. Every edit then counts as a change, even if the
- * errors stay the same. This matters because an edit may have moved an object into the package.
+ * For an invalid package, adds the digests of all its files to `input`. Every edit in the folder then counts as a change,
+ * even if the errors stay the same. This matters because the edit may have moved an object into the package.
  */
 function withFilesAsInput(found: FoundPackage, { nested }: ManifestSnapshot): FoundPackage {
   if (found.kind !== "invalid") return found;
@@ -116,8 +116,8 @@ function packageIn(
   if ("problems" in descriptor) return invalid(folder, parsed.descriptor.metadata.name, descriptor.problems);
   // Check the unedited descriptor too: if it needs Helm or kustomize, the scan has not parsed the package's manifests.
   const isTreeNeeded = [parsed.descriptor, descriptor].some(needsPrograms) && descriptor.spec.mode !== "Unmanaged";
-  // Fail if only an override makes the package need kustomize, and the scan has not collected the package's files. The scan
-  // collects them only if there is an overrides directory.
+  // Fail if an override adds patches or images to a package of plain manifests, but the scan did not collect the files that
+  // kustomize needs. The scan collects them only if there is an overrides directory or a selected environment.
   if (
     isTreeNeeded &&
     !needsPrograms(parsed.descriptor) &&
@@ -210,7 +210,7 @@ function mayHaveFiles({ state, nested, ignored, problems, unsettled }: ManifestS
   return paths.some((path) => isInFolder(path, folder)) || problems.some(({ file }) => isInFolder(`${folder}/`, file));
 }
 
-/** The file that a descriptor names, or why it cannot be used. */
+/** Looks up a manifest file that a descriptor lists. Returns the file, or a message that says why it cannot be used. */
 function namedFile(
   { nested, ignored }: ManifestSnapshot,
   { folder, descriptor }: { readonly folder: string; readonly descriptor: SourceFile },

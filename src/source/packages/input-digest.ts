@@ -1,5 +1,5 @@
-// The input digest covers exactly the data that a render reads. The digest is stored in clusters, so changing its format
-// would cause every package to be rendered again.
+// A package's input digest covers exactly the data that rendering reads, so it shows when to render again. The digest is
+// stored in clusters, so changing its format would cause every package to be rendered again.
 
 import { posix } from "node:path";
 import { isKeelsonError } from "../../errors/index.ts";
@@ -17,8 +17,8 @@ import { kustomizationIn } from "./named-paths.ts";
 /** The two digests of a package's files. */
 export interface InputDigests {
   /**
-   * Covers the data that the render reads. Ignores comments, line endings, other files, annotations, `mode` and
-   * `hooks`.
+   * Covers the data that rendering reads. Ignores comments, line endings, unused files, and the descriptor's annotations,
+   * `mode` and `hooks`.
    */
   readonly input: Digest;
   /**
@@ -56,7 +56,7 @@ export function digestsOfTree(descriptor: Descriptor, tree: PackageFiles): Input
   }
 }
 
-/** The input digest of a package with its cluster values merged in. It does not depend on where a value comes from. */
+/** The input digest of a package, including its `valuesFrom` values. Moving a value to another source does not change it. */
 export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Digest | undefined {
   try {
     return digestOf(inputsOf(descriptor, tree));

@@ -10,7 +10,7 @@ import { valueLeaves } from "./value-sources.ts";
 
 /** Digests of a chart's input. They are stored in the same Secret as the chart's render. */
 export interface InputParts {
-  /** The digest of everything except the values. */
+  /** The digest of all of the chart's input except its values. */
   readonly rest: string;
   /** A short digest of each value, by its path. */
   readonly values: readonly (readonly [path: string, digest: string])[];

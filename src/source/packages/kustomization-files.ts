@@ -117,7 +117,8 @@ function afterKey(text: string): string {
 }
 
 /**
- * The values at a dotted field path, descending into every list item. Field names are case-insensitive, as in Go's decoder.
+ * The values at a dotted field path. If the path crosses a list, the values of all items are returned. Field names are
+ * case-insensitive, as in Go's decoder.
  */
 function valuesAt(value: unknown, field: string): readonly unknown[] {
   return field

@@ -29,7 +29,7 @@ export function unreadFiles({ spec }: Descriptor, files: PackageFiles): readonly
   );
 }
 
-/** The paths in a descriptor that cannot be used, each with its field. */
+/** Checks the paths in a descriptor. Returns the field and an error message for each path that cannot be used. */
 export function unusablePaths(
   { spec }: Descriptor,
   files: PackageFiles,

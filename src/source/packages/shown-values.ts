@@ -19,7 +19,7 @@ const MASK = "***";
 const SENSITIVE_KEY =
   /pass(?:word|phrase|wd)?s?$|secrets?$|tokens?$|credentials?$|(?:api|access|secret|private|license|account|tls)[-_.]?key$|^auth$/i;
 const SENSITIVE_TEXT = /:\/\/[^/\s]*:[^/\s]*@|PRIVATE KEY-----/;
-/** A value shorter than this must match a whole field, not a substring. */
+/** When values are compared with secrets, a text shorter than this must match exactly, not as a substring. */
 const MIN_PART = 4;
 
 /**

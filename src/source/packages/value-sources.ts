@@ -16,7 +16,7 @@ export interface SourcedValue {
   readonly isConfidential: boolean;
 }
 
-/** The leaves of a tree of values: everything except non-empty mappings. */
+/** Flattens nested values. Descends only into non-empty mappings, so a list or an empty mapping counts as one value. */
 export function valueLeaves(
   values: JsonObject,
   above: readonly string[] = [],

@@ -12,11 +12,11 @@ export interface PackageContent {
   readonly problems: readonly Problem[];
   readonly warnings?: readonly string[] | undefined;
   readonly annotations?: DescriptorAnnotations | undefined;
-  /** The package's empty template files. If such a file used to render objects, their pruning is held. */
+  /** The package's empty template files. If such a file used to render objects, Keelson does not prune them automatically. */
   readonly blank?: readonly string[] | undefined;
 }
 
-/** The objects of a package of `manifests`; none if it is `Unmanaged`. Pure. */
+/** The objects of a package that lists plain manifests in `spec.manifests`. Empty if its mode is `Unmanaged`. Pure. */
 export function renderManifests({ descriptor: { metadata, spec }, files }: ValidPackage): readonly ManifestObject[] {
   if (spec.mode === "Unmanaged") return [];
   const ref: PackageRef = { name: metadata.name, namespace: metadata.namespace, mode: spec.mode };
@@ -52,8 +52,8 @@ export function isFromCrds({ origin }: { readonly origin: { readonly file: strin
 }
 
 /**
- * Namespace objects for the package namespaces that no manifest declares. They use EnsureExists, so they are created if
- * missing and never deleted.
+ * Generates a Namespace object for each package whose namespace no manifest declares. These objects have the mode
+ * EnsureExists, so they are created if missing and never deleted.
  */
 function missingNamespaces(
   packages: readonly PackageContent[],

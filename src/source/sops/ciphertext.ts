@@ -3,7 +3,7 @@ import { fieldOf, isJsonObject, type JsonObject, leavesOf } from "../../object/i
 import { textOf } from "../text-of.ts";
 import { allowsCiphertext, mayHaveEncodedCiphertext } from "./hidden-ciphertext.ts";
 
-/** The formats of sops. */
+/** The file formats that sops can decrypt. */
 export type Format = "yaml" | "json" | "dotenv" | "ini" | "binary";
 
 /** Consecutive documents that were encrypted together, or a single unencrypted document. */

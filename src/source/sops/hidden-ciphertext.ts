@@ -1,10 +1,10 @@
 import { CIPHERTEXT_ANNOTATION, fieldOf, leavesOf } from "../../object/index.ts";
 
-/** Matches a whole encrypted value, but not a policy or manual that only mentions the prefix. */
+/** Matches a whole SOPS-encrypted value. Does not match text that only mentions the `ENC[` prefix, such as documentation. */
 const VALUE = /ENC\[AES256_GCM,data:[^,\s]*,iv:[^,\s]+,tag:/;
 /**
- * Search strings for the SOPS marker in base64. The marker is split into two pieces, so that one still matches if a line
- * break falls inside the other. Each piece is encoded at all three base64 alignments.
+ * Strings to search for, to find the SOPS marker inside base64 text. The marker is split into two pieces, so that a line
+ * break inside one piece leaves the other intact. Each piece is encoded at all three base64 alignments.
  */
 const ENCODED = ["ENC[AES256", "GCM,data:"].flatMap((text) =>
   [0, 1, 2].map((offset) => btoa("   ".slice(0, offset) + text).slice([0, 2, 3][offset], -4)),
@@ -15,7 +15,7 @@ export function mayHaveEncodedCiphertext(text: Buffer | string): boolean {
   return ENCODED.some((part) => text.includes(part));
 }
 
-/** Whether an object is meant to reach the cluster encrypted. */
+/** Whether an object has the annotation that allows applying it with its ciphertext. */
 export function allowsCiphertext(object: unknown): boolean {
   return fieldOf(fieldOf(fieldOf(object, "metadata"), "annotations"), CIPHERTEXT_ANNOTATION) === "allowed";
 }

@@ -20,7 +20,10 @@ export interface DecryptedFile extends PackageFile {
   readonly format: Format;
 }
 
-/** Decryption results by the digest of the stored bytes. Kept with the loaded file, so that sops runs only for new content. */
+/**
+ * Decryption results, keyed by the digest of the encrypted bytes. They are cached with the loaded file, so that sops runs
+ * only for new content.
+ */
 type Outcomes = Map<string, Outcome>;
 
 const FIRST_RETRY_MS = 2_000;
@@ -64,8 +67,8 @@ function outcomesOf(file: (LoadedFile & { readonly outcomes?: Outcomes }) | unde
 }
 
 /**
- * Wraps a file system so that encrypted files are read as plain text. A file that has not been decrypted yet is added to
- * `unknown`, and its content is replaced by a comment that contains its digest.
+ * Wraps a file system so that reading an encrypted file returns its decrypted content from `outcomes`. If the file is not
+ * in `outcomes` yet, it is added to `unknown`, and the read returns only a YAML comment with the file's digest.
  */
 function plainView(inner: FileSystem, outcomes: Outcomes, unknown: Map<string, Uint8Array>): FileSystem {
   const read: FileSystem["read"] = (path, limit) => {
@@ -107,8 +110,9 @@ async function outcomeOf(
 }
 
 /**
- * Returns an error for ciphertext that sops would not decrypt. Input files of Helm and kustomize are exempt: their
- * ciphertext is an error only if it reaches the rendered output.
+ * Returns an error if a file still contains ciphertext after any decryption, for example a value pasted from another
+ * encrypted file. Input files of Helm and kustomize are exempt: their ciphertext is an error only if it reaches the
+ * rendered output.
  */
 function ciphertextIn(bytes: Uint8Array, use: Use): KeelsonError | undefined {
   if (use === "input" || !mayBeEncrypted(bytes)) return undefined;
@@ -137,8 +141,8 @@ function withOutcomes(loaded: LoadedFile, path: string, byPath: ReadonlyMap<stri
 }
 
 /**
- * Applies a decryption outcome to a package's file. If decryption failed, the error is thrown only when a render reads the
- * file, because it may be an unused values file for another cluster.
+ * Combines a package's file with the result of decrypting it. If decryption failed, the error is thrown only when a render
+ * reads the file, because the file may be unused here, such as a values file for another cluster.
  */
 function memberOf(file: PackageFile, name: string, outcome: Outcome = "plain"): PackageFile | DecryptedFile {
   if (outcome === "plain") return file;

@@ -65,7 +65,7 @@ function confidentialIn({ plain, stored }: Decrypted): readonly unknown[] {
     .map(({ value }) => value);
 }
 
-/** Fields that are not treated as secret, because other objects refer to them, although sops encrypts them by default. */
+/** Fields that are never masked, even though sops encrypts them by default. Other objects refer to these fields. */
 const NOT_CONFIDENTIAL = /^(?:apiVersion|kind|metadata\.(?:name|namespace|labels\..*))$/;
 
 async function outputOf(
@@ -127,8 +127,8 @@ function marked(documents: readonly Decrypted[], use: Use): Uint8Array {
     if (String(kind).endsWith("List") && Array.isArray(items))
       return { ...plain, items: items.map((item, at) => mark(item, [fieldOf(stored, "items")].flat()[at])) };
     const leaves = decryptedLeaves(plain, stored).filter(({ keys }) => !/^metadata\.labels\./.test(keys.join(".")));
-    // Give each override its own annotation key, so that it does not overwrite the masked fields of its target or another
-    // override.
+    // Give each override its own annotation key. With a shared key, merging the override would overwrite the list of masked
+    // fields from the target object or from another override.
     const suffix = use === "override" ? `-${contentDigest(leaves.map(({ keys }) => keys).join()).slice(0, 8)}` : "";
     return withMaskedLeaves(plain, leaves, MASKED_ANNOTATION + suffix);
   };

@@ -11,8 +11,8 @@ export interface SopsOptions {
   /** The environment. sops receives only the variables that it needs to find its keys. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   /**
-   * If set, a file whose decryption key is missing is read with placeholders for its encrypted values, and is passed to
-   * this callback. Use it only for validation.
+   * If set, a missing decryption key is not an error. The file is read with placeholders for its encrypted values, and this
+   * callback gets the file's path. Use it only for validation.
    */
   readonly onPlaceholders?: ((file: string) => void) | undefined;
 }
@@ -60,7 +60,7 @@ function failureOf(program: string, code: unknown, stderr: string): KeelsonError
   if (code === "ENOENT" || code === "EACCES")
     return noKey(`${program} cannot be run (${code}): install sops 3.10 or newer on PATH, or set KEELSON_SOPS`);
   if (code === null) return noKey(`sops was killed, or took over ${WITHIN_MS / 1000} s: check its key service`);
-  // Omit the output of sops for a tampered file: for a wrong MAC, it prints a hash of the plain text.
+  // For a tampered file, do not include sops's error output: after a MAC mismatch, it contains a hash of the plain text.
   const why = TAMPERED.includes(code) ? "it was changed after it was encrypted" : `sops failed (${code}): ${detail}`;
   return new KeelsonError(
     "Unreadable",

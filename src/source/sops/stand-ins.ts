@@ -1,6 +1,6 @@
-// Replaces a package's secret values with placeholders (stand-ins) for a second render. If a field is equal in that render
-// and the real render, it does not depend on a secret, no matter how a template encodes values. Stand-ins are derived from
-// the secrets, so they are confidential too.
+// Replaces a package's secret values with placeholders (stand-ins), so that the package can be rendered a second time
+// without its secrets. A field that is equal in both renders does not depend on a secret, no matter how a template encodes
+// values. The placeholders are derived from the secrets, so they are confidential too.
 
 import { contentDigest, readDocuments } from "../../manifest/index.ts";
 import { isJsonObject, type JsonObject, stringifyJson } from "../../object/index.ts";
@@ -10,7 +10,10 @@ import { contentOf } from "./ciphertext.ts";
 import { confidentialValues } from "./confidential-values.ts";
 import type { DecryptedFile } from "./load-decrypted.ts";
 
-/** Each character is replaced by the next one in its group, so hexadecimal, base64 and DNS names stay valid. */
+/**
+ * Character groups. A placeholder replaces each character with the next in its group, so that hexadecimal, base64 and DNS
+ * names stay valid.
+ */
 const RINGS = ["123456789", "abcdef", "ghijklmnopqrstuvwxyz", "ABCDEF", "GHIJKLMNOPQRSTUVWXYZ"];
 
 /**
@@ -27,7 +30,10 @@ export function standInText(text: string): string {
   });
 }
 
-/** The package with a stand-in for each of its {@link confidentialValues} that Helm or kustomize could transform. */
+/**
+ * A copy of the package in which placeholders replace the {@link confidentialValues} that Helm or kustomize could
+ * transform.
+ */
 export function withStandIns<T extends PackageWithValues>(found: T): T {
   const secrets = new Set(confidentialValues(found));
   const replace = (value: unknown): unknown => {

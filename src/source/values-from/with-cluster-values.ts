@@ -82,8 +82,8 @@ export function withClusterValues(
   }
   return {
     ...found,
-    // Include the keys of the existing optional references in the digest. A new reference then changes the digest, so that
-    // its content gets stored with the render.
+    // Pass the keys of the optional references that have content, so that they become part of the digest. Adding such a
+    // reference then triggers a render, and its content is stored with that render.
     ...withAdditions(found, additions, Object.keys(optionalValues)),
     clusterLayers,
     optionalValues,
@@ -93,8 +93,8 @@ export function withClusterValues(
 }
 
 /**
- * Adds the cluster values to the descriptor and the input digest. The digest is stored in clusters, so it keeps the format
- * of earlier Keelson releases: all additions are merged in list order, as one values file.
+ * Adds the `valuesFrom` values to the descriptor and the input digest. The digest is stored in clusters, so it is computed
+ * as in earlier Keelson releases: from all values merged in list order, including those with a `targetPath`.
  */
 function withAdditions(
   { input: files, descriptor: written, tree = new Map() }: ValidPackage,
@@ -113,7 +113,8 @@ function withAdditions(
   const former = { ...written, clusterValues: inOrder };
   if (clusterTargets.length === 0 || mergedInputOf(former, tree) === mergedInputOf(descriptor, tree))
     return { input: formerInput, descriptor };
-  // `inOrder` loses a `targetPath` value that a later values file overwrites. In that case, add the targets to the digest.
+  // If a later values file overwrites a `targetPath` value, that value is missing from `inOrder` but still reaches Helm. In
+  // that case, add the `targetPath` values to the digest.
   const isCovered = equalJson(clusterTargets.reduce(withTarget, inOrder), inOrder);
   return { input: isCovered ? formerInput : digestOf([formerInput, clusterTargets]), descriptor, formerInput };
 }
