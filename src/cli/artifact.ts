@@ -33,8 +33,8 @@ export function lackOfArtifact(report: StatusReport, digest: string | undefined)
 }
 
 /**
- * Why the artifact with this digest was rejected and will never be applied; undefined if it was not rejected. A rejection
- * caused by an add-on's rollback is ignored unless the status lists a pin for that add-on.
+ * Returns the reason why the artifact with this digest was rejected and will never be applied, or undefined if it was not
+ * rejected. If an add-on's rollback caused the rejection, it counts only while that add-on is still pinned.
  */
 export function rejectionOf(report: StatusReport | undefined, digest: string | undefined): string | undefined {
   const isCovered = (addon: string | undefined): boolean =>

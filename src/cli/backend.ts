@@ -2,7 +2,10 @@ import { durationMs, KUBECTL_FLAGS, loadSettings, SETTINGS } from "../config/ind
 import type { Backend } from "./host.ts";
 import * as operations from "./operations.ts";
 
-/** Settings and operations. Imported on demand, because loading them takes longer than running `--help` or `version`. */
+/**
+ * The settings and operations that commands use. This module is imported on demand, so that `--help` and `version` stay
+ * fast.
+ */
 export const BACKEND: Backend = {
   operations,
   settings: SETTINGS,

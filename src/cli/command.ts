@@ -45,7 +45,7 @@ export interface Invocation {
   readonly commands: readonly Command[];
 }
 
-/** The arguments of a handler whose command has settings. */
+/** The arguments of a command handler, with the extra ones for commands that load settings. */
 export interface BackedInvocation extends Invocation {
   readonly settings: Settings;
   /** The settings that were passed as flags on the command line. DIR and `-f` count as `--addon-path`. */
@@ -95,7 +95,7 @@ interface CommandBase {
 export type Command =
   /** A command that needs neither settings nor a cluster. */
   | (CommandBase & { readonly kind: "plain"; readonly run: (invocation: Invocation) => Promise<number> })
-  /** A command that loads settings and calls an operation. `settings` selects which command's settings are loaded. */
+  /** A command that loads settings and calls an operation. `settings` selects which rows of the settings table apply. */
   | (CommandBase & {
       readonly kind: "backed";
       readonly settings: SettingsCommand;
@@ -132,7 +132,7 @@ export const TARGET_OPERAND: Operand = {
 /** The object name that follows {@link TARGET_OPERAND} in kubectl's two-word form, such as `deploy web`. */
 export const NAME_OPERAND: Operand = { name: "NAME", help: "the object's name, if TARGET is a kind" };
 
-/** Limits a command to one add-on. Handlers read it as {@link ADDON_OPTION}. */
+/** The operand that limits a command to one add-on. Handlers receive its value as the option {@link ADDON_OPTION}. */
 export const ADDON_OPERAND: Operand = {
   name: "ADDON",
   help: "only this add-on: a package, top-level folder or top-level file",

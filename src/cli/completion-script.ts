@@ -27,9 +27,9 @@ interface Completed {
   readonly flags: readonly CommandFlag[];
 }
 
-/** Placeholders whose values are paths. */
+/** The value placeholders that stand for a path. */
 const PATHS: ReadonlySet<string | undefined> = new Set(["PATH", "DIR", "FILE", "FILE..."]);
-/** Maps a placeholder to the `keelson` arguments that list its possible values. */
+/** Maps a value placeholder to the `keelson` subcommand that lists its completion candidates. */
 const LISTED: ReadonlyMap<string | undefined, string> = new Map([
   ["OBJECT", "names"],
   ["TARGET", "names"],

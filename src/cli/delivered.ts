@@ -41,7 +41,10 @@ export class Delivered {
     return lack;
   }
 
-  /** With `--for-source`: explains why the daemon has read the expected files but runs another version. */
+  /**
+   * With `--for-source`: explains why the daemon runs another version although it has read the expected files, for example
+   * because of a rollback.
+   */
   overruled({ hold, pins = [], addons = [] }: StatusReport): string | undefined {
     if (this.#directory === undefined) return undefined;
     const pin = [...(hold === undefined ? [] : [hold]), ...pins].find(({ automatic, waiting }) => {

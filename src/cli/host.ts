@@ -20,7 +20,10 @@ export interface Backend {
   readonly durationMs: typeof durationMs;
 }
 
-/** Adds this invocation's cluster and set flags, such as `--context` and `--set`, to every command suggested in a text. */
+/**
+ * Adds this invocation's flags that select the cluster and the set (such as `--context` and `--set`) to every command that
+ * a text suggests.
+ */
 export type Suggest = (text: string) => string;
 
 /** The process interface that commands use: streams, environment and signals. Tests pass a fake. */
@@ -39,8 +42,8 @@ export interface CliHost {
   /** How the program was called: `keelson`, or `kubectl keelson`. */
   readonly programName: string;
   /**
-   * Adds the cluster and set flags to suggested commands. `runProgram` sets it for commands that have settings. Reports,
-   * stderr and logs already pass through it.
+   * Adds flags such as `--context` and `--set` to the commands that a text suggests. `runProgram` provides this function
+   * for commands that have settings. It is applied automatically to reports, stderr and logs.
    */
   readonly suggest?: Suggest | undefined;
   loadBackend(): Promise<Backend>;

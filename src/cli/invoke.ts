@@ -58,7 +58,7 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
     const { operations, durationMs } = backend;
     return await command.run({ ...invocation, settings, givenFlags, operations, io, durationMs });
   } catch (error) {
-    // Also log why the daemon ended, because its stderr is often not collected.
+    // For the daemon, also write the error to the log, because the daemon's stderr is often not collected.
     if (command.settings === "run") log.error(messageOf(error));
     throw error;
   } finally {
@@ -68,7 +68,8 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
 
 /**
  * Separates the ADDON operand from the other operands. A single operand, as in `plan dns`, could be DIR or ADDON. It is
- * ADDON if a flag already names the directory, or if the operand is not an existing path but the configured source exists.
+ * taken as ADDON in two cases: a flag already names the directory, or no path `dns` exists and the configured source does
+ * exist.
  */
 function splitAddon({ command, operands, flags, host, backend }: InvokeOptions): {
   readonly operands: readonly string[];

@@ -13,8 +13,8 @@ export function localEnvironments(variables: Variables): readonly string[] {
 }
 
 /**
- * The names of the packages in the directory's top-level folders. Names of plain add-ons are available only from the
- * cluster.
+ * The names of the packages in the directory's top-level folders. Add-ons that are not packages are omitted: completion
+ * gets their names from the cluster.
  */
 export function localAddons(variables: Variables): readonly string[] {
   const descriptors = directoriesOf(variables).flatMap((root) =>

@@ -15,16 +15,16 @@ const STDOUT = 1;
 const STDERR = 2;
 
 /**
- * The daemon's log: stdout, or the configured file. Lines have timestamps unless they go to a terminal. The file's path
- * is logged to stdout, because that is all that `kubectl logs` shows. If the file cannot be opened, the daemon logs to
- * stdout and keeps running.
+ * Opens the daemon's log: stdout, or the configured file. Lines have timestamps unless they go to a terminal. If a file is
+ * used, its path is logged to stdout, because `kubectl logs` shows only stdout. If the file cannot be opened, the daemon
+ * logs to stdout and keeps running.
  */
 export function openDaemonLog(
   { logFile, logFormat, logLevel }: Pick<Settings, "logFile" | "logFormat" | "logLevel">,
   stdout: Pick<OutputStream, "isTerminal">,
 ): Logger {
   const open = (sink: LineSink, isTimed: boolean): Logger => {
-    // Flush the lines that are still buffered for a slow reader.
+    // On exit, flush the lines that are still buffered because the log's reader is slow.
     process.once("exit", () => sink.close());
     return createLogger({ sink, format: logFormat, level: logLevel, isTimed });
   };

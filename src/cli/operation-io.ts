@@ -3,7 +3,7 @@ import type { OperationIo } from "../setup/index.ts";
 import type { CliHost } from "./host.ts";
 import { VERSION } from "./version.ts";
 
-/** The I/O for an operation whose command has no settings. It logs to stderr. */
+/** Builds the `OperationIo` for a command that has no settings. Its log goes to stderr. */
 export async function operationIo(host: CliHost, level: LogLevel): Promise<OperationIo> {
   return {
     signal: host.signal,

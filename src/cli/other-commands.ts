@@ -41,7 +41,7 @@ const ADVICE: ReadonlyMap<string, readonly string[]> = new Map([
   ["suspend", ["To pause an add-on:  keelson pause ADDON --for 1h", "To end the pause:    keelson unpause ADDON"]],
 ]);
 
-/** The error message for another tool's command; undefined for any other word. */
+/** If `word` is a command of another tool, returns an error message that names Keelson's equivalent. Otherwise undefined. */
 export function adviceFor(word = ""): string | undefined {
   const lines = ADVICE.get(word);
   return lines && [`unknown command '${word}'`, ...lines].join("\n");

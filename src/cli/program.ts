@@ -36,15 +36,15 @@ export async function runProgram(options: ProgramOptions): Promise<number> {
   let host = plainHost;
   try {
     const args = await commandFirst(options);
-    // Build options only for the requested command, because loading the daemon's modules takes longer than running most
-    // commands.
+    // Find the requested command, so that only its flags are built. Building the flags of all commands would load the
+    // daemon's modules, which takes longer than running most commands.
     const asked = commands.find(({ name }) => name === (args[0] === "help" ? args[1] : args[0]));
     const advice = adviceFor(args[0] === "help" ? args[1] : args[0]);
     const backend = asked?.kind === "backed" || advice !== undefined ? await host.loadBackend() : undefined;
     if (backend !== undefined) host = withSuggestions(host, { args, commands, backend });
     if (advice !== undefined) throw new KeelsonError("InvalidFlag", advice);
     let exitCode: number = EXIT.ok;
-    // Use the plain host: help and usage lines show syntax, so the cluster flags must not be added to them.
+    // Use `plainHost`, which adds no flags to suggested commands. Help and usage lines must show the plain syntax.
     const program = buildProgram({ ...options, host: plainHost });
     // Let `--version` print Keelson's version even after a command name, unless that command has its own `--version` flag.
     program.enablePositionalOptions(asked?.options.some(({ name }) => name === "version") === true);
@@ -79,7 +79,7 @@ async function commandFirst({ args, host, commands }: ProgramOptions): Promise<r
   return [...args.slice(at, at + 1), ...args.toSpliced(at, 1)];
 }
 
-/** Hides the value in an "unknown option" error, because the flag may be a mistyped flag that carries a secret. */
+/** Hides the value in an "unknown option" error, because the user may have mistyped a flag whose value is a secret. */
 function withoutValue(text: string): string {
   return text.replace(/(unknown option '--?[^=']+)=.*'/s, "$1=…'");
 }

@@ -16,8 +16,8 @@ const BROKEN_PIPE = 141;
 
 /** Runs the command line of this process, and ends the process. */
 export async function start(): Promise<never> {
-  // Disable Node's warning about more than ten listeners. All requests in flight listen to one AbortSignal, so that is not
-  // a leak.
+  // Disable Node's warning about more than ten listeners. Many listeners are expected, because all requests in flight
+  // listen to the same AbortSignal.
   setMaxListeners(0);
   const stdout = outputStream(process.stdout);
   const stderr = outputStream(process.stderr);

@@ -18,20 +18,23 @@ interface KeptFlag {
   readonly value: string | undefined;
 }
 
-/** The settings that identify a set. */
+/** The flags that select a set of add-ons. */
 const SET_FLAGS: readonly string[] = ["set", "revision-namespace"];
 /** kubectl flags that are not added to suggested commands, because they are secret or do not select a cluster or user. */
 const DROPPED_FLAGS: readonly string[] = ["token", "request-timeout", "v"];
 /**
- * The kubectl commands that get the cluster flags. `apply` is excluded, because messages mention `kubectl apply` only to
- * say how an object was created.
+ * The suggested kubectl commands to which flags such as `--context` are added. `apply` is excluded, because messages
+ * mention `kubectl apply` only to say how an object was created.
  */
 const KUBECTL_VERBS =
   "annotate|cordon|create namespace|delete|describe|edit|get|label|logs|patch|rollout|scale|uncordon";
 /** Matches user input that is quoted in an error: `Invalid value: "…"` or `--flag="…"`. */
 const QUOTED_INPUT = String.raw`(?:value: |=)"(?:[^"\\\n]|\\.)*"`;
 
-/** Wraps a host so that the commands suggested in reports, stderr and logs get this invocation's cluster and set flags. */
+/**
+ * Wraps a host so that this invocation's flags, such as `--context` and `--set`, are added to the commands that reports,
+ * stderr and logs suggest.
+ */
 export function withSuggestions(host: CliHost, options: Omit<SuggesterOptions, "host">): CliHost {
   const suggest = suggester({ ...options, host });
   return {
@@ -60,9 +63,9 @@ function suggestingLog(log: Logger, suggest: Suggest): Logger {
 }
 
 /**
- * Builds the function that adds the cluster and set flags to suggested commands. The flags are added when a message is
- * printed, because the user's flags are unknown when the message is created, and many messages are stored in the cluster.
- * The flags go before the operands, because there is no way to tell where the operands end in a sentence.
+ * Builds the function that adds flags such as `--context` and `--set` to suggested commands. This happens only when a
+ * message is printed: many messages are stored in the cluster, and their author cannot know the reader's flags. The flags
+ * go before the operands, because there is no way to tell where the operands end in a sentence.
  */
 function suggester(options: SuggesterOptions): Suggest {
   const { args, commands, backend, host } = options;
@@ -102,15 +105,16 @@ function sharesNamespace(suggested: Command | undefined, given = ""): boolean {
 }
 
 /**
- * The flags to add to suggested commands. Parses the arguments without commander, so that the hint after a usage error gets
- * the flags too.
+ * The flags to add to suggested commands. The arguments are parsed without commander, so that the flags are also available
+ * for the hint that follows a usage error.
  */
 function keptFlags({ args, commands, backend, host }: SuggesterOptions): readonly KeptFlag[] {
   const command = commands.find(({ name }) => name === args[0]) ?? commands.find(({ name }) => name === "plan");
   const flags = command === undefined ? [] : flagsOf(command, backend);
   const given = flags.flatMap((flag): KeptFlag[] => {
     const setting = Object.values(backend.settings).find((each) => each.flag === `--${flag.name}`);
-    // Turn environment variables into flags, because they may have been set for this one command only.
+    // If an environment variable selects the set, suggest the equivalent flag. The variable may not be set any more when
+    // the user runs the suggested command.
     const value = host.environment[setting?.environment[0] ?? ""]?.trim();
     return SET_FLAGS.includes(flag.name) && value ? [{ flag, value }] : [];
   });

@@ -74,8 +74,8 @@ export const addCommand: Command = {
         "InvalidFlag",
         "give FILE (manifests or a chart), --chart, --version, or new values with -f",
       );
-    // Take the environment only from `--environment`. KEELSON_ENVIRONMENT describes a cluster, and must not change which
-    // file is edited.
+    // Take the environment only from `--environment`, and ignore KEELSON_ENVIRONMENT. That variable describes a cluster, so
+    // it must not decide which file `add` edits.
     const [environment, second] = (givenFlags.has("--environment") && settings.environment) || [];
     if (second !== undefined)
       throw new KeelsonError("InvalidFlag", "--environment: name the one environment whose override is to change");

@@ -5,7 +5,7 @@ import { isAgreed, isInteractive, YES_OPTION } from "../terminal/ask.ts";
 import { countOf } from "../terminal/table.ts";
 import { changesIn } from "./plan.ts";
 
-/** Runs one reconciliation pass. */
+/** Reconciles the add-ons once, and exits. */
 export const applyCommand: Command = {
   kind: "backed",
   name: "apply",

@@ -3,7 +3,7 @@ import type { AuditQuery } from "../../operations/index.ts";
 import { type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Shows the writes in this machine's journal. */
+/** Shows Keelson's writes to the cluster, from the audit journal on this machine. */
 export const auditCommand: Command = {
   kind: "backed",
   name: "audit",
@@ -52,7 +52,10 @@ async function show({ operations, settings, io, host, options }: BackedInvocatio
   return EXIT.ok;
 }
 
-/** Prints journal entries as they are written, one line of JSON or text each. Prints existing entries first if requested. */
+/**
+ * Prints new journal entries as they are written, one line of JSON or text each. If `query` has `since` or `limit`, first
+ * prints the matching existing entries.
+ */
 async function follow(invocation: BackedInvocation, query: AuditQuery): Promise<number> {
   const { operations, settings, io, host, options } = invocation;
   const { paintFor } = await import("../print/report.ts");

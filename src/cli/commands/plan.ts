@@ -21,7 +21,7 @@ const FORMAT_OPTION: CommandOption = {
   help: "output format; markdown is for a comment on a pull request",
 };
 
-/** Approximate size in bytes of the cluster and set flags that are added to one suggested command. */
+/** Approximate number of bytes by which a suggested command grows when flags such as `--context` and `--set` are added. */
 const SUGGESTION_BYTES = 200;
 
 /** Previews the changes that one reconciliation pass would make. */
@@ -119,7 +119,10 @@ function limitOf(options: BackedInvocation["options"]): number | undefined {
   return Number(text) || Number.POSITIVE_INFINITY;
 }
 
-/** The `keelson plan` command line that prints the same plan as text. The cluster and set flags are added later, on output. */
+/**
+ * The `keelson plan` command line that prints the same plan as text. It omits flags such as `--context` and `--set`, which
+ * are added when the command is printed.
+ */
 function commandOf({ settings, options }: BackedInvocation, { environment = [] }: PlanReport): string {
   const flags = [
     ...["addon", "snapshot"].map((name) => [name, options.get(name)]),
@@ -143,8 +146,8 @@ async function printPlanned(
     const within = (bytes: number): string =>
       reportText(host, report, (plan) => printPlanMarkdown(plan, { ...view, maxBytes: bytes, command }));
     let text = within(maxBytes);
-    // If the text is still over the limit, truncate further. That can happen because the cluster and set flags are added to
-    // suggested commands after truncation.
+    // If the text is still over the limit, truncate further. The text grows after truncation, when flags such as
+    // `--context` are added to the commands that it suggests.
     for (let room = maxBytes, round = 0; Buffer.byteLength(text) > maxBytes && round < 3; round += 1) {
       room -= 4 ** round * (Buffer.byteLength(text) - maxBytes + SUGGESTION_BYTES);
       text = within(room);

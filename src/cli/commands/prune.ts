@@ -8,7 +8,7 @@ import { EXIT } from "../exit-codes.ts";
 import type { Paint } from "../print/report.ts";
 import { isAgreed, isInteractive, YES_OPTION } from "../terminal/ask.ts";
 
-/** Confirms held deletions and changes. */
+/** Lets the user confirm prunes and changes that Keelson has held for review. */
 export const pruneCommand: Command = {
   kind: "backed",
   name: "prune",
@@ -57,7 +57,10 @@ export const pruneCommand: Command = {
   },
 };
 
-/** Lists the held objects and asks for confirmation. Returns their digest, or an exit code if nothing is confirmed. */
+/**
+ * Lists the objects whose prune is held, and asks for confirmation. Returns the list's digest, or an exit code if nothing
+ * is confirmed.
+ */
 async function agreedDigest(invocation: BackedInvocation): Promise<string | number> {
   const { operations, settings, io, host, options } = invocation;
   const { held } = await operations.status(settings, io, options.get("addon"));

@@ -1,7 +1,7 @@
 import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Asks for a new render of a package. */
+/** Asks the leader, or the next `keelson apply`, to render a package again. */
 export const refreshCommand: Command = {
   kind: "backed",
   name: "refresh",

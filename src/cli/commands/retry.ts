@@ -2,7 +2,7 @@ import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 
-/** Runs an add-on's failed step again. */
+/** Retries an add-on's failed hook, render or write. */
 export const retryCommand: Command = {
   kind: "backed",
   name: "retry",

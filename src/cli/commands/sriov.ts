@@ -19,7 +19,7 @@ const CONFIRM_OPTIONS: readonly CommandOption[] = [
   { ...YES_OPTION, help: `confirm: ${YES_OPTION.help}` },
 ];
 
-/** Inspects the SR-IOV operator, confirms its held changes, and prepares a migration. */
+/** Shows the SR-IOV operator's status and plan, confirms changes that are held for review, and prepares a migration. */
 export const sriovCommand: Command = {
   kind: "backed",
   name: "sriov",
@@ -68,7 +68,7 @@ export const sriovCommand: Command = {
 
 async function status({ operations, settings, io, host, options }: BackedInvocation): Promise<number> {
   const found = await operations.sriovStatus(settings, io);
-  // Add the cluster flags to the commands that are suggested in notes and problems. Do this for JSON and YAML output too,
+  // Add flags such as `--context` to the commands that notes and problems suggest. Do this for JSON and YAML output too,
   // because these texts are generated for this invocation only.
   const { suggest = (text: string) => text } = host;
   const report = {

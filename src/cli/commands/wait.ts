@@ -9,7 +9,7 @@ import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
 import { countOf, formatPlace } from "../terminal/table.ts";
 
-/** How long the condition must stay true. A change in the directory takes about this long to appear in the status. */
+/** How long the awaited condition must stay true. A change in the directory takes about this long to appear in the status. */
 const STEADY_MS = 2_000;
 /** Polling interval while the daemon does not have the expected files yet, or Pods are not ready. */
 const COMPARE_AGAIN_MS = 5_000;
@@ -64,7 +64,7 @@ export const waitCommand: Command = {
     const stableMs = durationMs("--stable", options.get("stable") ?? "0");
     const wait = new Wait(invocation, Math.max(STEADY_MS, stableMs));
     await wait.delivered.lack(undefined);
-    // Read the expected files once now, so that a missing permission is reported before the wait and not after it.
+    // Check the expected files once before waiting, so that a missing permission is reported now and not after the wait.
     await wait.delivered.lack(await warnIfNoDaemon(invocation));
     const end = withTimeout(io.signal, timeoutMs + stableMs);
     while (!end.aborted) {
@@ -87,7 +87,7 @@ export const waitCommand: Command = {
 class Wait {
   readonly isReady: boolean;
   readonly delivered: Delivered;
-  /** One message for each workload that counts as ready only because its Pods on lost nodes are ignored. */
+  /** One message for each workload that counts as ready only because its Pods on unreachable nodes are ignored. */
   lostNodes: readonly string[] = [];
   readonly #invocation: BackedInvocation;
   readonly #steadyMs: number;
@@ -155,8 +155,8 @@ class Wait {
   }
 
   /**
-   * Checks what the status alone does not show: that the daemon has the expected files, and that all unready Pods are on
-   * lost nodes. Returns the unmet condition, if any.
+   * Runs the checks that need more than the status: the daemon must have the expected files, and any unready Pods must be
+   * on unreachable nodes. Returns a message for the check that fails, if any.
    */
   async #readLack(report: StatusReport | undefined): Promise<string | undefined> {
     const { operations, settings, io } = this.#invocation;
@@ -194,8 +194,8 @@ class Wait {
 }
 
 /**
- * A message if the daemon that wrote the status has stopped. Undefined if it is running, or if `keelson apply` wrote the
- * status.
+ * Returns a message if the daemon that wrote the status has stopped. Returns undefined if that daemon is running, or if
+ * `keelson apply` wrote the status.
  */
 async function stoppedDaemon(
   { operations, settings, io }: BackedInvocation,
@@ -224,9 +224,9 @@ async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocati
 }
 
 /**
- * Returns the unready workloads if lost nodes could be the only reason that the set is not ready, otherwise undefined. Also
- * returns undefined while automatic rollback considers an upgrade unhealthy, because that upgrade may have taken the nodes
- * down.
+ * Returns the unready workloads if unreachable nodes could be the only reason that the set is not ready. Otherwise returns
+ * undefined. It also returns undefined while automatic rollback considers an upgrade unhealthy, because that upgrade may
+ * have taken the nodes down.
  */
 function unreadyWorkloads({
   healthy,

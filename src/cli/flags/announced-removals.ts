@@ -3,8 +3,8 @@ import type { PlanReport } from "../../operations/index.ts";
 import type { CommandOption } from "../command.ts";
 
 /**
- * `--may-remove`, a guard for CI pipelines. A wrong path in `flux push` would otherwise look like a release that removes
- * most add-ons.
+ * `--may-remove`, which lets a CI pipeline fail on unexpected removals. Without it, a wrong path in `flux push` looks like
+ * a release that removes most add-ons.
  */
 export const MAY_REMOVE_OPTION: CommandOption = {
   name: "may-remove",
@@ -14,9 +14,9 @@ export const MAY_REMOVE_OPTION: CommandOption = {
 };
 
 /**
- * Checks a plan against the values of `--may-remove`. Without the option every removal is allowed.
+ * Checks a plan's removals against `--may-remove`. Without the option, every removal is allowed.
  *
- * @throws KeelsonError Refused
+ * @throws KeelsonError Refused if the plan removes an add-on that the option does not list
  */
 export async function requireAnnounced(
   { path, removedAddons = [] }: Pick<PlanReport, "path" | "removedAddons">,

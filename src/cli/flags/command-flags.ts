@@ -5,7 +5,7 @@ import type { Backend } from "../host.ts";
 /** What a flag sets: a Keelson setting, a kubectl connection option, or one of the command's own options. */
 export type FlagTarget = "setting" | "kubectl" | "option";
 
-/** One flag of a command, wherever it is declared. */
+/** One flag of a command: a setting, a kubectl flag or one of the command's own options. */
 export interface CommandFlag {
   readonly target: FlagTarget;
   /** Long name without dashes: `interval`, `no-prune`. */

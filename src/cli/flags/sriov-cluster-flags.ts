@@ -24,7 +24,10 @@ const FLAGS: readonly (readonly [keyof Flags, string, string?])[] = [
   ["insecureSkipTlsVerify", "insecure-skip-tls-verify", "kube-insecure-skip-tls-verify"],
 ];
 
-/** The flags that make a command act on the same cluster. Each string is empty or starts with a space. */
+/**
+ * The flags that make a suggested command use the same cluster as this command. Each string is empty or starts with a
+ * space.
+ */
 export interface ClusterFlags {
   /** The flags for kubectl. Keelson's commands accept them too. */
   readonly kubectl: string;

@@ -26,7 +26,9 @@ function isSpecial({ stage = "current" }: AddonStatus): boolean {
   return stage !== "current";
 }
 
-/** Derives the add-ons from the status's files, because a status written by an earlier release lists only files. */
+/**
+ * Derives the add-ons from the status's list of files. Needed for a status from an earlier release, which lists no add-ons.
+ */
 function addonsOfFiles({ files = [] }: Pick<StatusReport, "files">): readonly AddonStatus[] {
   return [...filesByAddon(files)].map(([name, own]) => {
     const sum = (key: "objects" | "converged" | "ready"): number => own.reduce((total, file) => total + file[key], 0);

@@ -10,7 +10,7 @@ import type { Paint } from "./report.ts";
 
 const ORDER: readonly Outcome[] = ["created", "configured", "deleted", "released", "unchanged", "skipped", "failed"];
 
-/** How to print the result of a pass. */
+/** How to print the result of `keelson apply`. */
 export interface ApplyView {
   /** Print only failed and skipped objects, because the user has just read the plan. */
   readonly isShort: boolean;
@@ -18,7 +18,7 @@ export interface ApplyView {
   readonly set?: string;
 }
 
-/** Prints the result of a pass with one line per object, like kubectl. Unchanged objects are only counted. */
+/** Prints the result of `keelson apply` with one line per object, like kubectl. Unchanged objects are only counted. */
 export function printApply(
   report: ApplyReport,
   paint: Paint,

@@ -21,8 +21,8 @@ import type { Paint } from "./report.ts";
 type Suggest = (purpose: string, digest: string | undefined) => string;
 
 /**
- * Prints the objects that were removed from the source but still exist, and the held changes. Each section ends with the
- * command that confirms it.
+ * Prints the objects that were removed from the source but still exist, and the changes that wait for a confirmation. Each
+ * section ends with the `keelson prune` command that confirms it.
  */
 export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
   const { objects, more = [], digest, foreignDigest, leftOut = 0, moreWaiting = 0, addons = [], changes = [] } = held;
@@ -53,7 +53,10 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
   ]);
 }
 
-/** The section title. It says "Not found in" instead of "Removed from" if an error in the source may be hiding an object. */
+/**
+ * The section title. It says "Not found in" instead of "Removed from" if an object may only seem removed, because the
+ * source has an error.
+ */
 function titleOf({ objects, more = [], waiting = [], findings = [] }: HeldReport): string {
   const mayBeHidden = [...objects, ...more, ...waiting].some((item) =>
     item.findings?.some((at) => findings[at]?.hidden),
@@ -86,8 +89,8 @@ function titled(title: string, body: string): string {
 }
 
 /**
- * Describes what confirming would do, such as "To delete them". One digest confirms all objects, even if they are held for
- * different reasons, so the text counts them all.
+ * Returns the label for the suggested confirm command, such as "To delete them". The label counts the objects of all
+ * reasons together, because one digest confirms them all.
  */
 function purposeOf(own: HeldReport): string {
   const { objects, more = [], digest, addons = [] } = own;
@@ -108,7 +111,10 @@ function purposeOf(own: HeldReport): string {
   return `To delete ${them}${all ? "" : " that you can confirm"}${anyway}`;
 }
 
-/** Prints the held changes, grouped by digest. All changes of one add-on share a digest and are confirmed together. */
+/**
+ * Prints the changes that wait for a confirmation, grouped by digest. All changes of one add-on share a digest and are
+ * confirmed together.
+ */
 function printChanges(changes: readonly HeldChangeReport[], paint: Paint, confirm: Suggest): readonly string[] {
   const byDigest = new Map<string, HeldChangeReport[]>();
   for (const change of changes) append(byDigest, change.addonDigest ?? change.digest, change);

@@ -71,7 +71,7 @@ function targetOf({ object, file, addon }: PauseReport): string {
   return object === undefined ? `file ${file ?? ""}` : describeRef(object);
 }
 
-/** Prints the confirmation of a rollback request. */
+/** Prints the result of `keelson rollback`. */
 export function printRollback(report: PinReport): string {
   const version = report.version === undefined ? "" : ` (version ${escapeControls(report.version)})`;
   return `${report.addon ?? "The set"} is pinned to revision ${report.revision}${version}. The daemon, or the next keelson apply, applies it; ${resumeCommand(report)} ends the rollback.\n`;
@@ -91,7 +91,7 @@ function describeRetry({ addon = "", revision, automatic }: PinReport): string {
   return `The version that failed is applied again, and is not rolled back automatically a second time.\nIf it fails again: ${command}\n`;
 }
 
-/** Prints the confirmation of a pause request. */
+/** Prints the result of `keelson pause`. */
 export function printPause(pause: PauseReport): string {
   return `Paused ${targetOf(pause)} until ${pause.until}; to end it early, run keelson unpause with the same target.\n`;
 }

@@ -7,7 +7,7 @@ export interface PlanGroup {
   /** Undefined for the objects whose add-on is unknown. */
   readonly addon: string | undefined;
   readonly chart: PackagePlan | undefined;
-  /** The steps, in the order of execution. */
+  /** The add-on's planned actions, one per object, in execution order. */
   readonly steps: readonly StepReport[];
 }
 
@@ -35,8 +35,8 @@ export function groupsOf({ steps, held, packages = [] }: PlanReport): readonly P
 }
 
 /**
- * Extracts the field changes that many objects share into `repeated`. `rest` has the steps with their remaining changes,
- * and omits steps that have none left.
+ * Extracts the field changes that many objects share into `repeated`. `rest` contains the steps without those changes; a
+ * step with no changes left is dropped.
  */
 export function splitRepeated(steps: readonly StepReport[]): {
   readonly repeated: readonly RepeatedChange[];

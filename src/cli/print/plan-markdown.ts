@@ -22,7 +22,7 @@ export interface MarkdownView extends PlanView {
   readonly command?: string;
 }
 
-/** The printed steps of one add-on, and which details have been cut from them. */
+/** The printed section for one add-on. `lost` names the details that were left out to shorten it. */
 interface Details {
   readonly group: PlanGroup;
   readonly lost?: Cut["name"];
@@ -30,13 +30,16 @@ interface Details {
   readonly bytes: number;
 }
 
-/** One way to shorten the steps of an add-on. */
+/** One way to shorten an add-on's section. */
 interface Cut {
   readonly name: "the CRD schemas" | "the changed fields" | "all details";
   readonly steps: (steps: readonly StepReport[]) => readonly StepReport[];
 }
 
-/** The ways to shorten a plan, in the order in which they are tried. Each is applied to the longest add-on section first. */
+/**
+ * The ways to shorten a plan, in the order in which they are tried. Each way starts with the add-on that has the longest
+ * section.
+ */
 const CUTS: readonly Cut[] = [
   { name: "the CRD schemas", steps: (steps) => steps.map(withoutSchema) },
   { name: "the changed fields", steps: (steps) => steps.map((step) => ({ ...step, diff: [] })) },
@@ -46,7 +49,8 @@ const NAMED_ADDONS = 10;
 
 /**
  * Formats a plan as a pull request comment. The summary and everything that needs attention are never collapsed or
- * shortened, even if they exceed the size limit. The steps are collapsed, and shortened until the plan fits.
+ * shortened, even if they exceed the size limit. The per-object changes go into collapsed sections, which are shortened
+ * until the plan fits.
  */
 export function printPlanMarkdown(report: PlanReport, view: MarkdownView = { isWhole: false }): string {
   const { maxBytes = MAX_COMMENT_BYTES, isSummary = false } = view;

@@ -18,7 +18,8 @@ const ACTIONS: readonly string[] = [
   "unchanged",
 ];
 /**
- * Maximum length of each list (restarts, deletions and so on) in an add-on's summary, if the full steps follow the summary.
+ * Maximum length of each list (restarts, deletions and so on) in an add-on's summary. Applies only if the full plan is
+ * printed after the summary.
  */
 const MAX_LINES = 5;
 const NAMES_PER_LINE = 8;
@@ -119,7 +120,7 @@ export function describeGroup({ addon, chart: plan, steps }: PlanGroup): string 
   return `Package ${addon}: ${action} ${chart.name} ${earlier}${chart.version} (${counts})`;
 }
 
-/** Lists the image changes. They stand in for a version change, because plain manifests have no version. */
+/** Lists the container image changes. Plain manifests have no version, so the summary shows their image changes instead. */
 function imageChanges(steps: readonly StepReport[]): readonly string[] {
   const texts = steps
     .flatMap(({ diff }) => diff)

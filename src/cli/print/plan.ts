@@ -30,11 +30,11 @@ const LABEL = /^metadata\.labels[.[]/;
 export interface PlanView {
   /** Print every object with all its fields, including new objects and changes that many objects share. */
   readonly isWhole: boolean;
-  /** Print no steps, only a complete summary. */
+  /** Print only the summary, with no list shortened, and omit the per-object changes. */
   readonly isSummary?: boolean;
 }
 
-/** A plan as text: a summary for each add-on, the steps, what needs attention, and the totals. */
+/** Formats a plan as text: a summary for each add-on, the per-object changes, what needs attention, and the totals. */
 export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { isWhole: false }): string {
   const groups = groupsOf(report);
   return joinSections([
@@ -47,7 +47,7 @@ export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { i
   ]);
 }
 
-/** Everything in a plan that is not a step. */
+/** Prints the notes of a plan, such as warnings, problems, held prunes, and paused or skipped objects. */
 export function printPlanNotes(report: PlanReport, paint: Paint, isComplete = false): string {
   return joinSections([
     report.artifact ? `${paint.strong("Artifact:")} ${escapeControls(describeArtifact(report.artifact))}\n` : "",
@@ -69,8 +69,8 @@ function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
 }
 
 /**
- * A note that the printed digest cannot be confirmed yet. Digests are checked against the status, and the status does not
- * reflect the planned files until they have been read by the daemon or `keelson apply`.
+ * A note that the printed digest cannot be confirmed yet. `keelson prune` checks a digest against the status, which changes
+ * only after the daemon or `keelson apply` has read the planned files.
  */
 function describeWhen({ held: { digest, changes } }: PlanReport): string {
   if (digest === undefined && changes === undefined) return "";
@@ -85,7 +85,7 @@ function printDaemon({ daemon }: PlanReport, paint: Paint): string {
   return `${paint.strong("Daemon:")} ${escapeControls(text)}\n  ${assumed}\n`;
 }
 
-/** The steps of one add-on. Objects that are adopted without a change are only counted. */
+/** Prints the planned changes to one add-on's objects. Objects that are adopted without a change are only counted. */
 export function printSteps({ steps }: PlanGroup, paint: Paint, view: PlanView): string {
   const changing = steps.filter(({ adopts }) => adopts !== true);
   const { repeated, rest } = view.isWhole ? { repeated: [], rest: changing } : splitRepeated(changing);

@@ -23,15 +23,16 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
 const CONTENT_FIELDS: ReadonlySet<string> = new Set(["after", "before", "manifest", "unready"]);
 
 /**
- * A placeholder for the "k" of `keelson` and `kubectl` in user-supplied text. While it is in place, that text is not
- * mistaken for a suggested command, so no flags are added to it. The placeholder is a Unicode noncharacter of the same
- * width as "k".
+ * A placeholder that temporarily replaces the "k" of `keelson` and `kubectl` in user-supplied text. This keeps that text
+ * from being mistaken for a suggested command and getting flags added. The placeholder is a Unicode noncharacter of the
+ * same width as "k".
  */
 const MASK = "\ufdd0";
 
 /**
- * Formats a report with `print`, after escaping the control characters in all of its strings. Adds the cluster and set
- * flags to commands that Keelson suggests. Commands in a manifest, diff, log or reason are left unchanged.
+ * Formats a report with `print`, after escaping the control characters in all of its strings. Adds flags such as
+ * `--context` and `--set` to the commands that Keelson suggests. Commands in a manifest, diff, log or reason are left
+ * unchanged.
  */
 export function reportText<R>(host: Pick<CliHost, "suggest">, report: R, print: (report: R) => string): string {
   const text = print(prepared(report, "data"));
@@ -54,8 +55,8 @@ function prepared<T>(value: T, role: "data" | "message" | "content"): T {
 }
 
 /**
- * Whether a field may contain user-supplied text. The reason for a pin or pause is typed by the user. The reason for a
- * write may quote the user's reason, or drifted values.
+ * Whether a report field may contain user-supplied text. This is true of the reason for a pin or pause, which the user
+ * types. It is also true of the reason for a write, which may quote the user's text or drifted values.
  */
 function quotesUser(key: string, owner: object): boolean {
   if (key === "reason") return "by" in owner || ("action" in owner && owner.action !== "wait");

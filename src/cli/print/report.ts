@@ -66,7 +66,7 @@ function formatReport(format: string | undefined, text: () => string, report: un
   }
 }
 
-/** Marks a bigint, which JSON.stringify cannot serialise, so that it can be unquoted afterwards. */
+/** JSON.stringify cannot serialise a bigint. Each bigint is written as a string with this prefix, and unquoted afterwards. */
 const BIGINT_MARK = "\u0000bigint:";
 const MARKED_BIGINT = /"\\u0000bigint:(-?\d+)"/g;
 
@@ -79,8 +79,8 @@ export function formatJson(value: unknown): string {
 }
 
 /**
- * Quotes every string that a YAML 1.1 or 1.2 parser could read as a number (such as the digest `12e34`), and writes a
- * bigint as an integer.
+ * A YAML schema that quotes every string that a YAML 1.1 or 1.2 parser could read as a number (such as the digest `12e34`).
+ * It writes a bigint as an integer.
  */
 const schema = YAML11_SCHEMA.withTags(
   {
@@ -101,7 +101,7 @@ function either<A, B>(first: A, second: B): A | B {
   return first === NOT_RESOLVED ? second : first;
 }
 
-/** YAML that YAML 1.1 parsers such as kubectl's read in the same way as YAML 1.2 parsers. */
+/** Formats a value as YAML that means the same to YAML 1.1 parsers (such as kubectl's) and to YAML 1.2 parsers. */
 export function formatYaml(value: unknown): string {
   return dump(withoutUndefined(value), { schema, lineWidth: -1, noRefs: true });
 }

@@ -67,8 +67,8 @@ export function describeFailedPods({ failedPods = [] }: AddonStatus, isWhole: bo
 }
 
 /**
- * Describes held prunes and changes. Omits their digests, because a digest is only printed next to the full list that it
- * confirms.
+ * Describes the prunes and changes that wait for a confirmation. Omits their digests, so that a user cannot confirm a list
+ * without having seen all of it.
  */
 export function describeHeld(held: HeldReport): readonly string[] {
   const isHeld = (item: HeldItem): boolean => canConfirm(item) && item.leftOver !== true;
@@ -96,8 +96,8 @@ export function describeHeld(held: HeldReport): readonly string[] {
 }
 
 /**
- * Merges the waiting deletions into one entry, because the summary has no room for what each object waits for. `keelson
- * prune` lists the details.
+ * Merges the groups of delayed deletions into one, because the status has no room to say what each group waits for.
+ * `keelson prune` lists the details.
  */
 function withOneWait(outcomes: readonly ExplainedOutcome[]): readonly ExplainedOutcome[] {
   const waits = outcomes.filter(({ outcome }) => outcome === "delete");
@@ -107,7 +107,7 @@ function withOneWait(outcomes: readonly ExplainedOutcome[]): readonly ExplainedO
   return [...outcomes.filter((each) => !waits.includes(each)), merged];
 }
 
-/** Whether a held prune or held change keeps the set out of sync until `keelson prune` confirms it. */
+/** Whether any prune or change waits for a confirmation with `keelson prune`, and so keeps the set out of sync. */
 export function hasHolds({ objects, more = [], changes = [] }: HeldReport): boolean {
   return changes.length > 0 || [...objects, ...more].some((item) => canConfirm(item) && item.leftOver !== true);
 }
@@ -141,7 +141,7 @@ export function nextSteps(addon: AddonStatus, own: StatusReport, directory: stri
     [
       problems.length > 0 || isRejected,
       "To check a fix",
-      // An artifact cannot be edited, so suggest planning the fix from a checkout.
+      // If the source is an OCI artifact, which cannot be edited, print the placeholder DIR for a local checkout.
       `keelson plan ${directory.startsWith("oci://") ? "DIR" : shellQuote(directory)} ${name}${overrides.join("")}`,
     ],
     [addon.stage === "failed" && addon.chart !== undefined, "To retry as it is", `keelson retry ${name}`],

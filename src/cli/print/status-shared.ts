@@ -8,7 +8,7 @@ import { append } from "./plan-groups.ts";
 import { stateCell } from "./state.ts";
 import type { NextStep } from "./status-causes.ts";
 
-/** A reason that several add-ons have in common. */
+/** A problem that several add-ons have in common. */
 export interface SharedCause {
   readonly title: string;
   readonly cause: string;

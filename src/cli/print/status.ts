@@ -43,7 +43,7 @@ type Shown = StatusReport & { readonly daemon?: DaemonReport; readonly clusterNa
 export interface PrintStatusOptions {
   /** The current time in milliseconds since the epoch, used to compute ages. */
   readonly now?: number;
-  /** Print every entry in full, and include the digests of held prunes. */
+  /** Print every entry in full, and include the digests that confirm held prunes. */
   readonly isWhole?: boolean;
   /** Width of the terminal. */
   readonly columns?: number | undefined;
@@ -194,7 +194,7 @@ function printSetCauses(report: StatusReport, names: ReadonlySet<string>, view: 
   return `${view.paint.strong("The set:")}\n${printCauses(causes, { steps, details }, view)}`;
 }
 
-/** Prints causes and next steps. If a cause was omitted or truncated, adds `details` as a further step. */
+/** Prints the causes and the suggested commands. If a cause was omitted or truncated, also suggests the command `details`. */
 function printCauses(
   causes: readonly (readonly string[])[],
   { steps, details }: { readonly steps: readonly NextStep[]; readonly details: NextStep },

@@ -1,7 +1,7 @@
 /**
- * Chooses the bundle for a command line. V8 keeps a bundle's whole text in memory, so long-running commands use smaller
- * bundles (tools/build.mjs). `operator.cjs` contains only the long-running commands, and `daemon.cjs` also omits the SR-IOV
- * controllers.
+ * Chooses the JavaScript bundle for a command line. V8 keeps a bundle's whole text in memory, so long-running commands use
+ * smaller bundles (tools/build.mjs). `operator.cjs` contains only the long-running commands. `daemon.cjs` is smaller still:
+ * it has no SR-IOV controllers.
  */
 export function bundleFor(args: readonly string[], environment: Readonly<Record<string, string | undefined>>): string {
   if (args[0] === "sriov-webhook") return "operator.cjs";

@@ -29,8 +29,8 @@ export interface CodeCacheOptions {
 /**
  * Caches V8's compiled code between runs, in a {@link CacheFolder} with one file per command. The file name depends on the
  * program, the Node.js version and flags, and the architecture. The code will be run, so a file is used only if its
- * checksum matches and both the file and its folder are private to this user. No method throws: without a cache, startup
- * only takes 80 ms longer.
+ * checksum matches and both the file and its folder are private to this user. No method throws, because a missing cache
+ * merely slows startup by 80 ms.
  */
 export class CodeCache {
   readonly #folder: CacheFolder;
@@ -72,7 +72,8 @@ export class CodeCache {
   /** Replaces the file atomically, and removes stale files from the folder. */
   write(data: Uint8Array): void {
     try {
-      // Do not write into another user's home (sudo keeps HOME), where the files would get in that user's way.
+      // Write nothing unless the folder is private to this user. Under sudo, HOME may be another user's home, and files
+      // that root creates there would cause problems for that user.
       if (!this.#folder.make()) return;
       const draft = join(this.#folder.path, `${randomBytes(8).toString("hex")}.draft`);
       try {

@@ -23,7 +23,7 @@ export interface CrashGuardOptions {
 
 /** Ends the process after an uncaught error. */
 export interface CrashGuard {
-  /** From now on, uncaught errors are logged and the process gets time to shut down gracefully. */
+  /** Switches to daemon mode: an uncaught error is then logged, and the process gets time to shut down gracefully. */
   becomeDaemon(log: Logger): void;
   readonly isDaemon: boolean;
   /** Whether an uncaught error has occurred. */
@@ -33,9 +33,9 @@ export interface CrashGuard {
 const GRACE_MS = 5000;
 
 /**
- * Ends the process after an uncaught error. Keelson deletes objects, so it must not continue in an unknown state. A command
- * prints the error and exits. The daemon logs the error, shuts down gracefully to release its Lease, and exits with the
- * same code as a command. A supervisor can then restart the daemon safely, because all state is in the cluster.
+ * Ends the process after an uncaught error. Keelson deletes objects, so it must not continue in an unknown state. A
+ * one-shot command prints the error and exits. The daemon logs the error, shuts down gracefully to release its Lease, and
+ * then exits with the same exit code. A supervisor can restart the daemon safely, because all state is in the cluster.
  */
 export function crashGuard({ process, stop, stderr, graceMs = GRACE_MS }: CrashGuardOptions): CrashGuard {
   let daemonLog: Logger | undefined;

@@ -8,7 +8,7 @@ export async function launch(locate: (bundle: string) => string): Promise<void> 
   const [command, ...rest] = process.argv.slice(2);
   // Ignore SIGHUP (rescan) until the daemon installs its handler. The daemon reads the directory at startup anyway.
   if (command === "run") process.on("SIGHUP", () => {});
-  // Print the version without loading the bundle, which takes longer than starting Node.js.
+  // Print the version without loading the bundle. Loading it would take longer than starting Node.js itself.
   if (command === "version" && rest.length === 0) {
     process.stdout.write(versionLine());
     return;

@@ -65,7 +65,7 @@ describe("loadProgram", () => {
     utimesSync(join(caches, name), past, past);
     expect(run(["plan"])).toBe(HELLO);
 
-    // An unchanged mtime proves that the cache was used: a run rewrites the file only if it could not use it.
+    // An unchanged mtime proves that the cache was used, because a run that cannot use the cache file rewrites it.
     expect(statSync(join(caches, name)).mtime).toEqual(past);
   });
 

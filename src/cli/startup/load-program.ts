@@ -29,7 +29,8 @@ export function loadProgram(file: string, { command = "", isCached }: LoadOption
   const module = { exports: {} };
   script.runInThisContext()(module.exports, require, module, file, dirname(file));
   const isUsed = cachedData !== undefined && script.cachedDataRejected !== true;
-  // Write the cache on exit, when the functions that this command needs are compiled. Skip it if the command failed.
+  // Write the cache on exit, because by then V8 has compiled all functions that this command needs. Write nothing if the
+  // existing cache was used or the command failed.
   process.once("exit", (code) => {
     if (!isUsed && (code === EXIT.ok || code === EXIT.changes)) cache?.write(script.createCachedData());
   });

@@ -24,13 +24,13 @@ export interface StopSignals {
   onRescan(listener: () => void): () => void;
 }
 
-/** SIGHUPs within this time are coalesced. Node.js delivers a flood of signals without handling I/O in between. */
+/** SIGHUPs within this interval trigger only one rescan. During a flood of signals, Node.js handles no I/O in between. */
 const TOGETHER_MS = 50;
 
 /**
  * Installs the signal handlers. The first SIGTERM or SIGINT starts a graceful shutdown. A second one exits immediately, in
- * case the shutdown hangs. SIGHUP ends the process, as by default, unless an `onRescan` listener is registered. Bursts of
- * SIGHUP are coalesced.
+ * case the shutdown hangs. SIGHUP calls the `onRescan` listeners, once per burst of signals. Without a listener, SIGHUP
+ * ends the process as usual.
  */
 export function stopSignals(source: SignalSource, clock: Clock = systemClock): StopSignals {
   const controller = new AbortController();

@@ -27,18 +27,18 @@ const LOAD_FIRST = ["assert", "child_process", "fs/promises", "https", "perf_hoo
 
 /** Sets V8's flags for a command. Call it before anything else is loaded. */
 export function tuneEngine(command: string | undefined, versions: Readonly<Record<string, string | undefined>>): void {
-  // Node.js has this function since 20.16.
+  // `getBuiltinModule` exists only since Node.js 20.16.
   for (const name of LOAD_FIRST) process.getBuiltinModule?.(name);
   const major = Number.parseInt(versions.v8 ?? "", 10);
   for (const flag of isLongLived(command) ? daemonFlags(major) : commandFlags(major)) setFlagsFromString(flag);
 }
 
 function commandFlags(major: number): readonly string[] {
-  // On Node.js 20 (V8 11), optimise later. With the default budget (132 KiB of executed bytecode), `keelson apply` spends a
-  // third of its time compiling.
+  // On Node.js 20 (V8 11), delay the optimising compiler. With the default threshold (132 KiB of executed bytecode),
+  // `keelson apply` spends a third of its time compiling.
   if (major === 11) return ["--interrupt-budget=1000000"];
-  // From Node.js 24 (V8 13), disable TurboFan and rely on the cheaper Maglev compiler. TurboFan adds 5 MB, and in `keelson
-  // apply` it uses more CPU than it saves.
+  // On Node.js 24 (V8 13) and later, disable TurboFan and rely on the cheaper Maglev compiler. TurboFan adds 5 MB, and in
+  // `keelson apply` it uses more CPU than it saves.
   return major >= 13 ? ["--no-turbofan"] : [];
 }
 

@@ -17,7 +17,10 @@ const SCALE: readonly (readonly [below: number, unit: number, sign: string, rest
   [Number.POSITIVE_INFINITY, YEAR, "y"],
 ];
 
-/** Formats the interval between now and a past or future RFC 3339 time, like kubectl. Returns `-` if `time` is missing. */
+/**
+ * Formats the time between now and `time` (RFC 3339, past or future) like kubectl's AGE column. Returns `-` if `time` is
+ * missing.
+ */
 export function formatAge(time: string | undefined, now: number): string {
   const age = Math.abs(now - Date.parse(time ?? ""));
   const row = SCALE.find(([below]) => age < below);

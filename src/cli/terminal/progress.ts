@@ -3,7 +3,7 @@ import type { OutputStream } from "./output-stream.ts";
 
 /** Progress lines on stderr. Nothing is shown if stderr is not a terminal. */
 export interface Progress {
-  /** Replaces the lines. If they do not all fit the terminal, the rest are shown as a count. */
+  /** Replaces the lines on screen. Lines that do not fit the terminal are only counted. */
   show(...lines: readonly string[]): void;
   /** Erases the lines. Call it before anything else is written. */
   clear(): void;
