@@ -8,7 +8,7 @@ import { parseDuration } from "./settings-values.ts";
 
 /** The inputs from which settings are read. */
 export interface SettingsSource {
-  /** The command being run. Settings that do not apply to it keep their defaults, even if their variable is set. */
+  /** The command being run. A setting that this command does not use keeps its default, even if its variable is set. */
   readonly command: SettingsCommand;
   /** The value of each flag (such as `--interval`), or true for a boolean flag. */
   readonly flags: ReadonlyMap<string, string | true>;
@@ -53,8 +53,8 @@ function readSetting<T>(setting: Setting<T>, source: SettingsSource): T {
 }
 
 /**
- * Trims the whitespace that systemd unit files and YAML block scalars add around a value. Does not trim a value that is an
- * existing path.
+ * Trims the whitespace that systemd unit files and YAML block scalars add around a value. If the untrimmed value is an
+ * existing path, it is returned unchanged.
  */
 function trimmed(text: string): string {
   const short = text.trim();

@@ -1,7 +1,7 @@
 import type { Setting, SettingsCommand } from "./setting.ts";
 import * as values from "./settings-values.ts";
 
-// Lists of commands, and value types, that several settings share.
+// Shared parts of the setting definitions: lists of commands, and value types.
 
 /** A value type: its parser and the description of what it accepts. */
 type Kind<T> = Pick<Setting<T>, "parse" | "accepts">;

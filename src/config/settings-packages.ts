@@ -30,7 +30,7 @@ function parseDirectories(text: string): Parsed<readonly string[]> {
   return paths.includes("") ? malformed("an empty path") : ok(paths);
 }
 
-/** The environments to apply. Undefined selects the environment that is stored in the cluster; an empty list selects none. */
+/** The environments to apply. Undefined means the environment stored in the cluster; an empty list means no environment. */
 export const ENVIRONMENT: Setting<readonly string[] | undefined> = {
   flag: "--environment",
   value: "ENVIRONMENT",

@@ -53,7 +53,7 @@ export class SettingsTable {
   readonly verifyKeys: Setting<readonly string[]> = VERIFY_KEYS;
   readonly overrides: Setting<readonly string[]> = OVERRIDES;
   readonly environment: Setting<readonly string[] | undefined> = ENVIRONMENT;
-  /** Time from the start of one full pass to the start of the next. At least 1000 ms. */
+  /** Time from the start of one full reconciliation to the start of the next. At least 1000 ms. */
   readonly intervalMs: Setting<number> = {
     flag: "--interval",
     value: "SECONDS",
@@ -116,14 +116,14 @@ export class SettingsTable {
     ...SWITCH,
     help: "prune every kind that Keelson applied",
   };
-  /** If a prune would delete more objects than this, the whole prune is held. Undefined means no limit. */
+  /** A prune that would delete more objects than this waits for a confirmation as a whole. Undefined means no limit. */
   readonly pruneLimit: Setting<values.PruneLimit | undefined> = {
     flag: "--prune-limit",
     value: "LIMIT",
     environment: ["KEELSON_PRUNE_LIMIT"],
     commands: PASS,
     parse: values.parsePruneLimit,
-    // This default is larger than any real add-on, so it catches accidental mass deletions without affecting normal
+    // No real add-on has this many objects, so the default catches accidental mass deletions without affecting normal
     // releases.
     default: "250",
     accepts: "a count such as 10, a percentage such as 25%, or off",

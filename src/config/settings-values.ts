@@ -91,8 +91,8 @@ export function parseSeconds(text: string): Parsed<number> {
 }
 
 /**
- * Parses the time between passes, with a minimum of one second. Unlike kube-addon-manager, Keelson also waits if the value
- * is 0.
+ * Parses the interval between full reconciliations, with a minimum of one second. The minimum also applies to 0, which
+ * makes kube-addon-manager run without a pause.
  */
 export function parseInterval(text: string): Parsed<number> {
   const parsed = parseSeconds(text.trim());
