@@ -18,7 +18,7 @@ export interface Connection {
 /**
  * Waits for a usable kubeconfig and connects. On a new host, the kubeconfig often appears after Keelson starts. Health
  * probes are served during the wait; otherwise the kubelet would restart Keelson with growing back-off. Returns undefined
- * if `io.signal` fires.
+ * if `io.signal` aborts first.
  */
 export async function connectWhenConfigured(
   settings: Settings,

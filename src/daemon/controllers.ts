@@ -22,7 +22,7 @@ export function buildControllers(settings: Settings, shared: SharedPorts): reado
   return settings.controllers.map((name) => buildController(name, settings, shared));
 }
 
-/** Rejects settings that a controller cannot start with, before connecting. */
+/** Throws if the settings would keep a controller from starting. Called before connecting to the cluster. */
 export function requireSettings(settings: Settings, io: Pick<OperationIo, "environment">): void {
   if ((settings.httpTlsCert === undefined) !== (settings.httpTlsKey === undefined)) {
     throw new KeelsonError("InvalidFlag", "--http-tls-cert and --http-tls-key belong together: give both, or neither");
@@ -109,7 +109,7 @@ function leaderOf({ leaderElect, set }: Settings): LeaderReport {
   }
 }
 
-/** Adds a listener to `elector` that counts leadership terms, so that electors need not know about metrics. */
+/** Records each leadership change of `elector` in the metrics, so that electors need not know about metrics. */
 function counted(elector: LeaderElector, name: ControllerName, metrics: Metrics | undefined): LeaderElector {
   elector.onChange(({ kind }) => metrics?.led(name, kind === "leading"));
   metrics?.led(name, elector.state.kind === "leading");

@@ -19,7 +19,7 @@ export interface RunnableController {
   view?(): AddonView | undefined;
 }
 
-/** What all controllers of one process share. */
+/** The dependencies that all controllers in this process share. */
 export interface SharedPorts {
   readonly client: KubeClient;
   readonly recorder: EventRecorder;

@@ -24,7 +24,7 @@ import type { RunnableController } from "./runnable-controller.ts";
 /** The dependencies of the HTTP server. */
 export interface Served {
   readonly log: Logger;
-  /** Used for token and access reviews. On loopback, only requests with a token are reviewed. */
+  /** Sends the TokenReviews and SubjectAccessReviews. On loopback, only requests that carry a token are reviewed. */
   readonly client: KubeClient;
   readonly controllers: readonly RunnableController[];
   readonly watchdog: Watchdog;
@@ -45,7 +45,10 @@ export async function serve(settings: Settings, served: Served, signal: AbortSig
   await server.run(signal);
 }
 
-/** Serves only the health endpoints. Used before Keelson has connected to a cluster that could authenticate callers. */
+/**
+ * Serves only the health endpoints. Used until Keelson has connected to the cluster, because the other routes need the API
+ * server to authenticate callers.
+ */
 export async function serveHealth(
   settings: Settings,
   { log, health }: { readonly log: Logger; readonly health: HealthSource },

@@ -53,7 +53,7 @@ it("counts nodes by drain state, requested and created VFs, and policies that ma
     "asked 32",
     "made 16",
   ]);
-  // The two nodes that are waiting for their drain to finish are not counted.
+  // The two nodes that are waiting for their drain to finish do not count as problems.
   expect(metricValues.problems.filter(({ count }) => count > 0)).toEqual([
     { labels: { problem: "in_progress" }, count: 2 },
   ]);

@@ -15,7 +15,7 @@ import {
 import type { SriovMetrics } from "../metrics/index.ts";
 import { fieldOf, type KubeObject } from "../object/index.ts";
 
-/** Virtual functions of a node. */
+/** The requested and actual numbers of virtual functions (VFs) on a node. */
 export interface Functions {
   /** The number of VFs that the SriovNetworkNodeState's spec requests. */
   readonly asked: number;

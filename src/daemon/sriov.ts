@@ -43,8 +43,9 @@ import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
 import { countFunctions, sriovMetrics } from "./sriov-metrics.ts";
 
 /**
- * Runs only the config controller, which deploys the operands. The upstream operator runs the other controllers; its
- * templates are hidden by an empty volume, so that it deploys no operands.
+ * Runs only the SriovOperatorConfig controller, which deploys the operands, such as the config daemon. In this mode the
+ * upstream operator keeps running the other controllers. An empty volume hides the upstream templates, so that upstream
+ * deploys no operands.
  */
 export function buildSriovConfig(settings: Settings, shared: SharedPorts): RunnableController {
   const config = buildConfig(settings, shared);
@@ -84,8 +85,8 @@ export function buildSriov(settings: Settings, shared: SharedPorts): RunnableCon
 }
 
 /**
- * Builds a manager with one leader election for all controllers. This instance never becomes leader while a Pod of the
- * upstream operator is responsible for the same work.
+ * Builds a manager with one leader election for all controllers. This instance does not become leader while an upstream
+ * operator Pod does the same work; `isRival` identifies those Pods.
  */
 function buildManager(settings: Settings, shared: SharedPorts, isRival: (pod: OriginalPod) => boolean): Manager {
   const { client, watchdog, io } = shared;
@@ -93,7 +94,7 @@ function buildManager(settings: Settings, shared: SharedPorts, isRival: (pod: Or
   return new Manager({ client, clock: systemClock, log: io.log, elector, watchdog }, { name: "sriov" });
 }
 
-/** All controllers except the config controller. They share their informers. */
+/** Builds all SR-IOV controllers except the SriovOperatorConfig controller. They share `informers`. */
 function partsOf(
   { client, recorder, io }: SharedPorts,
   informers: SriovInformers,
