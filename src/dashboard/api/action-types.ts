@@ -28,16 +28,16 @@ export interface PlannedStep {
 export interface ActionPreview {
   /** The effect of the action, in one sentence. */
   readonly summary: string;
-  /** The first 200 steps, plus all deletions beyond that limit. `more` is the number of omitted steps. */
+  /** The effect on each object: the first 200 entries, plus all later deletions. `more` is the number of omitted entries. */
   readonly steps: readonly PlannedStep[];
   readonly more: number;
   /** Side effects to consider, such as data that is deleted with an object, or changes that will wait. */
   readonly warnings: readonly string[];
-  /** For a prune: the reasons why its objects are held. The UI shows these reasons instead of `steps`. */
+  /** For a prune: the reasons why the deletions need a confirmation. The UI shows these reasons instead of `steps`. */
   readonly reasons?: readonly RemovalReasonView[];
   /** Why the action is not possible; absent if it is. */
   readonly refused?: string;
-  /** Identifies this preview. The action is rejected if its effects no longer match the digest. */
+  /** A hash of this preview. The action is rejected if its effects have changed since the preview. */
   readonly digest: string;
 }
 

@@ -7,8 +7,8 @@ import type { FieldChangeView, ObjectName, ObjectRowView, OverriddenView } from 
 import type { ObjectState, ReadinessView } from "./state-types.ts";
 
 /**
- * An add-on: a package, top-level folder or top-level file. `path` is its name. `state` and `message` are derived from
- * `status`.
+ * An add-on: a package, top-level folder or top-level file. The inherited `path` is the add-on's name, and the inherited
+ * `state` and `message` are derived from `status`.
  */
 export interface Addon extends AddonFile {
   /** The same entry as in `keelson status -o json`. */
@@ -39,7 +39,7 @@ export interface Cause extends CauseText {
 /** The page of one add-on. */
 export interface AddonDetail extends Addon {
   readonly source: SourceView;
-  /** The add-on's own pin, or else the pin of the whole set. */
+  /** The pin that keeps this add-on at a revision: its own pin, or else the pin of the whole set. */
   readonly pin?: PinView;
   /** The add-on's objects, at most 500. Objects that need attention come first. */
   readonly rows: readonly (ObjectRowView & { readonly hasPods: boolean })[];
@@ -53,7 +53,7 @@ export interface AddonDetail extends Addon {
   }[];
   /** The chart values that the source sets, with secrets masked; at most 500. Absent if the add-on has no chart. */
   readonly values?: readonly { readonly path: string; readonly value: string; readonly source: string }[];
-  /** The changes in the pending version, once that version is rendered; at most 100 objects with 50 fields each. */
+  /** The changes in a version that is rendered but not applied yet; at most 100 objects with 50 fields each. */
   readonly pending?: readonly PendingView[];
   /** The number of entries omitted from `values` and `pending` because of their size limits. */
   readonly leftOut?: { readonly values: number; readonly pending: number };
@@ -61,11 +61,11 @@ export interface AddonDetail extends Addon {
   readonly overridden: readonly (OverriddenView & { readonly key: string; readonly object: ObjectName })[];
   /** The add-on with all its dependencies and dependents; empty if it has neither. */
   readonly graph: readonly DependencyNode[];
-  /** The add-on's held prunes. The digest in this list confirms deletions for this add-on only. */
+  /** The add-on's prunes that wait for a confirmation. The list's digest confirms deletions for this add-on only. */
   readonly held: HeldList;
 }
 
-/** One object of a pending version. */
+/** How one object changes in a version that is not applied yet. */
 export interface PendingView {
   readonly action: "added" | "changed" | "removed";
   readonly object: ObjectName;
@@ -82,12 +82,12 @@ export interface SourceView {
   readonly path?: string;
   /** The type of the source. `package` means a package whose descriptor cannot be read. */
   readonly kind: "chart" | "kustomize" | "manifests" | "package" | "folder" | "file";
-  /** The chart, kustomization or manifests and the values files, relative to `path`. */
+  /** The paths of the chart, kustomization or manifests, and of any values files. Relative to `path`. */
   readonly inputs: readonly string[];
   readonly namespace?: string;
 }
 
-/** One hook of a chart, for one event. */
+/** One Helm hook of a chart, for one hook event such as `pre-upgrade`. */
 export interface HookView extends ObjectName {
   /** The hook's object key. If `hasPods` is true, pass it to the route `pods?key=` to get the hook's Pods. */
   readonly key: string;
@@ -127,7 +127,7 @@ export interface AddonStatusView {
   readonly ready: number;
   /** The revision that the active version comes from; absent if the active version comes from the source. */
   readonly revision?: number;
-  /** The chart's version. Without a chart, the version found in the add-on's manifests. */
+  /** The chart's version or, if the add-on has no chart, the version found in its manifests. */
   readonly version?: string;
   /** The number of the add-on's objects whose prune is held. */
   readonly held?: number;

@@ -1,6 +1,6 @@
 // Pauses and pins, as the API reports them.
 
-/** A pause: drift of the target is not reverted until the given time. */
+/** A pause: Keelson does not revert drift in `target` before the time `until`. */
 export interface PauseView {
   readonly target: PauseTargetView;
   readonly until: string;

@@ -1,6 +1,6 @@
 import type { ObjectName } from "./object-types.ts";
 
-// Held prunes and changes, as the API reports them.
+// The API types for prunes and changes that are held until a user confirms them.
 
 /** An object that was removed from the source but is not pruned. */
 export interface HeldObjectView extends ObjectName {
@@ -15,12 +15,12 @@ export interface HeldObjectView extends ObjectName {
   readonly foreign?: true;
 }
 
-/** The held prunes. `digest` identifies exactly the confirmable objects, and is absent if there are none. */
+/** The held prunes. `digest` is the value that confirms exactly the confirmable objects, and is absent if there are none. */
 export interface HeldList {
   readonly digest?: string;
   /**
-   * The digest that confirms the deletion of objects that Keelson never applied. Equal to `digest` if no other objects are
-   * confirmable.
+   * The digest that confirms the deletion of objects that Keelson never applied. Equal to `digest` if those are the only
+   * confirmable objects.
    */
   readonly foreignDigest?: string;
   /** CRD changes that wait for a confirmation, because they would drop stored values. */

@@ -24,7 +24,7 @@ export interface RevisionView {
   readonly artifact?: ArtifactView;
   /** The add-on's chart version in this revision. Set only in the history of a single add-on. */
   readonly version?: string;
-  /** The add-ons whose version in this revision was rolled back automatically. */
+  /** The add-ons whose version from this revision was later rolled back automatically. */
   readonly rejected?: readonly string[];
 }
 

@@ -6,14 +6,11 @@ import type { DashboardSource } from "./ports.ts";
 
 /** The heartbeat interval. The UI treats twelve seconds without data as a lost connection. */
 const HEARTBEAT_MS = 4_000;
-/**
- * The delay between a change and sending the rows and the overview. Changes come in bursts, so this combines them into one
- * update.
- */
+/** How long to wait after a change before sending the rows and the overview, so that a burst of changes becomes one update. */
 const TOGETHER_MS = 250;
 /**
- * The delay before an update is at least this many times the duration of the previous update. Updates therefore take at
- * most a tenth of the elapsed time.
+ * If an update took N ms, the next one waits at least N times this factor. This limits updates to a tenth of the elapsed
+ * time.
  */
 const SHARE = 10;
 /** If more rows than this have changed, the client reloads the whole list. */

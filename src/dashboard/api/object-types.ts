@@ -79,7 +79,7 @@ export interface FieldView {
   readonly isOurs: boolean;
 }
 
-/** A field that an override changes. `file` and `line` name the override, and `before` is the add-on's own value. */
+/** A field that an override changes. `file` and `line` locate the override, and `before` is the value without the override. */
 export interface OverriddenView extends FieldChangeView {
   readonly file: string;
   readonly line: number;

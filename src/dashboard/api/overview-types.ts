@@ -23,7 +23,7 @@ export interface Overview {
   readonly phase: PhaseView;
   /** Every object is in sync, no file is invalid, and no prune is held. */
   readonly asDeclared: boolean;
-  /** Every declared object is ready. */
+  /** Every desired object is ready. */
   readonly healthy: boolean;
   /** The time at which this instance first observed the current phase. */
   readonly since: string;
@@ -66,7 +66,7 @@ export interface LeaderView {
   readonly reason?: string;
 }
 
-/** Object counts by state. `ready` and `notReady` count by readiness. */
+/** Object counts by sync state. `ready` and `notReady` count the objects by readiness instead. */
 export interface Counts {
   readonly desired: number;
   readonly converged: number;

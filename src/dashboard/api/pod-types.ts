@@ -14,7 +14,7 @@ export interface WorkloadPods {
   /** Events of the workload and of its least healthy Pod; newest first, at most 8. */
   readonly events: readonly EventView[];
   readonly log?: LogView;
-  /** The data that could not be read (forbidden, or the request failed), each with the reason. */
+  /** One message for each part (Events or log) that could not be read, because it is forbidden or the request failed. */
   readonly unreadable: readonly string[];
 }
 

@@ -56,7 +56,7 @@ export interface Actor {
   readonly signal: AbortSignal;
 }
 
-/** The dashboard's actions. The caller has authorized the user, but has not checked that the action is possible. */
+/** The dashboard's actions. The caller must have authorized the user. These methods check whether the action is possible. */
 export interface DashboardActions {
   /** Returns the effects of an action, or why it is not possible. Writes nothing. */
   preview(request: ActionRequest, actor: Actor): Promise<Omit<ActionPreview, "digest">>;

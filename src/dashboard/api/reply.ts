@@ -31,7 +31,7 @@ export function errorAnswer(status: number, message: string): Reply {
   return { status, contentType: "application/json; charset=utf-8", body: JSON.stringify(error) };
 }
 
-/** HTTP status by error code. Other errors give 400 if the user can fix them, and otherwise 502. */
+/** Maps error codes to HTTP statuses. An unlisted error gets 400 if the user can fix it, and otherwise 502. */
 type Statuses = Readonly<Partial<Record<ErrorCode, number>>>;
 
 const STATUSES: Statuses = { NotFound: 404, Refused: 409 };

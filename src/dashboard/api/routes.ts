@@ -65,15 +65,15 @@ function readRoutes({ source, clock = systemClock }: DashboardRoutesOptions): re
 }
 
 /**
- * A route that reads the cluster with the user's token, which is required even on loopback. It never uses the daemon's
- * permissions, which allow almost everything.
+ * Builds a route that reads the cluster with the user's token, and so requires a token even on loopback. The route never
+ * uses the daemon's own permissions, which allow almost everything.
  */
 function asViewer(path: string, read: (query: RouteRequest["query"], viewer: Viewer) => Promise<object>): Route {
   const respond = (request: RouteRequest): Reply | Promise<Reply> => {
     const { query, signal } = request;
     const token = bearerToken(request.header("authorization"));
     if (token === undefined) return errorAnswer(401, "Pods, Events and logs are read with your own RBAC permissions.");
-    // Map `Forbidden` to 403, because on this route it is the user, not the daemon, who lacks the permission.
+    // Map `Forbidden` to 403, because here it means that the user lacks a permission. Elsewhere it concerns the daemon.
     return answering(request, () => read(query, { token, signal }), { Forbidden: 403 });
   };
   return { path: `${API_PATH}${path}`, respond };

@@ -47,7 +47,7 @@ const ADDON_STATES: Readonly<Record<string, Appearance>> = {
   ready: READINESS.Current,
 } satisfies Record<AddonStatusView["state"], Appearance>;
 
-/** Labels for some add-on stages. Other stages use their capitalised name, which would be unclear for these. */
+/** Labels for the add-on stages whose name would be unclear. Every other stage is shown as its capitalised name. */
 const STAGE_LABELS: Readonly<Record<string, string>> = {
   "control-error": "Failed",
   "rolled-back": "Rolled back",
@@ -59,8 +59,9 @@ type AddonFacts = Pick<AddonStatusView, "state" | "stage" | "held"> &
   Partial<Pick<AddonStatusView, "objects" | "converged" | "ready">>;
 
 /**
- * The label and colour of an add-on. The label shows its stage, or its state if the stage is `current`. The colour always
- * follows the state. Unknown states and stages, from a newer release, are shown verbatim.
+ * The label and colour of an add-on. The label is the add-on's `stage` (such as `pinned`), or its `state` (such as `ready`)
+ * if the stage is `current`. The colour always comes from the state. Unknown values from a newer release are shown
+ * verbatim.
  */
 export function appearanceOfAddon({
   state,

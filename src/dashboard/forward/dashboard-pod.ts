@@ -48,7 +48,7 @@ export function directionsTo(
   return `${start} ${scheme}://127.0.0.1:${local}/ while this runs:\n  ssh -N -L ${local}:${bound}:${port} ${host}`;
 }
 
-/** Finds the Pod with this hostname: the Pod's own name in a Deployment, or the node's name for a static Pod. */
+/** Finds the Pod whose hostname is `host`. In a Deployment, that is the Pod's name; for a static Pod, the node's name. */
 function podOn(pods: readonly KubeObject[], host: string): KubeObject | undefined {
   return (
     pods.find(({ metadata }) => metadata.name === host) ?? pods.find(({ spec }) => fieldOf(spec, "nodeName") === host)

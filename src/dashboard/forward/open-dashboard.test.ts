@@ -7,7 +7,7 @@ import { loadSettings } from "../../config/index.ts";
 import { silentLogger } from "../../log/index.ts";
 import { openDashboard } from "./open-dashboard.ts";
 
-/** Pods of a Deployment, whose hostname is the Pod's name. */
+/** Metadata for the Pods of a Deployment. Their hostname is the Pod's name. */
 const POD = { labels: { "app.kubernetes.io/part-of": "keelson" } };
 const CONTAINER = { name: "c", image: "i", readinessProbe: { httpGet: { port: 10270 } } };
 
@@ -43,7 +43,7 @@ async function installSriov(namespace: string, pod: string): Promise<void> {
   });
 }
 
-/** Runs the command with a fake kubectl that only reports success, and returns what it was asked to forward. */
+/** Runs the command with a fake kubectl that only reports success. Returns what kubectl was asked to forward. */
 async function forwardedBy(options: { readonly isSriov: boolean; readonly flags?: string }): Promise<string> {
   const kubectl = join(directory, "kubectl");
   const asked = join(directory, "asked");

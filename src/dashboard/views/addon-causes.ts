@@ -73,8 +73,8 @@ function errors(input: CauseInput): readonly Cause[] {
 }
 
 /**
- * A sentence that says which version is still running. If the add-on has no objects, the sentence says only that Keelson
- * has not applied it. The add-on may be running anyway, installed by the tool that Keelson is taking over from.
+ * Returns a sentence that says which version is still running. For an add-on without objects, it says "Keelson has not
+ * applied it" rather than "not running", because the tool that Keelson takes over from may have installed the add-on.
  */
 function stillRunning({ objects }: AddonStatus, version: string): string {
   return objects === 0 ? "Keelson has not applied it." : `${version} still runs.`;
@@ -145,7 +145,7 @@ function heldPrunes(input: CauseInput): readonly Cause[] {
   const { reasons } = explainRemovals({ ...held, objects: named, more: groups, waiting: [] });
   const { digest } = held;
   const isOffered = digest !== undefined && confirmationOf(held, digest) !== undefined;
-  // One confirmation covers all reasons, so only the first reason gets the confirm button.
+  // Show the confirm button only on the first reason, because one confirmation covers all of them.
   return reasons.map(({ cause, remedy = "To keep the objects, restore their files.", outcomes }, at) => {
     const all = outcomes.flatMap(({ items }) => items);
     const reported = outcomes.map(({ label, items }) =>
@@ -206,7 +206,7 @@ function unappliedObjects({ addon, own }: CauseInput): readonly Cause[] {
   });
 }
 
-/** A command line about the add-on, ready to paste into a POSIX shell. */
+/** Builds a `keelson` command for this add-on, quoted so that it can be pasted into a POSIX shell. */
 function command(
   { addon, own: { set } }: CauseInput,
   purpose: string,

@@ -17,7 +17,10 @@ const MAX_FIELDS = 200;
 const MAX_NODES = 60;
 const MAX_PENDING = { objects: 100, fields: 50 } as const;
 
-/** The page of one add-on, from memory. Throws `NotFound` if the status has no add-on of exactly this name. */
+/**
+ * Builds the data for one add-on's page, without querying the cluster. Throws `NotFound` if the status has no add-on of
+ * exactly this name.
+ */
 export function addonDetailOf(view: AddonView, rows: readonly ObjectRowView[], name: string): AddonDetail {
   const status = view.status();
   const found = status.addons?.find((each) => each.name === name);
@@ -59,8 +62,8 @@ function previewOf(
   details: AddonDetails,
   { stage = "current" }: AddonStatus,
 ): Pick<AddonDetail, "values" | "pending" | "leftOut"> {
-  // Show no pending changes in the stage `lagging` either: this node's files are older or unreadable, and will not be
-  // applied.
+  // Show no pending changes if the add-on is `current` or `lagging`. `lagging` means that this node's files are older than
+  // the cluster's or unreadable, so they will not be applied.
   const [values, pending] = [details.values(), stage === "current" || stage === "lagging" ? [] : details.pending()];
   return {
     ...(values && {

@@ -17,7 +17,7 @@ export interface DashboardOptions extends Omit<DashboardPorts, "clock" | "histor
   readonly journal: Pick<Journal, "append">;
 }
 
-/** The dashboard of the controllers that run here. */
+/** The dashboard for the controllers that run in this process. */
 export class Dashboard {
   readonly #options: DashboardOptions;
   readonly #history: DashboardHistory;

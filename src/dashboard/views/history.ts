@@ -26,7 +26,7 @@ export interface HistoryPlace {
 const MAX_OBJECTS = 200;
 const MAX_FIELDS = 40;
 
-/** The revisions of the set, read from the cluster while a page shows them. */
+/** Reads the set's revisions from the cluster, only when a dashboard page needs them. */
 export class DashboardHistory {
   readonly #place: HistoryPlace;
   /** The newest revision that has been read. */
@@ -111,7 +111,10 @@ type Overviewed = Pick<RevisionView, "revision"> & Partial<RevisionView>;
 
 const LOOK_UP_WITHIN_MS = 10_000;
 
-/** The newest revision that is older than the active one and contains no version that was rolled back automatically. */
+/**
+ * The default rollback target: the newest revision before the active one, skipping revisions with an add-on version that
+ * was rolled back automatically.
+ */
 function previousOfSet(newestFirst: readonly RevisionView[], pin?: { readonly revision: number }): number | undefined {
   const active = pin?.revision ?? newestFirst[0]?.revision ?? 0;
   return newestFirst.find(({ revision, rejected }) => revision < active && rejected === undefined)?.revision;

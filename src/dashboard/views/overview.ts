@@ -19,7 +19,7 @@ export interface OverviewInput {
   readonly controllers: Overview["controllers"];
   readonly version: string;
   readonly now: number;
-  /** When the current phase began; wall clock, milliseconds. */
+  /** The time at which the current phase began, in milliseconds since the epoch. */
   readonly since: number;
   readonly view: AddonView;
   readonly status: StatusReport;
@@ -94,7 +94,7 @@ function attentionOf(rows: readonly ObjectRowView[], { objects }: StatusReport):
   });
 }
 
-/** Whether a declared object is known not to be ready. */
+/** Whether a desired object is known to be unready. Unknown readiness does not count. */
 function isUnhealthy({ mode, readiness }: ObjectRowView): boolean {
   return mode !== undefined && readiness !== "Current" && readiness !== "Unknown";
 }

@@ -43,8 +43,8 @@ export async function readPods(
     orNote("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
     worst === undefined ? undefined : orNote("log", readLog(client, worst, { signal, isHook })),
   ]);
-  // Give `whyUnready` only the evidence that `nextEvidence` asks for. With both Events and the log, it could state the
-  // cause twice.
+  // Pass `whyUnready` either the Events or the log, whichever `nextEvidence` selects. With both, it could state the cause
+  // twice.
   const next = nextEvidence({ workload, pods })?.kind;
   const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
   const why = whyUnready({ workload, pods, ...more });

@@ -151,8 +151,8 @@ function numberOf({ engine }: Pick<AddonView, "engine">, target: PauseTargetView
 }
 
 /**
- * Builds a preview. A long list of steps is truncated, but keeps every deletion. In a truncated list, deletions of CRDs,
- * Namespaces and volumes come first.
+ * Builds a preview. A long list of affected objects is truncated, but keeps every deletion. In a truncated list, deletions
+ * of CRDs, Namespaces and volumes come first.
  */
 function previewOf(summary: string, steps: readonly PlannedStep[], warnings: readonly string[]): Preview {
   if (steps.length <= MAX_STEPS) return { summary, steps, more: 0, warnings };

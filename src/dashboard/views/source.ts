@@ -35,7 +35,7 @@ export interface DashboardPorts {
   /** Whether the SR-IOV operator behaves like upstream operator builds newer than 1.6. */
   readonly isSriovPost16?: boolean;
   readonly version: string;
-  /** The overview shows `path`, `instance` and `set` from here until the controller has produced its first status. */
+  /** Fallback values for the overview: it shows `path`, `instance` and `set` until the controller has its first status. */
   readonly path: string;
   readonly instance: string;
   readonly set: string;
@@ -54,8 +54,8 @@ const OF_ONE_OBJECT = 100;
 const PODS_MS = 15_000;
 
 /**
- * Observes the add-on controller. It stores only the timeline and the start time of the current phase; everything else
- * is computed on request.
+ * Observes the add-on controller, and provides the dashboard's data. It stores only the timeline and the start time of the
+ * current phase; everything else is computed on request.
  */
 export class DashboardData implements DashboardSource, AddonObserver {
   readonly #ports: DashboardPorts;

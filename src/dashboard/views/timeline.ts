@@ -21,7 +21,7 @@ export type NewEntry = Omit<TimelineEntry, "id" | "repeated">;
 export class Timeline {
   /** Oldest first. */
   readonly #entries: Set<TimelineEntry> = new Set();
-  /** The newest entry of each object. This index keeps lookups fast during the first sync, which does thousands of them. */
+  /** The newest entry of each object. This index avoids a search for each of the thousands of entries in the first sync. */
   readonly #newest: Map<string | undefined, TimelineEntry> = new Map();
   #bytes = 0;
   #last = 0;
@@ -86,7 +86,7 @@ function sizeOf({ reason, changes }: TimelineEntry): number {
   return bytes;
 }
 
-/** The entry for an executed step; undefined if the step changed nothing. */
+/** Builds the timeline entry for a write to an object. Returns undefined if the write was skipped or changed nothing. */
 export function entryOfChange(change: Change): NewEntry | undefined {
   const { outcome, error, key, ref, reason, remarks, origin, ms, at, step } = change;
   if (outcome === "unchanged" || outcome === "skipped") return undefined;
