@@ -23,7 +23,7 @@ export interface AccessControl {
   permit(request: IncomingMessage, asked: { readonly method: RouteMethod; readonly path: string }): Promise<Permit>;
 }
 
-/** For a server that only this machine can reach: allows every request, as the user `local`. */
+/** Allows every request, as the user `local`. For a server that only this machine can reach. */
 export const LOCAL_ACCESS: AccessControl = {
   anyone: { name: "local" },
   permit: () =>

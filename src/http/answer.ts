@@ -27,7 +27,7 @@ const MAX_BODY_BYTES = 64 * 1024;
 
 type Granted = Extract<Permit, { kind: "granted" }>;
 
-/** Runs each request through the guards, calls its route, and sends the reply. */
+/** Checks each request (host, origin, access and so on), calls its route, and sends the reply. */
 export class RequestHandler {
   readonly #options: AnswerOptions;
   #streams = 0;

@@ -32,7 +32,7 @@ export class CertificateFiles implements CertificateSource {
     const pair = { cert: read(this.#certFile), key: read(this.#keyFile) };
     if (pair.cert === this.#pair?.cert && pair.key === this.#pair.key) return this.#pair;
     try {
-      // Throws if certificate and key do not match, as in the middle of a renewal.
+      // Validate the pair. This throws if the certificate and key do not match, for example in the middle of a renewal.
       createSecureContext(pair);
     } catch (error) {
       const message = `${this.#certFile}, ${this.#keyFile}: not a valid certificate and key pair: ${messageOf(error)}`;

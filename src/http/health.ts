@@ -13,7 +13,7 @@ export interface HealthComponent {
 export interface HealthSource {
   /** The readiness checks. */
   components(): readonly HealthComponent[];
-  /** The liveness checks. If one fails, only a restart helps. */
+  /** The liveness checks. A failure means that the process must be restarted. */
   loops(): readonly HealthComponent[];
 }
 

@@ -19,9 +19,9 @@ export interface HttpServerOptions {
   readonly port: number;
   readonly routes: readonly Route[];
   readonly log: Logger;
-  /** Serves TLS with this certificate, which is reloaded every ten seconds; default plain HTTP. */
+  /** If set, the server uses TLS with this certificate and reloads it every ten seconds. Otherwise it serves plain HTTP. */
   readonly certificate?: CertificateSource | undefined;
-  /** Authorizes requests to protected routes; by default all are allowed, as `local`. */
+  /** Authorizes requests to protected routes. By default, every request is allowed, as the user `local`. */
   readonly access?: AccessControl;
   /** Defaults to the system clock. */
   readonly clock?: Clock;
@@ -29,14 +29,14 @@ export interface HttpServerOptions {
   readonly clientTimeoutMs?: number;
   /** Default 64. */
   readonly maxConnections?: number;
-  /** Maximum concurrent streams; default half the connections. */
+  /** Maximum number of concurrent streams. Defaults to half of `maxConnections`. */
   readonly maxStreams?: number;
   /** Maximum duration of a stream in milliseconds; default 10 minutes. */
   readonly maxStreamMs?: number;
 }
 
 const CLIENT_TIMEOUT_MS = 5000;
-/** Retry interval for a busy port. The previous instance may still be shutting down. */
+/** Retry interval if the port is in use, for example by a previous instance that is still shutting down. */
 const RETRY_MS = 5000;
 /**
  * The interval at which the certificate is reloaded. The server polls because file notifications are unreliable on volumes.
@@ -75,7 +75,7 @@ export class HttpServer {
     });
   }
 
-  /** Serves until `signal` fires, then closes every connection at once and resolves. */
+  /** Serves until `signal` aborts, then closes all connections immediately and resolves. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock = systemClock, log } = this.#options;
     while (!signal.aborted) {

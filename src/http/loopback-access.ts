@@ -3,8 +3,8 @@ import type { AccessControl, Permit } from "./access.ts";
 import type { RouteMethod } from "./route.ts";
 
 /**
- * For a server that only this machine can reach: everyone may read, as `local`. Actions still need a cluster token and
- * RBAC permission, because a Pod on the host network must not be able to roll back the cluster's add-ons.
+ * Access control for a server that only this machine can reach. Anyone may read, as the user `local`. Actions still need a
+ * cluster token and RBAC permission, because a Pod on the host network must not be able to roll back the cluster's add-ons.
  */
 export class LoopbackAccess implements AccessControl {
   readonly anyone = { name: "local" } as const;
@@ -22,7 +22,7 @@ export class LoopbackAccess implements AccessControl {
     if (asked.method === "POST") return this.#reviews.permit(request, asked);
     if (request.headers.authorization === undefined) return LOCAL;
     const permit = await this.#reviews.permit(request, asked);
-    // A token without read permission gives the same access as no token.
+    // If the token's user may not read this path, allow the request as `local`, as if it carried no token.
     const mayReadAllTheSame = permit.kind === "refused" && permit.reply.status === 403;
     return mayReadAllTheSame ? LOCAL : permit;
   }

@@ -7,7 +7,7 @@ export type RouteMethod = "GET" | "POST";
  */
 export type Access = "open" | "protected";
 
-/** A request that has passed every guard. */
+/** A request that has passed all of the server's checks. */
 export interface RouteRequest {
   readonly method: RouteMethod;
   /** The path as the client sent it, without the query and not URL-decoded. */
@@ -16,13 +16,13 @@ export interface RouteRequest {
   /** A POST's JSON body, at most {@link Route.maxBodyBytes}; undefined if it has none. Untrusted: validate it. */
   readonly body: unknown;
   /**
-   * The authenticated user. For an unauthenticated request, `local` if the server listens on loopback, and otherwise ""
-   * (only `open` routes get such requests).
+   * The authenticated user. For an unauthenticated request, this is `local` if the server listens on loopback. On other
+   * addresses it is "", and the request can reach only `open` routes.
    */
   readonly user: string;
   /** Fires when the client disconnects or the server stops. */
   readonly signal: AbortSignal;
-  /** A header by its name in lower case; several values joined with `, `. */
+  /** Returns the header with this lower-case name. Several values are joined with `, `. */
   header(name: string): string | undefined;
   /**
    * Whether this user is authorized for another method and path. Pages use it to enable or disable buttons. The result is
@@ -60,7 +60,7 @@ export interface Reply {
   readonly body: string | Uint8Array | ((out: ReplyStream) => Promise<void>);
 }
 
-/** One path of the server. */
+/** The handler for one method and path. */
 export interface Route {
   /** Default GET. A path may have one route for each method. */
   readonly method?: RouteMethod;
@@ -71,8 +71,8 @@ export interface Route {
   /** Maximum size of a POST's body; default 64 KiB. */
   readonly maxBodyBytes?: number;
   /**
-   * Handles a request. An exception is logged and becomes a 500 without details. A POST only gets here if it is
-   * `application/json` from our own origin.
+   * Handles a request. An exception is logged and becomes a 500 without details. A POST reaches this handler only if it is
+   * `application/json` and not cross-origin.
    */
   readonly respond: (request: RouteRequest) => Reply | Promise<Reply>;
 }

@@ -1,4 +1,4 @@
-/** Pages may load only our own resources: no inline scripts or styles, no framing, no form submissions. */
+/** Pages may load only same-origin resources. Inline scripts and styles, framing and form submissions are blocked. */
 const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   "script-src 'self'",

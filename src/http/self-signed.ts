@@ -17,9 +17,9 @@ export interface SelfSignedOptions {
 }
 
 /**
- * Creates a self-signed certificate for a server that has none configured. Like controller-runtime's, it protects only
- * against passive eavesdropping. node:crypto can sign but cannot encode X.509, so this file encodes the few RFC 5280
- * structures that are needed.
+ * Creates a self-signed certificate for a server that has none configured. As with controller-runtime's default
+ * certificate, this protects only against passive eavesdropping. node:crypto can sign but cannot encode X.509, so this file
+ * encodes the few RFC 5280 structures that are needed.
  */
 export function selfSigned({ names, from, until }: SelfSignedOptions): KeyPair {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });

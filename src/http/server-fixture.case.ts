@@ -74,7 +74,7 @@ export function ask(port: number, path: string, options: Ask = {}): Promise<Answ
   });
 }
 
-/** Polls until `probe` finds something. */
+/** Polls until `probe` returns a value, for at most five seconds. */
 export async function until<T>(probe: () => T | undefined): Promise<T> {
   const deadline = performance.now() + 5000;
   for (;;) {
