@@ -16,10 +16,10 @@ export function engineListener(listener: Partial<EngineListener> = {}): EngineLi
 }
 
 /**
- * Fills in the defaults of a prune policy. Pruning is off unless `isOff` is false; `kinds` or `allKinds` must then select
- * what may be pruned. The other defaults: objects that kube-addon-manager appears to have applied are pruned only after a
- * confirmation, there is no prune limit, and a file must have been gone for 2 s before its objects are pruned, as in the
- * daemon.
+ * Fills in the defaults of a prune policy. Pruning is off by default: to enable it, set `isOff` to false and select the
+ * kinds with `kinds` or `allKinds`. By default there is no prune limit, and objects that kube-addon-manager appears to have
+ * applied are pruned only after a confirmation. As in the daemon, a file must have been gone for 2 s before its objects are
+ * pruned.
  */
 export function prunePolicy(policy: Partial<PrunePolicy> = {}): PrunePolicy {
   return { kinds: [], allKinds: false, isOff: true, legacy: "hold", limit: undefined, settleMs: 2_000, ...policy };

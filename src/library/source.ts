@@ -1,8 +1,8 @@
 import type { Source as CurrentSource } from "../source/index.ts";
 
 /**
- * The origin of the desired objects. `look` was renamed to `scanNow`. Existing programs both call and implement this
- * interface, so `look` stays required and `scanNow` is optional.
+ * Provides the desired objects. The method `look` was renamed to `scanNow`, but existing programs both call and implement
+ * `look`. To keep them working, `look` stays required and `scanNow` is optional.
  */
 export interface Source extends Omit<CurrentSource, "scanNow">, Partial<Pick<CurrentSource, "scanNow">> {
   /** @deprecated Use `scanNow`. */
