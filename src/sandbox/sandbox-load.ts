@@ -15,9 +15,9 @@ interface Failure {
 }
 
 /**
- * Applies every manifest in a directory, and returns the number of objects. Order does not matter: failed objects, such
- * as those whose namespace or CRD is missing, are retried while others succeed. Throws `InvalidManifest` for invalid
- * files, before any write, and for objects that cannot be applied.
+ * Applies every manifest in a directory, and returns the number of objects. Order does not matter: objects that fail, for
+ * example because their namespace or CRD is missing, are retried as long as each round makes progress. Throws
+ * `InvalidManifest` if a file is invalid (before any write), or if an object cannot be applied.
  */
 export async function loadDirectory(client: KubeClient, root: string, signal: AbortSignal): Promise<number> {
   const { state, problems, objects } = await loadDirectoryOnce(root, signal);
@@ -49,7 +49,7 @@ async function applyRound(
 ): Promise<readonly Failure[]> {
   const failures: Failure[] = [];
   client.discovery.invalidate();
-  // Sequential and in file order, so that the order of events is reproducible.
+  // Apply the objects one at a time and in file order, so that the order of events is reproducible.
   for (const object of objects) {
     try {
       await applyObject(client, object, signal);

@@ -23,7 +23,7 @@ export interface SandboxOptions {
 export interface DemoOptions {
   /** What the tour shows. */
   readonly subject: "addons" | "sriov";
-  /** Stay up at the end, until `io.signal` fires. */
+  /** Keeps the demo running after the tour, until `io.signal` aborts. */
   readonly keep: boolean;
   /** Prints one line of the tour. */
   readonly print: (line: string) => void;

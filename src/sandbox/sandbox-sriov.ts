@@ -5,7 +5,7 @@ import { messageOf } from "../errors/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { clientOfServer } from "../setup/index.ts";
 
-/** The SR-IOV operator's usual namespace, which contains the simulated nodes' states. */
+/** The SR-IOV operator's usual namespace. The SriovNetworkNodeStates of the simulated nodes are in this namespace. */
 export const SRIOV_NAMESPACE = "sriov-network-operator";
 
 /** Simulates nodes with SR-IOV NICs on an embedded server, until the returned function is called. */

@@ -18,7 +18,8 @@ const HEADER = "# Written by keelson sandbox; it goes when the sandbox ends.\n";
 /** Serves a sandbox until `io.signal` fires. */
 export async function sandbox(options: SandboxOptions, io: OperationIo): Promise<void> {
   const { kubeconfigOut, save } = options;
-  // Remove an earlier sandbox's file first, so that a script that waits for the file does not use the stale one.
+  // Remove an earlier sandbox's kubeconfig first. A script that waits for the file to appear would otherwise use the stale
+  // one.
   if (kubeconfigOut !== undefined && (await isOwnFile(kubeconfigOut, "--kubeconfig-out", HEADER))) {
     await rm(kubeconfigOut, { force: true });
   }

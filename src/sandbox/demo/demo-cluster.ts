@@ -13,7 +13,7 @@ export interface DemoRef {
   readonly name: string;
 }
 
-/** The demo's cluster, accessed as a kubectl user would. */
+/** Reads and edits objects in the demo's cluster, as a user would with kubectl. */
 export class DemoCluster {
   readonly namespace: string;
   readonly #client: KubeClient;

@@ -18,7 +18,7 @@ import { DemoCluster } from "./demo-cluster.ts";
 import { DEMO_NODES, guideSriovTour, prepareSriov, sriovEnvironment } from "./demo-sriov.ts";
 import { guideTour, printTitle, type TourHistory } from "./demo-tour.ts";
 
-/** The delay after which the embedded API server marks workloads as ready. No node really runs them. */
+/** The delay after which the embedded API server marks workloads as ready. No Pods really run. */
 const READY_AFTER_MS = 100;
 
 /** The state that the parts of the demo share. */
@@ -31,7 +31,7 @@ interface Stage {
   readonly client: KubeClient;
 }
 
-/** One of the demo's tours: the daemon's settings, and the function that runs the steps. */
+/** One of the demo's guided tours: the daemon's settings, and the function that runs the tour. */
 interface Tour {
   readonly flags: Readonly<Record<string, string>>;
   readonly environment?: Readonly<Record<string, string>>;
