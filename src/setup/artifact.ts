@@ -20,7 +20,7 @@ export function artifactSource(
     keys: settings.verifyKeys,
     config: settings.registryConfig,
     environment,
-    // Wait longer in a one-shot command. Unlike the daemon, it cannot report a failure and try again later.
+    // Wait longer in a one-shot command, because only the daemon can report a failure and try again later.
     maxWaitMs: isCached ? 5_000 : 60_000,
     isPlainHttp: settings.registryPlainHttp,
     dial: dialAny(environment, settings.registryCa, clock),

@@ -31,8 +31,8 @@ import type { OperationIo } from "./io.ts";
 const UNAUTHORIZED = 401;
 
 /**
- * Whether the API server responded to the last request and accepted our credentials. An expired credential blocks
- * Keelson just as an outage does.
+ * Tracks whether the API server responded to the last request and accepted our credentials. Rejected credentials count as
+ * unhealthy, because they block Keelson just as an outage does.
  */
 export class ApiHealth {
   #isAnswering = false;
@@ -76,7 +76,10 @@ export function loadCluster(settings: Settings, { environment: env }: OperationI
   return loadKubeconfig({ flags: settings.kubectl, env, home: env.HOME ?? "/" });
 }
 
-/** Creates a client for the selected cluster. Sends no request, except in Keelson's own Pod ({@link withDefaultNamespace}). */
+/**
+ * Creates a client for the selected cluster. This sends no request, except that in Keelson's own Pod it looks up the
+ * default namespace ({@link withDefaultNamespace}).
+ */
 export async function connect(
   settings: Settings,
   io: OperationIo,
@@ -129,7 +132,7 @@ async function readAgain(
   }
 }
 
-/** `deployments.apps`; "" if the request addresses no resource. */
+/** The resource's plural name with its group, such as `deployments.apps`; "" for a non-resource request. */
 function pluralOf(resource: ApiResource | undefined): string {
   if (resource === undefined) return "";
   return resource.group === "" ? resource.resource : `${resource.resource}.${resource.group}`;

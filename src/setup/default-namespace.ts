@@ -27,7 +27,8 @@ export async function withDefaultNamespace(
     if (saved === undefined && (await hasFormerState(client, name, signal))) return config;
     const source = saved === undefined ? "" : decodeState(saved)?.source?.source;
     if (source === "") return { ...config, namespace: "default" };
-    // Imported state records no namespace, so fall back to the Pod's namespace, which earlier releases used.
+    // Use the namespace in the saved state. State imported from an earlier release has none, so fall back to the Pod's
+    // namespace, which those releases used.
     return { ...config, namespace: /\(([a-z0-9-]+)\)$/.exec(source ?? "")?.[1] ?? config.namespace };
   } finally {
     client.close();
@@ -35,8 +36,8 @@ export async function withDefaultNamespace(
 }
 
 /**
- * Whether kube-system has a status ConfigMap, in which Keelson's first release kept its state. The ConfigMap's content is
- * ignored, because other users can write to that namespace.
+ * Whether kube-system has a status ConfigMap, in which Keelson's first release kept its state. Only its existence is
+ * checked: its content is untrusted, because other users can write to that namespace.
  */
 async function hasFormerState(client: KubeClient, name: string, signal: AbortSignal): Promise<boolean> {
   try {

@@ -3,7 +3,7 @@ import { readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import type { Settings } from "../config/index.ts";
 
-/** A name for this process that is unique across hosts: `HOST_PID_PLACE_TIME`. */
+/** A name for this process that is unique across hosts: `HOST_PID_PLACE_TIME`. PLACE identifies the boot and PID namespace. */
 export function instanceName(settings: Pick<Settings, "hostname">): string {
   const host = settings.hostname === "" ? hostname() : settings.hostname;
   return `${host}_${process.pid}_${processPlace()}_${Date.now().toString(36)}`;
@@ -11,7 +11,8 @@ export function instanceName(settings: Pick<Settings, "hostname">): string {
 
 /**
  * Whether the process with this {@link instanceName} has certainly exited. A killed process cannot release its Lease, and
- * this check avoids waiting for the Lease to expire. Can be true only for a process of the same boot and PID namespace.
+ * this check avoids waiting for the Lease to expire. Returns false for a process from another boot or PID namespace, which
+ * we cannot check.
  */
 export function isInstanceGone(name: string): boolean {
   const [, pid = "", place = ""] = /_(\d+)_([0-9a-f]+)_[0-9a-z]+$/.exec(name) ?? [];

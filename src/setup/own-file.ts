@@ -14,8 +14,8 @@ export async function writeWhole(path: string, text: string): Promise<void> {
 }
 
 /**
- * Whether Keelson's own file exists at `path`. Throws `Refused` if the file there does not start with `header`, because
- * Keelson did not write that file.
+ * Whether a file that Keelson wrote exists at `path`. Such a file starts with `header`. Throws `Refused` if any other file
+ * exists there.
  */
 export async function isOwnFile(path: string, flag: string, header: string): Promise<boolean> {
   const text = await readFile(path, "utf8").catch(() => undefined);

@@ -33,8 +33,8 @@ export function setOptions(
 }
 
 /**
- * The name of the node whose local directory is the source. Undefined unless leader election follows this host's
- * kube-controller-manager.
+ * This node's name, if the source is a local directory on each control-plane node. That is assumed only if Keelson's leader
+ * follows the kube-controller-manager leader; otherwise returns undefined.
  */
 function nodeOf({ leaderElect, hostname: name }: Settings): string | undefined {
   if (leaderElect !== "follow") return undefined;

@@ -23,8 +23,8 @@ import type { OperationIo } from "./io.ts";
 type SourceIo = Pick<OperationIo, "environment"> & Pick<SopsOptions, "onPlaceholders">;
 
 /**
- * The maximum delay before Keelson acts on an override file that was shortened or removed. The delay is `--prune-settle`,
- * capped at this value so that a long setting does not hold up every edit that shortens a file.
+ * Keelson waits for `--prune-settle` before it acts on an override file that was shortened or removed. This value caps that
+ * wait, so that a long setting does not delay every edit that shortens a file.
  */
 const MAX_SHRINK_SETTLE_MS = 5_000;
 

@@ -23,7 +23,7 @@ function localUser({ SUDO_USER, USER }: Environment): string {
   try {
     return userInfo().username;
   } catch {
-    // A container's user often has no entry in its passwd file.
+    // Fall back to the numeric uid, because a container's user often has no entry in /etc/passwd.
     return String(process.getuid?.() ?? "unknown");
   }
 }

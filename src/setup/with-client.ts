@@ -60,7 +60,7 @@ async function untilAnswered(client: KubeClient, settings: Settings, io: Operati
         // Stop waiting on an error response too, because it proves that the server is reachable. If the error matters,
         // later requests report it.
         if (!late.aborted && !isKeelsonError(error, "Unreachable", "Timeout")) return;
-        // Waiting does not fix a user error such as an untrusted certificate.
+        // Fail immediately on an error that waiting cannot fix, such as an untrusted certificate.
         if (isKeelsonError(error, "Unreachable") && error.disposition === "user") throw error;
         if (!late.aborted) why = messageOf(error);
       }
