@@ -8,7 +8,7 @@ import { heldOfAddon } from "../status/addon-status.ts";
 import type { OpenLoop } from "./open-loop.ts";
 import { isMereCheck, summaryOf } from "./pass-report.ts";
 
-/** The part of a plan that concerns one add-on. Throws `NotFound` if neither the directory nor the plan has it. */
+/** Filters a plan to one add-on. Throws `NotFound` if the add-on is in neither the directory nor the plan. */
 export function planOfAddon(report: PlanReport, { parts: { engine }, directory }: OpenLoop, text: string): PlanReport {
   const at = ({ file = "" }: Place): readonly string[] =>
     isAddonFile(file) ? [addonAt(file, directory.packages)] : [];
@@ -26,8 +26,8 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
   );
   const paused = report.paused?.filter(({ object }) => engine.addonOf(refKey(object)) === addon);
   const planned = new Set([...steps, ...(paused ?? [])].map(({ object }) => refKey(object)));
-  // Count the objects that the API server rejected in the dry run: the engine has a step for them, but the report does not.
-  // Exclude steps that only verify an object, because the report omits those too.
+  // Count the objects that the API server rejected in the dry run. We recognise them because the engine plans a write for
+  // them, but the report lists none. Ignore writes that only verify an object, because the report omits those too.
   const pending = new Set(
     engine
       .plan()

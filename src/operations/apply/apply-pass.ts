@@ -1,4 +1,5 @@
-// `keelson apply`: claims the set, and runs the daemon's loop until it is idle.
+// `keelson apply`: takes the exclusive claim on the set, and runs the daemon's reconcile loop until no work is left. This
+// is called a pass.
 import { linkedController } from "../../async/index.ts";
 import {
   type AddonStatus,
@@ -45,8 +46,8 @@ export interface ApplyPassOptions extends PassOptions {
 }
 
 /**
- * The default timeout for each hook or dependency, the same as Helm's. After a timeout, the next pass waits for the same
- * Job.
+ * The default timeout for each hook or dependency, the same as Helm's. If a hook times out, the next `keelson apply`
+ * continues to wait for the hook's existing Job.
  */
 export const DEFAULT_WAIT_MS: number = 5 * 60_000;
 const PROGRESS_EVERY_MS = 250;
@@ -111,7 +112,10 @@ function modeOf({ waitMs }: ApplyPassOptions): "apply" | "apply --wait" {
   return waitMs === undefined ? "apply" : "apply --wait";
 }
 
-/** Claims the set, runs `work`, and releases the claim. The signal passed to `work` aborts if another instance takes over. */
+/**
+ * Takes the exclusive claim on the set, runs `work`, and releases the claim. The signal passed to `work` aborts if another
+ * instance takes over.
+ */
 async function withClaim<T>(
   ports: PassPorts,
   options: PassOptions,
@@ -152,7 +156,8 @@ async function applyControls(
     { client, clock, log, load: (when) => admission.load(when), note: (entry) => journal?.append(entry) },
     signal,
   );
-  // Without --admission-wait, admission controls that fail are not retried until the next pass.
+  // Ignore a rejection of `done`, which is not awaited without --admission-wait. The command then reports the result of the
+  // first attempt, and does not wait for retries.
   controls.done.catch(() => {});
   const failed = await (admissionWait ? controls.done : controls.firstTry);
   return failed.map(({ file, error }) => ({ file, line: 0, message: `admission control: ${error.message}` }));
@@ -195,7 +200,10 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
   return reportApply(opened, { planned, awaitsReadiness: waitMs !== undefined, log });
 }
 
-/** Starts watches, but only if the pass may have to wait for something. Any other pass only lists, which is faster. */
+/**
+ * Starts watches if the pass may have to wait, for example for a hook or a dependency. Otherwise the pass only lists
+ * objects, which is faster.
+ */
 async function watchIfWaiting({ loop, parts }: OpenLoop, { ports, options, signal }: Execution): Promise<void> {
   const { engine, packages, dependencies, rollback, versions, names } = parts;
   const mayWait = packages.steps.length > 0 || dependencies.isUsed || rollback.isUsed || versions.isDue;
@@ -218,7 +226,7 @@ async function finish({ loop, parts }: OpenLoop, { prune }: PassOptions, term: T
   await loop.end(term);
 }
 
-/** Counts each object once, so that reverted drift and retries do not count as progress. */
+/** Counts the applied objects, as a measure of progress. Retries and reverted drift do not increase the count. */
 function countApplied(changes: readonly Change[]): number {
   const applied = changes.filter(({ error, step }) => error === undefined && step.reason.kind !== "drifted");
   return new Set(applied.map(({ key, step }) => `${key} ${"desired" in step ? step.desired.digest : ""}`)).size;

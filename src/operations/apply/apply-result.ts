@@ -21,7 +21,7 @@ import { applyReport, omittedReport } from "./pass-report.ts";
 
 const NO_PLACE = { file: "", line: 0 } as const;
 
-/** @param planned the plan before the first write */
+/** Builds the report of `keelson apply`. `planned` is the plan as it was before the first write. */
 export function reportApply(
   { parts, directory, changes }: OpenLoop,
   {
@@ -42,7 +42,7 @@ export function reportApply(
   for (const { addon, reason, suspended = "--timeout ended before its rollback time" } of rollback.reports)
     if (reason !== undefined)
       log.warn("The upgrade of {addon} is not healthy yet, and is not rolled back: {why}", { addon, why: suspended });
-  // Packages and objects that waited are not in the initial plan, so add their steps.
+  // Add the steps that ran but are not in the initial plan. They belong to packages and objects that had to wait first.
   const first = new Map(
     [...changes.map(({ step }) => step).toReversed(), ...planned.steps].map((step) => [step.key, step]),
   );
@@ -61,7 +61,10 @@ export function reportApply(
   };
 }
 
-/** Reports a problem if this node's files are older than the cluster's. The pass then applies the newest revision instead. */
+/**
+ * Reports a problem if this node's files are older than the cluster's, because the newest revision was then applied
+ * instead.
+ */
 function lagging({ versions }: SetParts): readonly ProblemReport[] {
   const { stage, reason } = versions.decisions.of();
   return stage === "lagging" ? [{ ...NO_PLACE, message: `these files were not applied: ${reason}` }] : [];

@@ -16,13 +16,13 @@ import { passOptions, passPorts } from "./open-loop.ts";
 /** How `keelson apply` was called. */
 export interface ApplyOptions extends Pick<ApplyPassOptions, "waitMs" | "deletable" | "onProgress"> {
   /**
-   * True if the user named the files and configured no election. The pass then skips leader election on any host that is
-   * not a control-plane node.
+   * True if the user passed the files on the command line and did not configure leader election. The election is then
+   * skipped, unless this host is a control-plane node.
    */
   readonly maySkipElection?: boolean;
 }
 
-/** Runs a single pass. */
+/** Reconciles the set once. */
 export function apply(settings: Settings, io: OperationIo, how: ApplyOptions = {}): Promise<ApplyReport> {
   return withPass(settings, { ...how, io }, (ports, options) => applyPass(ports, options, io.signal));
 }
@@ -53,8 +53,8 @@ function withPass(
   return withClient(settings, io, async (client, clusterName) => {
     const isWorkstation =
       maySkipElection && !settings.forceLeader && !(await isControlPlaneNode(client, settings.hostname, io.signal));
-    // Check separately for a daemon of an older release. Without an election, the pass detects a running daemon only
-    // through a challenge, and older releases do not answer challenges.
+    // Check separately for a daemon of an older release. Without an election, we detect a running daemon only by writing a
+    // challenge to the status ConfigMap, and older releases do not respond to that challenge.
     if (isWorkstation) await rejectOlderDaemon({ client, set: settings.set, signal: io.signal });
     const used: Settings = isWorkstation ? { ...settings, leaderElect: "always" } : settings;
     const options = { ...passOptions(used, io), waitMs, deletable, onProgress };

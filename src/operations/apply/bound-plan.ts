@@ -7,11 +7,11 @@ import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";
 /** The parts of a saved plan that are compared with the current state: its set, cluster, source and steps. */
 export type BoundPlan = Pick<PlanReport, "set" | "path" | "cluster" | "desired" | "steps" | "environment"> & {
   readonly overridesPaths?: readonly string[];
-  /** Only {@link hooksIn} reads it. */
+  /** The saved plan's packages, not validated. Only {@link hooksIn} reads this field. */
   readonly packages?: unknown;
 };
 
-/** The number of differences that are listed. */
+/** The maximum number of differences that the error for an outdated plan lists. */
 const SHOWN = 20;
 
 const ACTIONS: ReadonlySet<string> = new Set<StepAction>([
@@ -25,7 +25,7 @@ const ACTIONS: ReadonlySet<string> = new Set<StepAction>([
   "wait",
 ]);
 
-/** The digest of a desired set: every declared object with its mode and content, regardless of its file. */
+/** The digest of all desired objects, with their modes and contents. Moving an object to another file does not change it. */
 export function desiredDigest(desired: DesiredSet): Digest {
   const objects = [...desired.objects.values()].map((each) => [each.key, each.mode, plannedDigest(each)]);
   // Include each package's input digest, because it also covers the package's hooks.
@@ -159,10 +159,10 @@ export function stalePlan(from: string, moved: readonly string[]): KeelsonError 
 }
 
 /**
- * Decides which steps may run under a saved plan. A planned step may run only on the planned version of its object. An
- * object that the plan showed as waiting (such as a custom resource waiting for its CRD) may be created. Steps that the
- * plan showed as no-ops or as rejected are skipped. Any other step is rejected, because its object changed after the plan
- * was compared with the cluster.
+ * Returns a function that decides whether a step (an action on one object) may run under a saved plan. A planned step may
+ * run only on the planned version of its object. An object that the plan showed as waiting, such as a custom resource
+ * waiting for its CRD, may be created. A step is skipped if the plan showed it as a no-op or as rejected by the API server.
+ * Any other step is refused, because its object changed after the plan was compared with the cluster.
  */
 export function admitPlanned(
   plan: BoundPlan,

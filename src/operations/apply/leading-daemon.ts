@@ -1,5 +1,5 @@
-// If a daemon leads the set, that daemon will apply the changes. A plan therefore uses the daemon's settings instead of the
-// settings on the command line. Pure.
+// If a daemon is the set's leader, that daemon will apply the changes. A plan therefore uses the daemon's settings instead
+// of the settings on the command line. Pure.
 import * as v from "valibot";
 import {
   decodeState,
@@ -13,7 +13,7 @@ import {
 } from "../../controllers/addon/index.ts";
 import type { PredictedDaemon } from "../reports.ts";
 
-/** The settings of a daemon that can be read from the cluster. */
+/** The leading daemon's settings, as far as they can be read from the cluster. */
 export interface LeadingDaemon<Options> {
   readonly report: PredictedDaemon;
   readonly options: Options;
@@ -34,9 +34,9 @@ const LED = v.pipe(
 );
 
 /**
- * The daemon that has claimed the set and written its status, if any. A daemon that stops gracefully releases its claim. A
- * killed daemon does not, and is deliberately still returned, because its Pod restarts with the same settings. Planning
- * with the settings of `apply` instead would show objects as held that the restarted daemon then deletes.
+ * Returns the daemon that the status ConfigMap names as the set's owner, if any. A daemon that stops gracefully removes its
+ * name. A killed daemon cannot, and we deliberately still return it, because its Pod will restart with the same settings.
+ * With the settings of `apply` instead, the plan could show a prune as held that the restarted daemon then carries out.
  */
 export function leadingDaemon<Options extends SetOptions>(
   stored: OwnConfigMap | undefined,

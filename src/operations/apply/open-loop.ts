@@ -46,7 +46,7 @@ import type { Source } from "../../source/index.ts";
 import type { PredictedDaemon } from "../reports.ts";
 import { leadingDaemon } from "./leading-daemon.ts";
 
-/** The external dependencies of a single pass. */
+/** The external dependencies of a pass: one reconciliation of the set by a command such as `plan` or `apply`. */
 export interface PassPorts {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -62,19 +62,19 @@ export interface PassPorts {
 export interface PassOptions extends SetOptions {
   /** Writes without being the leader, even if another instance is running. */
   readonly isForced: boolean;
-  /** Plans for `keelson apply`, even if a daemon leads the set. */
+  /** Plans what `keelson apply` would do, even if a daemon is the set's leader. */
   readonly isForApply?: boolean;
 }
 
-/** A loop that has read the files and the cluster. */
+/** An add-on reconcile loop that has read the files and the cluster. */
 export interface OpenLoop {
   readonly loop: AddonLoop;
   readonly parts: SetParts;
-  /** The current snapshot. The directory is read again before anything is deleted. */
+  /** The current contents of the add-on directory. They can change: the directory is read again before anything is deleted. */
   readonly directory: AddonSnapshot;
-  /** The state of an older release, if it is not imported yet. */
+  /** The state that an older Keelson release stored in the cluster, if it has not been imported yet. */
   readonly former: FormerState | undefined;
-  /** The steps that were executed. */
+  /** The actions that the loop has executed on objects so far. */
   readonly changes: readonly Change[];
 }
 
@@ -110,7 +110,10 @@ export function passPorts(settings: Settings, io: OperationIo, client: KubeClien
   };
 }
 
-/** The options of a single pass. A single file is only part of the set, so its pass prunes nothing and stores no revision. */
+/**
+ * Builds the options for one pass. If the source is a single file, the pass prunes nothing and stores no revision, because
+ * that file is only part of the set.
+ */
 export function passOptions(settings: Settings, io: OperationIo): PassOptions {
   const isPartial = isSingleFile(settings);
   if (isPartial && isPackagePath(settings.addonPath)) {
@@ -125,8 +128,8 @@ export function passOptions(settings: Settings, io: OperationIo): PassOptions {
 /**
  * Reads the set's ConfigMaps, and loads the source with the overrides of the selected environment.
  *
- * @throws KeelsonError `Refused` if the environment does not exist, or the source needs one and none is selected. Except in
- * a plan, also if the selected environment differs from the cluster's.
+ * @throws KeelsonError `Refused` if the environment does not exist, if the source needs one and none is selected, or if the
+ * selected environment differs from the cluster's. A plan tolerates the last case.
  */
 export async function readInputs(
   { client, source }: PassPorts,
@@ -155,8 +158,8 @@ export async function readInputs(
 }
 
 /**
- * The problem to report if the directory is missing, for example after a typo. The command then reports nothing else,
- * because every stored object would look removed. Returns undefined if a rollback is active, because a rollback needs no
+ * Returns a problem if the directory is missing, for example after a typo. The command then reports only this problem,
+ * because every object would otherwise look removed. Returns undefined if a rollback is active, because a rollback needs no
  * files. Also returns undefined for an OCI artifact, whose errors are reported in the status.
  */
 export function missingDirectory({ files, control }: LoopInputs, { isRemote }: PassOptions): ProblemReport | undefined {
@@ -183,8 +186,8 @@ export async function openPrediction(
 }
 
 /**
- * Reads the files and the cluster, and chooses each add-on's version. A plan, including a saved one, shows the result
- * after all hooks and waits.
+ * Reads the files and the cluster, and chooses each add-on's version. For a plan, including a saved plan, it chooses the
+ * version that will be active once all hooks have run and all dependencies are ready.
  */
 export async function openLoop(
   ports: PassPorts,

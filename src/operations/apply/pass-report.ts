@@ -43,7 +43,7 @@ export interface PlanReportInput {
   readonly signal: AbortSignal;
 }
 
-/** The part of a {@link PlanReport} that is computed from the plan. The other fields describe its inputs. */
+/** The fields of a {@link PlanReport} that are computed from the plan. The remaining fields describe the plan's inputs. */
 export type PlannedSteps = Pick<PlanReport, "steps" | "summary" | "held" | "problems" | "omitted" | "paused">;
 
 /** The number of concurrent diffs. Each costs a GET and a dry run. */
@@ -57,9 +57,9 @@ type Judged =
   | { readonly kind: "refused"; readonly problem: ProblemReport };
 
 /**
- * The plan as data: every step with its reason and field diff, in execution order, followed by the kept objects. An
- * object that the API server rejects is reported as a problem instead of a step, because nothing changes until its file
- * is fixed.
+ * Builds the plan report: the action on each object with its reason and field diff, in execution order, followed by the
+ * removed objects that are not pruned. An object that the API server rejects is reported as a problem instead of an action,
+ * because nothing changes until its file is fixed.
  */
 export async function planReport(input: PlanReportInput): Promise<PlannedSteps> {
   const { plan } = input;
@@ -90,8 +90,8 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
 }
 
 /**
- * Whether a step only verifies an object and probably changes nothing. This happens, for example, if the API server has
- * normalised a quantity. The step is not reported if its apply turns out to be a no-op.
+ * Whether a step applies an object only to verify it, and probably changes nothing. This is needed, for example, if the API
+ * server has normalised a quantity. The step is left out of the report if the apply is indeed a no-op.
  */
 export function isMereCheck(step: Step | undefined): step is Step & { readonly kind: "apply" } {
   if (step?.kind !== "apply" || step.reason.kind !== "unverified") return false;
@@ -205,7 +205,7 @@ function pausedReport(of: Pick<Plan, "paused">): Pick<PlanReport, "paused"> {
   return paused.length === 0 ? {} : { paused };
 }
 
-/** The number of steps by action, and of `unchanged` and `refused` objects. */
+/** Counts the plan's steps by action, and adds the counts of `unchanged` and `refused` objects. */
 export function summaryOf(steps: readonly StepReport[], counts: Readonly<Record<string, number>>): SummaryReport {
   const summary: Record<string, number> = { unchanged: counts.unchanged ?? 0 };
   for (const { action } of steps) summary[action] = (summary[action] ?? 0) + 1;
@@ -213,7 +213,7 @@ export function summaryOf(steps: readonly StepReport[], counts: Readonly<Record<
   return summary;
 }
 
-/** The documents that no label selects, with a hint if a label looks like a typo. */
+/** Lists the documents that are skipped because they lack a valid mode label, with a hint if a label looks like a typo. */
 export function omittedReport({ omitted }: DesiredAddons): readonly OmittedReport[] {
   return omitted.map(({ manifest, hint }) => {
     const { apiVersion, kind, name, namespace = "", origin } = manifest;
@@ -227,7 +227,9 @@ export function omittedReport({ omitted }: DesiredAddons): readonly OmittedRepor
 export interface ApplyReportInput {
   /** The plan as it was before the first write. */
   readonly planned: Plan;
-  /** The keys of the objects that were in sync before the first write. The pass may still have written them after a wait. */
+  /**
+   * The keys of the objects that were in sync before the first write. They may still have been written later, after a wait.
+   */
   readonly inSync: readonly string[];
   readonly changes: readonly Change[];
   readonly status: EngineStatus;

@@ -41,7 +41,7 @@ export interface StepDiff {
   readonly restarts?: true;
   /** The object is deleted and created again. */
   readonly recreates?: true;
-  /** Describes any extra work that the step does beyond one request. */
+  /** Describes any work beyond the usual single request, such as a storage migration. */
   readonly remark?: string;
 }
 
@@ -143,7 +143,7 @@ async function diffOfCreate(desired: DesiredObject, context: DiffContext): Promi
   }
 }
 
-/** Workloads that replace their Pods when the template changes. */
+/** The workload kinds that replace their Pods when the Pod template changes. */
 const RESTARTING: ReadonlySet<string> = new Set(["Deployment", "DaemonSet", "StatefulSet"]);
 
 function isOfPodTemplate({ path }: FieldChange): boolean {
@@ -190,7 +190,8 @@ function withoutBookkeeping(object: KubeObject): KubeObject {
 }
 
 /**
- * Whether a dry run failed only because its kind or namespace does not exist yet. The manifest is then shown instead.
+ * Whether a dry run failed only because the object's kind or namespace does not exist yet. The plan then shows the manifest
+ * instead of the dry run's result.
  */
 function isBeforeItsTime(error: unknown, { ref }: DesiredObject, { steps }: DiffContext): boolean {
   if (isKeelsonError(error, "NoMatch")) return true;

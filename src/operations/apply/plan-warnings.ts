@@ -6,8 +6,8 @@ import type { PlanReport, StepReport } from "../reports.ts";
 type Warnings = NonNullable<PlanReport["warnings"]>;
 
 /**
- * Warnings that a plan's steps do not show: upgrades that would not be rolled back, stuck Pods of StatefulSets, and charts
- * that test for an API which this plan adds.
+ * Collects the warnings for a plan: upgrades that automatic rollback would not cover, stuck Pods of StatefulSets, and
+ * charts that test for an API which this plan adds.
  */
 export async function planWarnings(
   parts: SetParts,
@@ -34,8 +34,8 @@ export async function planWarnings(
 }
 
 /**
- * Warns about charts that may test for an API which this plan adds. A plan renders each chart only against the APIs that
- * are served now, plus the chart's own `crds/`.
+ * Warns about charts that may test for an API which this plan adds, and so may render more objects than the plan shows. A
+ * plan renders each chart only against the APIs that are served now, plus the chart's own `crds/`.
  */
 async function ofNewApis(
   { engine, packages }: SetParts,

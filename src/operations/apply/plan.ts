@@ -14,8 +14,8 @@ import { passOptions, passPorts } from "./open-loop.ts";
 import { planPass } from "./plan-pass.ts";
 
 /**
- * Plans what the leading daemon would do with these files. If no daemon leads, or `isForApply` is set, plans a single pass
- * instead. Writes nothing.
+ * Plans what the leading daemon would do with these files. If no daemon is the leader, or `isForApply` is set, plans what
+ * `keelson apply` would do instead. Writes nothing.
  */
 export async function plan(
   settings: Settings,
@@ -34,8 +34,8 @@ export async function plan(
 }
 
 /**
- * Plans a pass against a saved cluster state, or against an empty cluster if `snapshot` is undefined. It runs a
- * temporary API server in this process.
+ * Plans against a saved cluster state, or against an empty cluster if `snapshot` is undefined. A temporary API server in
+ * this process serves that state.
  */
 export async function planOffline(
   settings: Settings,

@@ -29,7 +29,8 @@ export async function historyOfAddon(
   for (const [at, each] of stored.entries()) {
     const isPinned = each.summary.revision === pin;
     if (each.change === undefined && !isPinned) continue;
-    // Skip a revision that has only the CRDs applied before a chart's installation: it is not a version of the add-on.
+    // Skip a revision that contains only the CRDs that are applied before a chart is installed. Such a revision is not a
+    // version of the add-on.
     if (each.members.size > 0 && !hasRun(each.members) && hasRun(stored.at(-1)?.members ?? each.members)) continue;
     const version = await readVersion(ports, each);
     const outcome = isPinned ? "pinned" : outcomeOf(stored, at);
@@ -38,7 +39,7 @@ export async function historyOfAddon(
   return { addon, revisions };
 }
 
-/** The outcome of the version that begins at `stored[at]`. */
+/** The outcome of the add-on version that revision `stored[at]` introduced. */
 export function outcomeOf(stored: readonly AddonInRevision[], at: number): AddonOutcome {
   const [own, next] = [stored[at], stored.slice(at + 1).find(({ change }) => change !== undefined)];
   if (own === undefined || own.members.size === 0) return "removed";
@@ -56,8 +57,8 @@ function rowOf({ summary, members, change, isAlone }: AddonInRevision, isOldest:
   const { added = 0, changed = 0, removed = [] } = change ?? {};
   const isOwnCause =
     change === undefined || isAlone || summary.rollbackTo !== undefined || summary.cause === FIRST_REVISION;
-  // Report no cause for the oldest stored revision. It always looks like a change, but the real change may have been in an
-  // earlier revision that has expired.
+  // Do not describe the change in the oldest stored revision if earlier revisions have expired. With nothing to compare it
+  // with, that revision always looks like a change.
   const isExpired = isOldest && summary.revision > 1 && change !== undefined;
   const cause = isExpired ? "the oldest stored revision" : isOwnCause ? summary.cause : describeChange(change);
   return { ...summary, objects: members.size, added, changed, removed: removed.length, cause };
@@ -75,9 +76,8 @@ async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevisi
 }
 
 /**
- * The upgrades of an add-on that no revision contains, because their objects were not applied. `changedIn` is the last
- * revision that changed the add-on. The `pending` flag of a status older than that revision is ignored, because it may be
- * stale.
+ * Returns the add-on's upgrades that were not applied, and so are not in any revision. `changedIn` is the last revision
+ * that changed the add-on. If the status is older than that revision, its `pending` flag may be stale and is ignored.
  */
 export async function unappliedOfAddon(
   ports: HistoryPorts,

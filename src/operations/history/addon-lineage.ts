@@ -24,7 +24,7 @@ export interface AddonInRevision {
   readonly all: Members;
   /** Undefined if the add-on's version is the same as in the previous stored revision. */
   readonly change: AddonChange | undefined;
-  /** No other add-on has changed since the previous stored revision. */
+  /** True if no other add-on has changed since the previous stored revision. */
   readonly isAlone: boolean;
 }
 
@@ -37,8 +37,8 @@ export interface Lineage {
 }
 
 /**
- * Reads the index of each revision. Rejects with `NotFound` if no revision has the add-on; `place` describes the revisions
- * in that error message.
+ * Builds an add-on's history from the index of each revision. Rejects with `NotFound` if no revision has the add-on;
+ * `place` describes the revisions in that error message.
  */
 export async function readLineage(
   ports: HistoryPorts,
@@ -75,23 +75,26 @@ export async function readLineage(
 }
 
 /**
- * Whether a chart was rendered from different inputs in these revisions. Revisions without inputs, which earlier releases
- * stored, are ignored.
+ * Whether the digest of a chart's render input differs between these revisions. Ignores revisions from earlier Keelson
+ * releases, which did not store that digest.
  */
 export function hasOtherInput(name: string, ...summaries: readonly (RevisionSummary | undefined)[]): boolean {
   return new Set(summaries.flatMap((each) => each?.inputs?.[name] ?? [])).size > 1;
 }
 
 /**
- * Whether a package has the same input and overrides in both revisions. If so, an object that appears only in `before` is
- * not a real change: that object was already waiting to be pruned.
+ * Whether a package has the same render input and overrides in both revisions. If so, an object that disappears in `after`
+ * does not make a new version: the object had been removed earlier, and was only waiting to be pruned.
  */
 function hasSameFiles(name: string, before: RevisionSummary | undefined, after: RevisionSummary): boolean {
   const [input, files] = [after.inputs?.[name], after.source?.packages[name]];
   return input !== undefined && before?.inputs?.[name] === input && before.source?.packages[name] === files;
 }
 
-/** Reports a changed chart input as a change, because an upgrade is a new version even if only its hooks differ. */
+/**
+ * Returns a change without any objects if the chart's render input has changed. An upgrade counts as a new version even if
+ * only its hooks differ.
+ */
 function changeOfInput(
   name: string,
   before: RevisionSummary | undefined,
@@ -115,7 +118,10 @@ export interface RollbackScope {
   readonly objects: readonly string[];
 }
 
-/** Computes the scope from `revision` and all later revisions. Rejects with `NotFound` if `revision` lacks the add-on. */
+/**
+ * Computes what a rollback of the add-on to `revision` covers, from that revision and all later ones. Rejects with
+ * `NotFound` if `revision` lacks the add-on.
+ */
 export async function readRollbackScope(ports: HistoryPorts, text: string, revision: number): Promise<RollbackScope> {
   const place = `revision ${revision}`;
   const since = (await storeOf(ports).list(ports.signal)).filter((each) => each.revision >= revision);
@@ -124,7 +130,8 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const known = target === undefined ? [] : [...addonsOf(target.all)];
   const addon = requireAddon(target?.members.size ? target.name : text, known, place);
   const isOfOther = (key: string, { all, members }: AddonInRevision): boolean => all.has(key) && !members.has(key);
-  // If all of the add-on's objects have moved to another add-on, a rollback under the old name still covers them.
+  // Restore the target revision's objects, except those that another add-on has now. If the add-on has no objects left,
+  // restore them all, so that a rollback under its old name still works.
   const restored = [...(target?.members.keys() ?? [])].filter(
     (key) => !newest?.members.size || !isOfOther(key, newest),
   );

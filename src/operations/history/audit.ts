@@ -45,8 +45,8 @@ export async function audit(settings: Settings, query: AuditQuery, io?: Operatio
 }
 
 /**
- * The recent changes from the cluster's status. A failure is only logged, so that the local journal stays readable while
- * the cluster is down or on a machine without a kubeconfig.
+ * Reads the recent changes from the cluster's status. A failure is only logged, so that `keelson audit` still shows the
+ * local journal if the cluster is down or there is no kubeconfig.
  */
 async function clusterPart(
   settings: Settings,
@@ -84,8 +84,8 @@ async function clusterPart(
 }
 
 /**
- * Whether the local journal contains the set's last change. The instance name in the status cannot tell us this, because a
- * pass that changes nothing also writes the status.
+ * Whether the local journal contains the set's last change. We cannot rely on the instance name in the status, because an
+ * instance that changed nothing also writes its name there.
  */
 async function isWrittenHere(settings: Settings, { lastChange }: StatusReport): Promise<boolean> {
   if (lastChange === undefined) return false;

@@ -37,7 +37,7 @@ export interface FsckOptions extends PassOptions {
   readonly history: Pick<RevisionStore, "list" | "load">;
 }
 
-/** A finding, with an optional fix. A fix never changes a value that a manifest declares. */
+/** An inconsistency, with an optional fix. A fix never changes a value that a manifest specifies. */
 interface Finding {
   readonly report: FindingReport;
   readonly repair?: (signal: AbortSignal) => Promise<void>;
@@ -47,7 +47,10 @@ interface Finding {
 interface Compared {
   readonly client: KubeClient;
   readonly opened: OpenLoop;
-  /** The metadata of every live object with this set's marks or an add-on mode label, by key. */
+  /**
+   * The metadata of every live object that looks like an add-on object, by key. Such an object has a mode label, Keelson's
+   * `applied` annotation or this set's field manager.
+   */
   readonly marked: ReadonlyMap<string, Marked>;
 }
 
@@ -75,8 +78,8 @@ export async function fsck(settings: Settings, isFixing: boolean, io: OperationI
 
 /**
  * Compares the directory, the whole cluster (the metadata of every kind), field ownership and the last revision. Writes
- * only if `isFixing` is set, and then changes only labels, annotations and managedFields. It never creates or deletes an
- * object, or any other field.
+ * only if `isFixing` is set, and then changes only labels, annotations and managedFields. It never creates or deletes
+ * objects, and leaves all other fields alone.
  */
 async function fsckPass(ports: PassPorts, options: FsckOptions, signal: AbortSignal): Promise<FsckReport> {
   const { client } = ports;
@@ -197,7 +200,7 @@ async function lostRenders(
 function duplicates({ parts: { engine } }: OpenLoop): readonly Finding[] {
   return engine.desired.remarks.flatMap(({ code, key, message, origin }) => {
     const used = engine.desired.objects.get(key);
-    // The engine has a remark for each of the two duplicate documents. Report only the document that is not used.
+    // The engine flags both documents of a duplicate object. Report only the document that is not applied.
     if (code !== "DuplicateObject" || used === undefined || used.origin === origin) return [];
     const advice = "remove one of the two documents";
     return [{ report: { kind: "duplicate", object: used.ref, message, advice, ...origin } as const }];
@@ -269,7 +272,10 @@ async function patchLive(
   await client.patch(resource, object, { type: "json", body }, { fieldManager: manager, signal });
 }
 
-/** Findings for objects that have the set's labels but are not declared. Objects that a pass would handle are skipped. */
+/**
+ * Reports objects that have the set's labels but are not in the directory. Skips those that the engine already plans to
+ * handle.
+ */
 function strayFindings({ client, opened, marked }: Compared, { prune }: FsckOptions): readonly Finding[] {
   const {
     parts: { engine, names, identity },

@@ -20,12 +20,12 @@ export interface HistoryPorts {
 export interface Request {
   /** The user as the journal, history and status show it: `alice (alice@cp-1)`. */
   readonly by: string;
-  /** Wall clock, milliseconds. */
+  /** The time of the request, in milliseconds since the epoch. */
   readonly now: number;
   readonly reason?: string | undefined;
 }
 
-/** Builds the ports for the set that `settings` selects. */
+/** Builds the {@link HistoryPorts} for the set that `settings` selects. */
 export function historyPorts(settings: Settings, client: KubeClient, io: OperationIo): HistoryPorts {
   const { set, revisionNamespace } = settings;
   return { client, set, revisionNamespace, signal: io.signal };

@@ -5,9 +5,9 @@ import type { HistoryPorts } from "./history-ports.ts";
 import { storeOf } from "./history-ports.ts";
 
 /**
- * Whether an imported, and therefore untrusted, revision is safe to pin. It is safe if it contains every object of the
- * newest revision, and Keelson itself has applied or stored each object in it. Both conditions hold for a rollback that was
- * active while Keelson was upgraded.
+ * Whether an imported revision is safe to pin. An imported revision is untrusted, because it was copied from a namespace
+ * that other users can write to. It is safe if it contains every object of the newest revision, and Keelson itself has
+ * already applied or stored each of its objects. This is the case for a rollback that was active when Keelson was upgraded.
  */
 export async function isAlreadyActive(ports: HistoryPorts, contents: readonly RevisionObject[]): Promise<boolean> {
   const { client, signal } = ports;

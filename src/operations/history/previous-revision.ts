@@ -15,9 +15,9 @@ import { ifUnreadable } from "./stored-version.ts";
 const MAX_ATTEMPTS = 10;
 
 /**
- * The revision that `keelson rollback ADDON` goes back to: the last version that ran before the newest version. If the
- * newest version has not been applied, the target is the version that is running. The target is never a rejected version,
- * and never newer than the current pin.
+ * The revision that `keelson rollback ADDON` goes back to. Normally it has the version that ran before the newest one. If
+ * the newest version has not been applied, it has the running version. The target is never a version that was rolled back
+ * automatically, and is never newer than the current pin.
  */
 export function previousRevision(settings: Settings, addon: string, io: OperationIo): Promise<number> {
   return withClient(settings, io, (client) => findPreviousRevision(historyPorts(settings, client, io), addon));
@@ -52,7 +52,8 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn }));
   // Start over if a revision was stored in the meantime: the leader may have just stored the newer version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
-  // Compare with the preceding revision, not with the first one of its version: an earlier release stored no inputs.
+  // Drop the newest versions if they leave nothing to undo. Compare each with the revision just before it. The first
+  // revision of the previous version may come from an earlier Keelson release, which stored no render inputs.
   const preceding = (): AddonInRevision | undefined => stored.find((_, at) => stored[at + 1] === versions.at(-1));
   while (!hasNewer && versions.length > 1 && (await isSameVersion(ports, preceding(), versions.at(-1)))) versions.pop();
   const latest = versions.at(-1)?.summary.revision ?? 0;
@@ -72,13 +73,16 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   );
 }
 
-/** The first revision of the same version that lacks the objects whose prune was still delayed in `revision`. */
+/**
+ * `revision` may still contain removed objects whose prune was delayed. Returns the first revision with the same add-on
+ * version in which those objects are gone.
+ */
 function afterPrunes(stored: readonly AddonInRevision[], revision: number): number {
   const since = stored.filter(({ summary }) => summary.revision >= revision);
   const end = since.findIndex(({ change }, at) => at > 0 && change !== undefined);
   const own = end < 0 ? since : since.slice(0, end);
   const pruned = own.filter(({ members }) => members.size === own.at(-1)?.members.size);
-  // Prefer a revision that names the chart's render. Revisions from earlier Keelson releases do not.
+  // Prefer a revision that stores the id of the chart's render. Revisions from earlier Keelson releases lack that id.
   return (pruned.find(({ name, summary }) => summary.renders?.[name]) ?? pruned[0])?.summary.revision ?? revision;
 }
 
@@ -115,8 +119,8 @@ async function hasNewerVersion(
   addon: string,
   { newest, changedIn }: { readonly newest: number | undefined; readonly changedIn: number },
 ): Promise<boolean> {
-  // Check for a pending version first, then for an applied but unrecorded one. An upgrade passes through these states in
-  // the same order, so we cannot miss it if it advances between the two checks.
+  // Check for a pending version first, then for a version that is applied but not yet stored as a revision. An upgrade
+  // passes through these states in the same order, so we cannot miss it if it advances between the two checks.
   if ((await unappliedOfAddon(ports, addon, changedIn)).pending !== undefined) return true;
   const status = await readOwn(ports.client, namesOf(ports.set).statusConfigMap, ports.signal).catch(
     (error: unknown) => {

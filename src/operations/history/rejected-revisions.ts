@@ -1,7 +1,10 @@
 import { controlOf, type HistoryPorts, storeOf } from "./history-ports.ts";
 import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
-/** Maps revisions to the add-ons whose version in that revision was rolled back automatically. Other revisions are omitted. */
+/**
+ * For each revision, lists the add-ons whose version from that revision was rolled back automatically. Revisions without
+ * such an add-on are omitted.
+ */
 export async function findRejectedRevisions(
   ports: HistoryPorts,
   revisions: readonly number[],

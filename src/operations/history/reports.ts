@@ -11,8 +11,8 @@ export type AddonOutcome = "active" | "pinned" | "superseded" | "rolled back" | 
 /** The revisions of a set, oldest first. */
 export interface HistoryReport {
   /**
-   * If set, the history is limited to this add-on. It lists the revisions that changed the add-on and its pinned revision,
-   * and counts only its objects.
+   * If set, the history is limited to this add-on. `revisions` then has only the revisions that changed the add-on, plus
+   * the one that it is pinned to. Object counts cover only this add-on.
    */
   readonly addon?: string;
   readonly revisions: readonly (RevisionSummary & { readonly outcome?: AddonOutcome; readonly version?: string })[];
@@ -21,8 +21,8 @@ export interface HistoryReport {
   /** The source has a version of the add-on that is not applied, because it is waiting or has failed. */
   readonly pending?: { readonly message: string; readonly version?: string };
   /**
-   * The most recent chart upgrades that never completed, oldest first. Each was superseded by a later change to the source
-   * before its pre hooks succeeded.
+   * The most recent chart upgrades that never completed, oldest first. In each case, the source changed again before the
+   * chart's `pre-*` hooks had succeeded.
    */
   readonly attempts?: readonly {
     /** The time at which the upgrade was superseded; RFC 3339. */

@@ -7,7 +7,10 @@ import { hasRun, storedVersionOf } from "./stored-version.ts";
 
 /** The inputs for choosing the target, other than the add-on's history. */
 export interface TargetFacts {
-  /** The revision that the add-on is pinned to or, without a pin, the first revision with its newest stored version. */
+  /**
+   * The revision to search back from. If the add-on is pinned, the pinned revision. Otherwise, the revision that introduced
+   * its newest stored version.
+   */
   readonly latest: number;
   /** The add-on has a newer version that is not in any revision yet. */
   readonly hasNewer: boolean;
@@ -22,7 +25,7 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
     ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
   );
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, { name, members }]) => {
-    // Allow the running version even if it was rejected: a user may have resumed it.
+    // Allow the running version even if it was once rolled back automatically, because a user may have resumed it since.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
     const isAllowed = isRunning || !isRejected(name, storedVersionOf(name, members));
     return hasRun(members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
@@ -31,8 +34,8 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
 }
 
 /**
- * Whether the source returned to the version at `stored[at]` before any other version ran. If so, that version was never
- * replaced.
+ * Whether the version at `stored[at]` was never really replaced: the source changed, but changed back to this version
+ * before any other version ran.
  */
 function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
   const later = [...stored.entries()].filter(([index, { change }]) => index > at && change !== undefined);
@@ -46,8 +49,8 @@ function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
 }
 
 /**
- * Whether a version between `target` and `latest` may have expired from the history. Only an add-on's last few versions are
- * kept, so an older revision may remain only because another add-on needs it.
+ * Whether a rollback to `target` may skip a newer version that has expired from the history. Such gaps occur because only
+ * an add-on's last few versions are kept, while an older revision survives if another add-on needs it.
  */
 export function maySkipVersion(stored: readonly AddonInRevision[], target: number, latest: number): boolean {
   const since = stored.filter(({ summary }) => summary.revision >= target);

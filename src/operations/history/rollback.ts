@@ -18,7 +18,7 @@ export interface RollbackTarget {
   /** The add-on to roll back. If undefined, the whole set is rolled back. */
   readonly addon?: string | undefined;
   readonly reason?: string | undefined;
-  /** The user has confirmed the rollback. This is required for an imported revision. */
+  /** Whether the user has confirmed the rollback. Required if the revision was imported from an older Keelson release. */
   readonly isAgreed?: boolean;
 }
 

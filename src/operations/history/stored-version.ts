@@ -10,7 +10,7 @@ export function storedVersionOf(addon: string, members: ReadonlyMap<string, Inde
   return versionDigest(own.map(([key, { mode, digest }]) => ({ kind: parseRefKey(key).kind, mode, digest })));
 }
 
-/** Ignores the error for a damaged or just expired revision, so that the other revisions can still be read. */
+/** A `catch` handler that ignores a damaged or just expired revision, so that the other revisions can still be read. */
 export function ifUnreadable(error: unknown): undefined {
   if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
 }
