@@ -48,7 +48,7 @@ export function descriptorOf(name: string): string {
   return `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec:\n  manifests: [release.yaml]\n`;
 }
 
-/** Updates a projected volume as the kubelet does. */
+/** Writes the ConfigMaps' keys into `root`, in the way that the kubelet updates a projected volume. */
 export function mount(maps: readonly KubeObject[], root: string = realpathSync(directoryWith({}))): string {
   const version = mkdtempSync(join(root, "..version"));
   for (const { data = {}, binaryData = {} } of maps) {

@@ -18,10 +18,10 @@ import type { Permission } from "./access/permissions.ts";
  * names are part of the command line's interface. Secret values are already masked.
  */
 
-/** What a pass does to one object. */
+/** What a reconciliation does to one object. */
 export type StepAction = "create" | "apply" | "ensure" | "delete" | "release" | "hold" | "keep" | "wait";
 
-/** One field that differs between the live object and the result of a pass. */
+/** One field that differs between the live object and the object as it would be after the apply. */
 export interface FieldChange {
   /** Formatted for users: `spec.template.spec.containers[name=dns].image`. */
   readonly path: string;
@@ -39,7 +39,7 @@ export interface TakesReport {
   readonly count: number;
 }
 
-/** One step of a plan. */
+/** One step of a plan: the action on one object. */
 export interface StepReport extends Place {
   /** In a plan: the add-ons that have to be in sync and ready first. */
   readonly after?: readonly string[];
@@ -57,20 +57,20 @@ export interface StepReport extends Place {
   readonly adopts?: true;
   /** The API server's warnings in the dry run, for example about a deprecated API or field. */
   readonly warnings?: readonly string[];
-  /** The live object's uid; absent if the object must not exist. */
+  /** The live object's uid. Absent if the step expects that the object does not exist. */
   readonly uid?: string;
   readonly resourceVersion?: string;
   /** The desired object's digest; absent if the object is not desired. */
   readonly digest?: string;
 }
 
-/** One document that no label selects, with a hint if that may be a typo. */
+/** A document that is skipped because it lacks a valid mode label. `hint` is set if a label looks like a typo. */
 export interface OmittedReport extends Place {
   readonly object: ObjectRef;
   readonly hint?: string;
 }
 
-/** The changes that a pass would make. `keelson apply --plan` executes exactly this report, or rejects it. */
+/** The changes that a reconciliation would make. `keelson apply --plan` executes exactly this report, or rejects it. */
 export interface PlanReport {
   /** The charts that would be installed, upgraded or migrated; absent if there are none. */
   readonly packages?: readonly PackagePlan[];
@@ -86,17 +86,20 @@ export interface PlanReport {
   readonly environment?: readonly string[];
   /** The planned environment differs from the cluster's stored environment, so the plan cannot be applied. */
   readonly environmentConflict?: true;
-  /** The daemon that leads the set. The plan uses its source name, default namespace, prune settings and overrides. */
+  /**
+   * The daemon that is the set's leader. The plan uses that daemon's source name, default namespace, prune settings and
+   * overrides.
+   */
   readonly daemon?: PredictedDaemon;
   /** Absent if there is neither `--overrides` nor an environment. */
   readonly overrides?: OverridesReport;
   /** The kubeconfig's context and the API server's address. Absent with `--offline`. */
   readonly clusterName?: string;
-  /** Identifies the cluster: the uid of its Namespace kube-system. Absent if that cannot be read. */
+  /** Identifies the cluster by the uid of its kube-system Namespace. Absent if that Namespace cannot be read. */
   readonly cluster?: string;
-  /** Digest of the desired set: every declared object with its mode and its content. */
+  /** The digest of all desired objects, with their modes and contents. */
   readonly desired: string;
-  /** The steps that change or hold an object. Objects that are in sync are only counted. */
+  /** The planned changes and held prunes, one entry per object. Objects that are in sync are only counted. */
   readonly steps: readonly StepReport[];
   /** The add-ons that are in the cluster but not in the source; absent if there are none. */
   readonly removedAddons?: readonly string[];
@@ -105,7 +108,7 @@ export interface PlanReport {
   readonly held: HeldReport;
   /** Invalid documents, and objects that the API server rejects in a dry run. */
   readonly problems: readonly ProblemReport[];
-  /** Documents that no label selects: they are not applied. */
+  /** Documents that are not applied because they lack a valid mode label. */
   readonly omitted: readonly OmittedReport[];
   /** Set if the plan is limited to one add-on. */
   readonly addon?: string;
@@ -113,9 +116,12 @@ export interface PlanReport {
   readonly pins?: readonly PinReport[];
   /** The pin of the whole set. The plan uses the pinned revision instead of the directory. */
   readonly hold?: PinReport;
-  /** Absent if no paused object is out of sync. */
+  /** The paused objects that are out of sync; absent if there are none. */
   readonly paused?: readonly PausedReport[];
-  /** Upgrades without automatic rollback, Pods that block a StatefulSet, and charts that test for a new API. Absent if there are none. */
+  /**
+   * Warnings about upgrades without automatic rollback, Pods that block a StatefulSet, and charts that test for a new API.
+   * Absent if there are none.
+   */
   readonly warnings?: readonly { readonly addon: string; readonly message: string }[];
 }
 
@@ -125,25 +131,27 @@ export interface OwnerReport {
   readonly operation: string;
   /** "" for the object itself. */
   readonly subresource: string;
-  /** RFC 3339; when the entry last changed. */
+  /** The time at which the managedFields entry last changed; RFC 3339. */
   readonly time?: string;
   /** Whether this is the set's own Apply entry. */
   readonly isOurs: boolean;
   readonly fields: readonly string[];
 }
 
-/** A field that an override changes. `file` and `line` name the override, and `before` is the add-on's own value. */
+/** A field that an override changes. `file` and `line` locate the override, and `before` is the value without the override. */
 export interface OverriddenReport extends FieldChange, Place {}
 
-/** One object, explained. */
+/** The result of `keelson explain` for one object. */
 export interface ExplainReport extends Place {
   readonly object: ObjectRef;
-  /** `omitted` if the object's document has no label that selects it; `undeclared` if no document declares the object. */
+  /**
+   * `omitted` if the object's manifest lacks a valid mode label; `undeclared` if the source has no manifest for the object.
+   */
   readonly mode: LintMode | "undeclared";
   /** The planned action and its reason. */
   readonly decision: string;
   readonly diff: readonly FieldChange[];
-  /** Absent if no override changes the object. */
+  /** The fields that overrides change; absent if there are none. */
   readonly overridden?: readonly OverriddenReport[];
   /** The live object; absent if there is none. */
   readonly live?: {
@@ -154,7 +162,10 @@ export interface ExplainReport extends Place {
   };
   /** The object's field managers, with this set's own manager first. */
   readonly owners: readonly OwnerReport[];
-  /** Keelson's fields that other managers own too. They remain if they are removed from the manifest. */
+  /**
+   * Fields that Keelson owns together with other managers. Removing such a field from the manifest leaves it in the live
+   * object.
+   */
   readonly shared: readonly { readonly field: string; readonly managers: readonly string[] }[];
 }
 
@@ -195,20 +206,20 @@ export interface FindingReport extends Place {
 /** The result of `keelson fsck`. */
 export interface FsckReport {
   readonly findings: readonly FindingReport[];
-  /** The extent of the check: counts of `declared`, `live` and `kinds`, and the last `revision`. */
+  /** What was checked: the counts `declared`, `live` and `kinds`, and the number of the last `revision`. */
   readonly checked: SummaryReport;
   /** Kinds that could not be listed. */
   readonly problems: readonly ProblemReport[];
 }
 
-/** The result of a pass for one object. */
+/** The result of reconciling one object. */
 export type Outcome = "created" | "configured" | "unchanged" | "deleted" | "released" | "skipped" | "failed";
 
 /** One object's outcome. */
 export interface OutcomeReport extends Place {
   readonly outcome: Outcome;
   readonly object: ObjectRef;
-  /** Why it was skipped or failed, or what changed. */
+  /** Why the object was skipped or failed, or what changed. */
   readonly message?: string;
 }
 
@@ -221,17 +232,17 @@ export interface ApplyReport extends Pick<PlanReport, "clusterName" | "environme
   readonly summary: SummaryReport;
   readonly held: HeldReport;
   readonly problems: readonly ProblemReport[];
-  /** Documents that no label selects: they are not applied. */
+  /** Documents that are not applied because they lack a valid mode label. */
   readonly omitted: readonly OmittedReport[];
   /** The pinned add-ons. Their pinned revisions were applied instead of the directory. */
   readonly pins?: readonly PinReport[];
   /** The pin of the whole set. The pinned revision was applied instead of the directory. */
   readonly hold?: PinReport;
-  /** Absent if no paused object is out of sync. */
+  /** The paused objects that are out of sync; absent if there are none. */
   readonly paused?: readonly PausedReport[];
 }
 
-/** How a document in the directory is treated. `omitted` means that the document has no label that selects it. */
+/** How a document in the directory is treated. `omitted` means that it is skipped, because it lacks a valid mode label. */
 export type LintMode = "Reconcile" | "EnsureExists" | "omitted";
 
 /** One object of the directory. */

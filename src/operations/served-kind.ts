@@ -20,7 +20,7 @@ export async function servedKind(
   return (await client.discovery.all(signal)).find(isNamed);
 }
 
-/** Replaces a short name that only the API server knows with the kind's own name. */
+/** If the pattern's kind is a short name that only the API server knows, replaces it with the kind's real name. */
 export async function asServed(
   client: KubeClient,
   pattern: ObjectPattern,
@@ -32,7 +32,7 @@ export async function asServed(
   return { ...pattern, kind: (group === "" ? kind : `${kind}.${group}`).toLowerCase() };
 }
 
-/** @throws KeelsonError `Refused` if a revision has a kind that was served when it was applied, and no longer is */
+/** @throws KeelsonError `Refused` if the revision has a kind that the API server served then, but no longer serves */
 export async function requireServed({ client, signal }: HistoryPorts, target: Revision): Promise<void> {
   const { revision, contents, unserved: never = [] } = target;
   const lost = (await unservedKinds(contents, client.discovery, signal)).filter((kind) => !never.includes(kind));

@@ -27,7 +27,7 @@ export interface Permission {
 /** The input of {@link computePermissions}. */
 export interface PermissionsInput {
   readonly desired: DesiredSet;
-  /** Objects of the admission controls. */
+  /** The objects in the admission controls directory. */
   readonly admission: DesiredSet;
   /** The hooks of charts. */
   readonly hooks?: readonly DesiredObject[];
@@ -39,13 +39,13 @@ export interface PermissionsInput {
   readonly set: string;
   /** Whether Keelson maintains an ApplySet parent for the set. */
   readonly isApplySet: boolean;
-  /** Whether any add-on is rolled back automatically. */
+  /** Whether automatic rollback is enabled for any add-on. */
   readonly rollsBack?: boolean;
-  /** Whether any add-on waits for another. */
+  /** Whether any add-on depends on another. */
   readonly hasDependencies?: boolean;
-  /** Whether a copy of the overrides is stored. */
+  /** Whether Keelson stores a copy of the overrides in the cluster. */
   readonly hasOverrides?: boolean;
-  /** Whether the cluster's environment is stored. */
+  /** Whether Keelson stores the selected environment in the cluster. */
   readonly hasEnvironment?: boolean;
   /** The ConfigMaps and Secrets that charts take values from. */
   readonly valuesFrom?: readonly { readonly kind: string; readonly name: string }[];
@@ -70,8 +70,8 @@ const EVENTS_NAMESPACE = "default";
  * label-selected watch per kind), and writes only in the objects' namespaces. A Namespace that the set itself declares
  * cannot contain a Role before it exists, so objects in it need cluster-wide permissions.
  *
- * Derived from the verbs that the engine uses, RBAC's `escalate` and `bind` (by name if the request has one), and the
- * rule that an admission policy's author must be able to read its parameter kind.
+ * The result covers the verbs that the engine uses, and two API server rules. Writing a role or binding needs `escalate`
+ * or `bind` (limited by name if possible). Writing an admission policy needs read access to its parameter kind.
  */
 export async function computePermissions(input: PermissionsInput): Promise<readonly Permission[]> {
   const { desired, admission } = input;
@@ -82,7 +82,8 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
     ...overridePermissions(input),
     ...valuesPermissions(input),
   ];
-  // Grant access to Secrets if there are packages. Their renders are stored as Secrets, even if no revisions are kept.
+  // Grant access to Secrets if there are packages. Keelson stores rendered packages in Secrets, even if it keeps no
+  // revisions.
   if ([...desired.objects.values()].some(({ manifest }) => manifest.package !== undefined))
     permissions.push(
       ...permissionsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, [
@@ -101,7 +102,8 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
     // Grant `delete` even for kinds that are not pruned automatically, because a user can confirm their deletion.
     const verbs = ["get", "create", "patch", ...(object.mode === "Reconcile" ? ["delete"] : [])];
     permissions.push(...permissionsTo(resource, at, verbs), ...permissionsTo(resource, "", ["list", "watch"]));
-    // Before deleting a ConfigMap or Secret, Keelson checks whether the Pods of a rollout still need it.
+    // Before it deletes a ConfigMap or Secret, Keelson checks whether the Pods of a rollout still need it. Grant `list` on
+    // the kinds that this check reads.
     if (isMounted(object.ref) && object.mode === "Reconcile")
       permissions.push(...ROLLOUT_KINDS.flatMap((looked) => permissionsTo(looked, at, ["list"])));
     permissions.push(...(await consequentPermissions(object, at, input.discovery)));
@@ -123,8 +125,8 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
 }
 
 /**
- * Permissions on nodes and Pods. Dependency checks and automatic rollback read nodes, automatic rollback reads Pod logs,
- * and Keelson deletes stuck Pods of StatefulSets.
+ * Permissions on nodes and Pods. Dependency checks and automatic rollback list nodes and Pods. Automatic rollback also
+ * reads Pod logs. Keelson also deletes the stuck Pods of StatefulSets.
  */
 function podPermissions(
   { rollsBack, hasDependencies, desired, set, revisionNamespace }: PermissionsInput,
@@ -160,7 +162,10 @@ function logPermissions(set: string, namespace: string): readonly Permission[] {
   ];
 }
 
-/** Permissions for automatic rollback, which checks that a node is ready and writes the pin. */
+/**
+ * Permissions for automatic rollback. It lists nodes to check that one is ready, and writes the pin to the control
+ * ConfigMap.
+ */
 function rollbackPermissions({ rollsBack, set }: PermissionsInput): readonly Permission[] {
   if (rollsBack !== true) return [];
   return [
@@ -279,7 +284,7 @@ function ownPermissions({
     ...eventPermissions(at),
     ...permissionsTo({ group: "apiextensions.k8s.io", resource: "customresourcedefinitions" }, "", ["list", "watch"]),
     ...permissionsTo({ group: "apiregistration.k8s.io", resource: "apiservices" }, "", ["list", "watch"]),
-    // The daemon itself writes the dashboard's actions to the control ConfigMap.
+    // Grant `patch` on the control ConfigMap, because the daemon writes to it when a dashboard user runs an action.
     ...(isExposed ? permissionsTo(configMaps, at, ["patch"], [controlConfigMap]) : []),
     ...(isExposed ? permissionsTo({ group: "authentication.k8s.io", resource: "tokenreviews" }, "", ["create"]) : []),
     ...(isExposed
@@ -323,7 +328,10 @@ function storagePermissions({ group, name }: DesiredObject["ref"], tree: JsonObj
   ];
 }
 
-/** https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping */
+/**
+ * The `escalate` or `bind` permission that is needed to write a role or a binding. See
+ * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
+ */
 function rbacPermissions(
   { ref, mode, mayRecreate }: DesiredObject,
   tree: JsonObject,
@@ -331,7 +339,8 @@ function rbacPermissions(
 ): readonly Permission[] {
   if (ref.kind === "Role" || ref.kind === "ClusterRole") {
     const resource = ref.kind === "Role" ? "roles" : "clusterroles";
-    // Restrict `escalate` to the role's name only if the role is never created by POST, which has no name in its path.
+    // Limit `escalate` to this role's name if possible. That is not possible if Keelson may create the role with a POST,
+    // because RBAC cannot match a POST by resource name.
     const names = mode === "Reconcile" && !mayRecreate ? [ref.name] : [];
     return permissionsTo({ group: RBAC, resource }, namespace, ["escalate"], names);
   }
@@ -346,7 +355,7 @@ function rbacPermissions(
   );
 }
 
-/** Removes duplicates, and permissions that a broader permission implies (cluster-wide, or without resourceNames). */
+/** Removes duplicates, and each permission that a broader one already grants (cluster-wide, or without resourceNames). */
 function withoutImplied(permissions: readonly Permission[]): readonly Permission[] {
   const id = ({ namespace, group, resource, verb, names }: Permission): string =>
     [namespace, group, resource, verb, ...names].join(" ");

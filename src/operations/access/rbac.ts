@@ -84,7 +84,8 @@ async function report(
     rights,
     objects: rbacObjects(rights, { name, namespace, serviceAccount, madeNamespaces }),
     pruneList: prunedKindsOf(desired, pruned),
-    // Report 0 if there are packages, so that no prune list is suggested: an explicit list would also limit their pruning.
+    // If there are packages, report 0 so that no explicit prune list is suggested. Such a list would also restrict which
+    // kinds are pruned from packages.
     watchedForPruneOnly: snapshot.objects.some((each) => each.package !== undefined)
       ? 0
       : pruned.length - prunedKindsOf(desired, pruned).length,

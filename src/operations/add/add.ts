@@ -66,8 +66,8 @@ async function gather(
   const exact = (text: string | undefined): string | undefined => (text === "latest" ? undefined : text);
   if (chart !== undefined) {
     const origin = await origins.originOf(chart);
-    // Resolve a named repository through `referenceOf`, which updates Helm's cached index. A stale index may lack the
-    // version.
+    // If the chart names its repository by a Helm alias, resolve it through `referenceOf`, which updates Helm's cached
+    // index. A stale index may lack the requested version.
     const isByName = origin !== undefined && chart.repo === undefined && !origin.startsWith("oci://");
     const reference = (isByName && (await origins.referenceOf(origin))) || chart;
     return { inputs: await download({ ...reference, version: exact(chart.version) }), origin };

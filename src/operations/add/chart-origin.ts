@@ -5,8 +5,8 @@ import { existsSync } from "node:fs";
 import { type ChartReference, helmRepositories, type RenderSettings, updateRepository } from "../../render/index.ts";
 
 /**
- * The annotation for a chart's origin: `https://HOST/PATH/CHART` or `oci://HOST/PATH/CHART`. It uses a subdomain, because
- * older releases reject unknown `keelson.dev/` annotations.
+ * The annotation for a chart's origin: `https://HOST/PATH/CHART` or `oci://HOST/PATH/CHART`. The key's prefix is a
+ * subdomain of keelson.dev, because older releases reject unknown `keelson.dev/` annotations.
  */
 export const ORIGIN_ANNOTATION = "source.keelson.dev/chart";
 
@@ -25,8 +25,8 @@ export class ChartOrigins {
   }
 
   /**
-   * A chart's origin, as a URL that works on other machines and contains no credentials. Undefined for a local chart or a
-   * direct URL of an archive.
+   * Returns a chart's origin, as a URL that works on other machines and contains no credentials. Returns undefined for a
+   * local chart, or for a URL that points directly to an archive.
    */
   async originOf({ chart, repo }: ChartReference): Promise<string | undefined> {
     if (repo !== undefined) return `${plainUrl(repo)}/${chart}`;

@@ -27,7 +27,7 @@ export interface KeptFile {
   readonly reason: string;
 }
 
-/** Deletes the replaced files of a package, except those that an override refers to or might refer to. */
+/** Deletes the package's old files (`replaced`), but keeps any file that an override refers to or might refer to. */
 export function removeUnused(
   folder: string,
   replaced: readonly string[],

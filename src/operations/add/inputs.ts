@@ -34,8 +34,8 @@ export async function readInputs(file: string, name: string, tools: ChartTools):
 }
 
 /**
- * Expands a glob that the shell did not expand. Each match is stored under its path relative to the last folder before the
- * first wildcard.
+ * Expands a glob that the shell did not expand. Each match keeps its path from the first wildcard on: for `a/b/*.yaml`, the
+ * file `a/b/c.yaml` is stored as `c.yaml`.
  */
 function matchesOf(glob: string, name: string, tools: ChartTools): Promise<readonly Input[]> | readonly Input[] {
   const steps = glob.split("/");
@@ -82,7 +82,7 @@ function objectsOf(bytes: Buffer, file: string, name: string): readonly Manifest
   return objects;
 }
 
-/** Relative paths, sorted, without hidden entries such as `.git`. */
+/** Lists the files below a folder as sorted relative paths. Skips hidden entries such as `.git`. */
 function filesBelow(folder: string, depth: number = Number.POSITIVE_INFINITY): readonly string[] {
   if (depth === 0) return [];
   const names = attempt(folder, () => readdirSync(folder)).filter((name) => !name.startsWith("."));

@@ -9,7 +9,10 @@ import { chartOfPackage, type FoundPackage } from "../../source/index.ts";
 import { loadVariants } from "../offline/environment-files.ts";
 import { ChartOrigins, isLaterVersion, ORIGIN_ANNOTATION } from "./chart-origin.ts";
 
-/** The version check of one chart: either the add-on's own chart, or the chart that an environment's override sets. */
+/**
+ * The result of checking one chart for a newer version. The chart is the add-on's own, or comes from an environment's
+ * override.
+ */
 export interface OutdatedChart {
   readonly addon: string;
   /** Absent for the add-on's own chart. An environment is listed only if it uses a different chart. */
@@ -21,7 +24,7 @@ export interface OutdatedChart {
   readonly newest?: string;
   readonly origin?: string;
   readonly state: "current" | "outdated" | "unknown-origin" | "unreachable";
-  /** Why the state is neither `current` nor `outdated`. */
+  /** Explains the state `unknown-origin` or `unreachable`. */
   readonly message?: string;
 }
 
@@ -36,7 +39,10 @@ type Listed = Omit<OutdatedChart, "state">;
 
 const REQUESTS_AT_ONCE = 4;
 
-/** Asks each chart's origin for its newest version, through the user's Helm. Needs no cluster, and changes no add-on. */
+/**
+ * Uses the user's Helm to look up the newest version of each chart in its repository. Needs no cluster, and changes no
+ * add-on.
+ */
 export async function outdated(settings: Settings, io: OperationIo): Promise<OutdatedReport> {
   const { snapshot, packages, variants } = await loadVariants({ ...settings, overrides: [] }, io);
   const error = describeAbsence(snapshot) ?? environmentError(snapshot, settings.environment ?? []);

@@ -33,8 +33,9 @@ export function valuesFields({ path, bytes }: AddedFile): readonly Field[] {
 }
 
 /**
- * The environment's override file for a package, with these fields set. Its path is relative to the add-on directory. If
- * the package has several overrides, the last unencrypted one is edited, because later overrides take precedence.
+ * Returns the environment's override file for a package, updated with `fields`. The file's path is relative to the add-on
+ * directory. If the package has several overrides, the last unencrypted one is edited, because later overrides take
+ * precedence.
  */
 export function overrideFile({ root, name, environment, variant }: OverridePlace, fields: readonly Field[]): AddedFile {
   const [unknown] = variant?.unknown ?? [];

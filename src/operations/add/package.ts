@@ -1,4 +1,4 @@
-// The output of `keelson add`: a package with its descriptor, or an environment's override of it.
+// Writes the output of `keelson add`: either a package with its descriptor, or an environment's override for that package.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
@@ -28,7 +28,7 @@ export interface AddOptions {
   readonly files: readonly string[];
   /** A chart to download. */
   readonly chart?: ChartReference | undefined;
-  /** Without `chart`: the version to download from the chart's recorded origin, or `latest`. */
+  /** Used if `chart` is not set: the version to download from the chart's recorded origin, or `latest`. */
   readonly version?: string | undefined;
   /** The environment whose override receives the chart and values. If undefined, they are written to the package itself. */
   readonly environment?: string | undefined;
@@ -40,11 +40,11 @@ export interface AddOptions {
   /** If `namespace` or `mode` is undefined, an existing descriptor keeps its value. */
   readonly namespace: string | undefined;
   readonly mode: string | undefined;
-  /** Remove an existing file of the package even if the new files contain none of its objects. */
+  /** Allows an upgrade to remove one of the package's files even if none of that file's objects appear in the new files. */
   readonly replace: boolean;
 }
 
-/** The package that was written. */
+/** The result of `keelson add`. */
 export interface AddReport {
   readonly name: string;
   readonly namespace: string;
@@ -72,7 +72,7 @@ export interface AddReport {
   readonly previousVersion?: string;
 }
 
-/** The files to write, and the overrides that must keep working. */
+/** The files to write. `variants` has the existing overrides, which must keep working. */
 export interface Content {
   readonly inputs: readonly Input[];
   readonly values: readonly AddedFile[];
@@ -248,7 +248,7 @@ function nextDescriptor(
   return files.length === 0 ? text : withField(text, ["spec", field], value);
 }
 
-/** The manifests or the archive that a descriptor names. */
+/** The paths of the manifest files, or of the chart archive, that a descriptor lists. */
 function listedFiles(descriptor: string): readonly string[] {
   const spec = fieldOf(descriptorTree(descriptor), "spec");
   const paths = [fieldOf(spec, "manifests") ?? fieldOf(spec, "chart")]

@@ -26,7 +26,7 @@ interface Marks {
   readonly annotations?: Readonly<Record<string, string | undefined>>;
 }
 
-/** Creates a parent as kubectl does, with `marks` overriding its labels and annotations. */
+/** Creates an ApplySet parent as kubectl does. `marks` overrides its labels and annotations. */
 async function parent(name: string, marks: Marks = {}): Promise<void> {
   const labels = marks.labels ?? { [APPLYSET_ID_LABEL]: idOf(name) };
   const annotations = {

@@ -24,13 +24,13 @@ import {
 export interface ForeignSet {
   readonly ref: ObjectRef;
   readonly resource: ApiResource;
-  /** Metadata of the parent. */
+  /** The metadata of the ApplySet's parent object. */
   readonly object: KubeObject;
   readonly id: string;
   readonly tooling: string;
 }
 
-/** A member's metadata and its API resource. */
+/** An ApplySet member's metadata and its API resource. */
 export interface Member {
   readonly object: KubeObject;
   readonly resource: ApiResource;
@@ -40,8 +40,8 @@ export interface Member {
 const SHORT: ReadonlyMap<string, string> = new Map([["cm", "configmaps"]]);
 
 /**
- * Reads the parent and validates it as kubectl does: the id must match the one derived from the parent's name. The tooling
- * annotation must name kubectl, or Keelson if an adoption has already begun.
+ * Reads the ApplySet's parent object and validates it as kubectl does: the ApplySet id must match the id derived from the
+ * parent's name. The tooling annotation must name kubectl, or Keelson if an adoption has already begun.
  */
 export async function findForeignSet(
   client: KubeClient,

@@ -45,7 +45,7 @@ export interface AdoptPorts {
 
 /** The arguments of an adoption. */
 export interface AdoptOptions {
-  /** kubectl's parent: `KIND/NAME`, or the name of a Secret. */
+  /** The parent object of kubectl's ApplySet: `KIND/NAME`, or the name of a Secret. */
   readonly parent: string;
   /** The field manager that applied the members. kubectl's default is `kubectl`. */
   readonly fieldManager: string;
@@ -66,7 +66,7 @@ interface Planned {
 
 const MAX_ATTEMPTS = 4;
 
-/** Takes over the members of kubectl's ApplySet that the directory declares. */
+/** Takes over those members of a kubectl ApplySet that are also in the add-on directory. */
 export async function adopt(
   settings: Settings,
   what: Pick<AdoptOptions, "parent" | "fieldManager" | "isDryRun">,
@@ -163,7 +163,8 @@ function requireManager({ member: { object }, report }: Planned, from: string): 
   const appliers = (object.metadata.managedFields ?? []).flatMap(({ manager, operation, subresource = "" }) =>
     operation === "Apply" && subresource === "" && manager !== undefined ? [manager] : [],
   );
-  // Accept a member that has never been applied server-side. Keelson's first apply takes over client-side apply's fields.
+  // Accept a member that has never been applied server-side. If it was applied client-side, Keelson's first apply takes
+  // over those fields.
   if (appliers.length === 0) return;
   const message = `${describeRef(report.object)} was applied by ${appliers.join(", ")}, not by ${from}: pass kubectl's field manager with --field-manager; nothing was written`;
   throw new KeelsonError("Refused", message);
@@ -184,7 +185,10 @@ interface Taking {
   readonly signal: AbortSignal;
 }
 
-/** Adds the members' kinds and namespaces to Keelson's parent, locks kubectl out of its parent, then transfers each member. */
+/**
+ * Performs the adoption. First adds the members' kinds and namespaces to Keelson's ApplySet parent, then marks the old
+ * parent so that kubectl refuses to use it, and then transfers each member.
+ */
 async function takeAll(planned: readonly Planned[], taking: Taking): Promise<readonly AdoptedReport[]> {
   const { keeper, signal } = taking;
   const taken = planned.filter(({ report }) => report.action !== "leave");
@@ -199,7 +203,10 @@ async function takeAll(planned: readonly Planned[], taking: Taking): Promise<rea
   return reports;
 }
 
-/** Sets Keelson as the tooling of kubectl's parent. The patch fails if the parent has changed since it was validated. */
+/**
+ * Sets the tooling annotation of kubectl's ApplySet parent to Keelson. Fails if the parent has changed since it was
+ * validated.
+ */
 async function takeParent({ client, foreign, tooling, identity: { manager }, signal }: Taking): Promise<void> {
   const { object, resource, ref } = foreign;
   if (foreign.tooling === tooling) return;

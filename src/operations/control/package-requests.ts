@@ -17,11 +17,11 @@ import { findStatus } from "../status/stored-status.ts";
 /** A request for the leader or the next `keelson apply`. */
 export interface PackageRequestReport {
   readonly package: string;
-  /** The Helm release that was accepted; absent if the package's objects belong to no Helm release. */
+  /** The Helm release that the package may take over; absent if the package's objects belong to no Helm release. */
   readonly release?: { readonly namespace: string; readonly revision: number };
 }
 
-/** Asks for a new render of a package. */
+/** Asks the leader, or the next `keelson apply`, to render a package again. */
 export function refresh(settings: Settings, name: string, io: OperationIo): Promise<PackageRequestReport> {
   const names = namesOf(settings.set);
   return withClient(settings, io, async (client) => {
@@ -33,7 +33,10 @@ export function refresh(settings: Settings, name: string, io: OperationIo): Prom
   });
 }
 
-/** Allows a package to take over the current revision of its Helm release, or existing objects that belong to no release. */
+/**
+ * Allows a package to take over existing objects: those of its Helm release's current revision, or those that belong to no
+ * release.
+ */
 export function adoptRelease(
   settings: Settings,
   { name, isDryRun }: { readonly name: string; readonly isDryRun: boolean },

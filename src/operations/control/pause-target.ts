@@ -37,7 +37,10 @@ export async function pauseTarget(ports: HistoryPorts, what: string): Promise<Pa
   throw new KeelsonError("NotFound", message, { disposition: "user" });
 }
 
-/** The pause target for an add-on. A single-file add-on becomes a file target, because older releases understand those too. */
+/**
+ * The pause target for an add-on. A single-file add-on is paused as a file, because older releases also support file
+ * targets.
+ */
 function addonTarget(addon: string): PauseTarget {
   return MANIFEST_NAME.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
 }
@@ -78,14 +81,17 @@ function relativeTo(directory: string | undefined, path: string): string {
   });
 }
 
-/** Whether the object exists or is declared. A user may pause a missing object to keep it from being recreated. */
+/**
+ * Whether the object is in the cluster or in the newest revision. A user may pause a missing object to keep Keelson from
+ * recreating it.
+ */
 async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRef): Promise<boolean> {
   const { client, signal } = ports;
   try {
     await client.get(resource, ref, { metadataOnly: true, signal });
     return true;
   } catch (error) {
-    // A user may pause an object without permission to read it.
+    // On `Forbidden`, assume that the object exists. Pausing an object does not require permission to read it.
     if (isKeelsonError(error, "Forbidden")) return true;
     if (!isKeelsonError(error, "NotFound", "NamespaceNotFound")) throw error;
   }

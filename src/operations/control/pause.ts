@@ -24,8 +24,8 @@ export function pause(
 }
 
 /**
- * Asks the leader to stop writing to a target for a limited time. `what` is an add-on, an object
- * (`KIND/NAMESPACE/NAME`, `KIND/NAME`) or a file in the directory. Rejects if it does not exist.
+ * Asks the leader to stop writing to a target for a limited time. `what` is an add-on, an object (`KIND/NAMESPACE/NAME`,
+ * `KIND/NAME`) or a file in the directory. Rejects if the target does not exist.
  */
 async function requestPause(
   ports: HistoryPorts,

@@ -43,8 +43,8 @@ export async function confirmPrune(
     if (covered.change === undefined) rejectUnlisted(status);
     const { by, now } = await requestOf(client, io);
     const earlier = await storedConfirmation(client, { set: settings.set, now, signal });
-    // Carry over earlier digests that are still pending, because the control ConfigMap stores only one confirmation. If no
-    // daemon is running, a digest stays pending until the next `keelson apply`.
+    // Keep the earlier confirmed digests that have not been acted on yet, because this write replaces the stored
+    // confirmation. If no daemon is running, they are not acted on until the next `keelson apply`.
     const pending = (earlier?.digest.split(" ") ?? []).filter(
       (each) => status.held.addons && each !== covered.digest && isListed(status.held, each),
     );
@@ -87,8 +87,8 @@ async function storedConfirmation(
 }
 
 /**
- * The confirmations that `keelson prune` asks for, with full digests, in this order: objects that the set applied, objects
- * that it never applied, and each add-on's held changes. Pure.
+ * The confirmations that `keelson prune` asks for, each with its full digest. The order is: deleting objects that Keelson
+ * applied, deleting objects that Keelson never applied, and then each add-on's held changes. Pure.
  */
 export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
   const changes = (held.changes ?? []).map(({ digest, addonDigest = digest }) => addonDigest);

@@ -15,7 +15,7 @@ export interface ResumeReport {
   readonly was?: PinReport;
   /** The pins of single add-ons that ended. */
   readonly pins?: readonly PinReport[];
-  /** The keys of the invalid control entries that were removed. */
+  /** The keys of the invalid entries that were removed from the control ConfigMap. */
   readonly removed?: readonly string[];
 }
 
@@ -32,9 +32,9 @@ export interface AdoptedReport extends Place {
    * EnsureExists). `leave`: the object is not changed.
    */
   readonly action: "adopt" | "relabel" | "leave";
-  /** Why it is left unchanged. */
+  /** Why the member is left unchanged. */
   readonly reason?: string;
-  /** Why its adoption failed. */
+  /** Why the member could not be adopted. */
   readonly error?: string;
 }
 
@@ -47,7 +47,7 @@ export interface AdoptReport {
   readonly into: { readonly set: string; readonly parent: ObjectRef; readonly id: string };
   readonly isDryRun: boolean;
   readonly members: readonly AdoptedReport[];
-  /** Problems in the directory, and kinds that the parent lists but that are not served. */
+  /** Problems in the directory, and kinds that the ApplySet parent lists but the API server does not serve. */
   readonly problems: readonly ProblemReport[];
 }
 

@@ -21,7 +21,10 @@ import { knownAddon } from "./pause-target.ts";
 /** A retry request for the leader or the next `keelson apply`. */
 export interface RetryReport {
   readonly addon: string;
-  /** The add-on's pin, if any. A retry does not end the pin. While a user's pin is active, no hook or render runs. */
+  /**
+   * The add-on's pin, if any. A retry does not remove the pin. If a user created the pin, no hook or render runs until it
+   * ends.
+   */
   readonly pin?: PinReport;
 }
 

@@ -18,7 +18,7 @@ export interface ConfigMapNames {
   readonly namespace: string;
   /** The name of the first ConfigMap. The others are named `NAME-2`, `NAME-3`, … */
   readonly name: string;
-  /** Makes a bundle even if one key per file is possible. */
+  /** Packs all files into one bundle, even if each file could have its own ConfigMap key. */
   readonly isBundle?: boolean;
 }
 
@@ -50,8 +50,8 @@ export function configMapNames(first: string): readonly string[] {
 }
 
 /**
- * Whether a file has an annotation that names an add-on or applies to a whole add-on. Such files need a bundle: with one
- * key per file, folders are lost and each file becomes a separate add-on.
+ * Whether a file has an annotation that names an add-on or applies to a whole add-on. Such files must go into a bundle.
+ * With one key per file, folders are lost and each file becomes a separate add-on, which changes what the annotation means.
  */
 function refersToAddons({ bytes }: DirectoryFile): boolean {
   return /keelson\.dev\/(?:rollback-)?after/.test(new TextDecoder().decode(bytes));

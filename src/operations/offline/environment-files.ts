@@ -16,7 +16,10 @@ export interface Variant {
   readonly packages: readonly FoundPackage[];
   /** The variant's overrides, in merge order. */
   readonly overrides: ReturnType<Awaited<ReturnType<typeof loadOverrides>>["readOverrides"]>["overrides"];
-  /** The override files whose effect is unknown: they have an error, or are encrypted and may refer to files of a package. */
+  /**
+   * The override files whose effect is unknown, because they have an error or are encrypted. They may refer to a package's
+   * files.
+   */
   readonly unknown: readonly string[];
 }
 

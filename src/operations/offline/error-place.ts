@@ -7,8 +7,8 @@ import { lineOf, type Origin } from "../../manifest/index.ts";
 const MAX_BYTES = 1 << 20;
 
 /**
- * Locates an API server error in the source: the line of the rejected field if the file has it, and otherwise the
- * object's line. It reads the file again, so call it only when an error is first reported.
+ * Finds the source line for an API server error: the line of the rejected field if the file contains that field, and
+ * otherwise the line of the object. This reads the file again, so call it only when an error is first reported.
  */
 export function placeOfError(root: string, origin: Origin, error: Pick<KeelsonError, "causes">): Origin {
   const fields = error.causes.flatMap(({ field }) => (field === undefined || field === "" ? [] : [field]));

@@ -106,7 +106,8 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
       ...(manifest.package && { package: manifest.package.name }),
     });
     for (const { line, message } of warnings) problems.push(problemOf(manifest, message, line));
-    // Do not report a skipped hook in a package as an error, because users add a package's files without editing them.
+    // Do not report a problem for a skipped Helm hook in a package, because users add a package's files without editing
+    // them.
     const isPackageHook = manifest.package !== undefined && manifest.hooks !== undefined;
     if (treatment.kind === "omitted" && treatment.hint !== undefined && !isPackageHook)
       problems.push(problemOf(manifest, treatment.hint));

@@ -1,4 +1,4 @@
-// Reads the cluster's evidence of a manual change: the live object, the applied manifest, and reverted drift.
+// Reads what `keelson override` needs to detect a manual change: the live object, the applied manifest, and reverted drift.
 import { systemClock } from "../../async/index.ts";
 import { addonIdentity, namesOf, pausedUntil, type RevertedDrift } from "../../controllers/addon/index.ts";
 import { identityFor } from "../../engine/index.ts";
@@ -20,7 +20,7 @@ import { controlOf, type HistoryPorts, storeOf } from "../history/history-ports.
 import { servedKind } from "../served-kind.ts";
 import { findStatus } from "../status/stored-status.ts";
 
-/** The daemon writes the status up to 5 seconds after it reverts drift. */
+/** How long to wait for an updated status. The daemon writes the status up to 5 seconds after it reverts drift. */
 const STATUS_DELAY_MS = 8_000;
 const POLL_MS = 250;
 
@@ -38,7 +38,7 @@ export interface Evidence {
   readonly isPaused: boolean;
 }
 
-/** Reads the evidence for `KIND/NAME` or `KIND/NAMESPACE/NAME`. */
+/** Reads the {@link Evidence} for the object `KIND/NAME` or `KIND/NAMESPACE/NAME`. */
 export async function readEvidence(ports: HistoryPorts, text: string): Promise<Evidence> {
   const { client, set, signal } = ports;
   const { ref, resource } = await resolve(ports, text);
@@ -82,7 +82,10 @@ async function resolve(
   return { resource, ref: { group: resource.group, kind: resource.kind, namespace, name: pattern.name } };
 }
 
-/** The reverted drift in the status. Right after an apply, waits for a status that includes it. */
+/**
+ * Reads the reverted drift from the status. If the object was applied just now, first waits for a status written after
+ * that.
+ */
 async function revertedAfter(ports: HistoryPorts, appliedTime: string | undefined): Promise<readonly RevertedDrift[]> {
   // Add a second, because timestamps in managedFields are rounded down to seconds.
   const applied = appliedTime === undefined ? 0 : Date.parse(appliedTime) + 1_000;

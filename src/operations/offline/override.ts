@@ -24,7 +24,7 @@ import { type Evidence, readEvidence } from "./override-evidence.ts";
 /** The arguments of `keelson override`. */
 export interface OverrideQuery {
   readonly object: string;
-  /** Field managers other than kubectl whose added fields count as manual changes. */
+  /** Additional field managers, besides kubectl. Fields that they have added count as manual changes. */
   readonly editors: readonly string[];
   readonly showSecrets: boolean;
 }
@@ -124,7 +124,10 @@ function untrackedReplicas(manifest: KubeObject, live: KubeObject): number | und
   return isScaled && isLeftOut && !hasOwner ? replicas : undefined;
 }
 
-/** One note for each field manager whose added fields are left out of the override, because they do not count as manual. */
+/**
+ * Returns a note for each field manager that has added fields which the override omits, because that manager's changes do
+ * not count as manual.
+ */
 function omittedAdditions(manifest: KubeObject, { live, manager }: Evidence, editors: readonly string[]): string[] {
   const pathsWith = (...more: readonly string[]): readonly string[] =>
     patchedFields(manifest, manualPatch(manifest, live, { manager, editors: [...editors, ...more] })).map(({ path }) =>

@@ -158,7 +158,7 @@ export async function renderPackage(
     return undefined;
   const folder = await realpath(written);
   const root = (selected.length > 0 ? folderWithEnvironments(dirname(folder)) : undefined) ?? dirname(folder);
-  // Only sub-folders can be packages, so read the parent folder and ignore its other add-ons.
+  // The loader recognises packages only in sub-folders, so load the parent folder but hide its other add-ons.
   const list: typeof nodeFileSystem.list = (directory) => {
     if (!folder.startsWith(join(directory, sep))) return nodeFileSystem.list(directory);
     const [name = ""] = relative(directory, folder).split(sep);
@@ -225,7 +225,7 @@ async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortS
   }
 }
 
-/** The dependencies and automatic rollback time limits that a directory declares. */
+/** The upgrade rules in a directory: dependencies between add-ons, and time limits for automatic rollback. */
 export function offlineRules({ snapshot, packages }: OfflineDirectory): UpgradeRules {
   return upgradeRules(
     snapshot,

@@ -76,7 +76,10 @@ export function containerOf(deployment: KubeObject): JsonObject {
   return containers.find(isOperator) ?? containers[0] ?? {};
 }
 
-/** The operator's variables as the kubelet resolves them. @throws KeelsonError NotFound for a missing source */
+/**
+ * Resolves the operator's environment variables as the kubelet would. Throws `NotFound` if a referenced Secret or ConfigMap
+ * is missing.
+ */
 export async function resolveVariables(cluster: InspectOptions, deployment: KubeObject): Promise<Environment> {
   const container = containerOf(deployment);
   const variables = new Map<string, string>();

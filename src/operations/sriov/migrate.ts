@@ -38,11 +38,11 @@ export interface Migration {
 }
 
 interface Carried {
-  /** The image to copy the templates from. */
+  /** The upstream operator's image, from which the templates are copied. */
   readonly image: string;
   readonly env: readonly JsonObject[];
   readonly envFrom: readonly JsonObject[];
-  /** Fields of the Pod spec. The chart has a value of the same name for each. */
+  /** Fields of the upstream Pod spec. For each of them, Keelson's chart has a value of the same name. */
   readonly pod: JsonObject;
 }
 
@@ -120,11 +120,11 @@ function warningsOf(upstream: KubeObject): readonly string[] {
 }
 
 function helmValues({ image, env, envFrom, pod }: Carried): JsonObject {
-  // The chart sorts `environment` and evaluates its values as templates, so only literal values go there. The other
-  // variables go into `extraEnv`.
+  // Put only variables with a literal value into `environment`, because the chart sorts that map and evaluates its values
+  // as templates. The other variables go into `extraEnv`.
   const isPlain = (variable: JsonObject): boolean =>
     variable.valueFrom === undefined && !/\{\{|\$\(/.test(textOf(variable, "value"));
-  // Set these variables to null to remove the chart's defaults, so that a variable that upstream did not set stays unset.
+  // Set these variables to null to remove the chart's defaults. Any variable that is unset upstream then stays unset.
   const unset = OPERATOR_VARIABLES.filter(({ name }) => name !== "NAMESPACE");
   return {
     originalImage: image,

@@ -43,7 +43,7 @@ export interface SriovPlan extends SriovPlanReport {
   readonly objects?: readonly SriovObjectChange[];
   /** Why the plan may be incomplete. */
   readonly errors?: readonly string[];
-  /** Identifies the held changes, if there are any, for `keelson sriov confirm --digest`. */
+  /** Identifies the changes that wait for a confirmation, for `keelson sriov confirm --digest`. Absent if there are none. */
   readonly digest?: string;
 }
 
@@ -73,7 +73,7 @@ export function sriovPlan(settings: Settings, io: OperationIo): Promise<SriovPla
 export interface SriovConfirmation {
   /** The names of nodes and objects. An empty list selects all held changes. */
   readonly names: readonly string[];
-  /** The digest that `plan` printed. If undefined, the changes that are held now are confirmed. */
+  /** The digest that `plan` printed. If undefined, whichever changes currently wait for a confirmation are confirmed. */
   readonly digest?: string | undefined;
   /** Called with the changes before they are confirmed. */
   readonly show?: ((changes: readonly SriovObjectChange[]) => void) | undefined;
@@ -133,8 +133,8 @@ function isHeld({ action }: { readonly action: string }): boolean {
 }
 
 /**
- * The held changes, nodes first, and their digest. The digest includes the SriovOperatorConfig's uid, so it is valid only
- * in this cluster.
+ * Returns the changes that wait for a confirmation (node changes first), and their digest. The digest includes the
+ * SriovOperatorConfig's uid, so it is valid only in this cluster.
  */
 function heldIn(
   { config }: SriovCluster,
@@ -227,8 +227,8 @@ async function comparedObjects(
 }
 
 /**
- * Plans the operands. If Keelson's controller has taken over, this reads the held changes that the controller publishes.
- * Otherwise it renders the operands locally.
+ * Plans the changes to the operands, such as the config daemon. If Keelson's controller already manages them, this reads
+ * the unconfirmed changes that the controller publishes. Otherwise it renders the operands locally.
  */
 async function planOperands(
   cluster: SriovCluster,

@@ -27,8 +27,8 @@ const POD_SECURITY = "pod-security.kubernetes.io/enforce";
 type Problems = AsyncIterable<SriovProblem>;
 
 /**
- * The status of policies and nodes. Its problems include missing prerequisites, operands that are not running, and held
- * changes.
+ * Returns the status of the SR-IOV policies and nodes. The reported problems include missing prerequisites, operands that
+ * are not running, and changes that wait for a confirmation.
  */
 export function sriovStatus(settings: Settings, io: OperationIo): Promise<SriovStatusReport> {
   return withSriovCluster(settings, io, async (cluster) => {

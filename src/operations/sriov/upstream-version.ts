@@ -41,8 +41,8 @@ export function describeOlderUpstream({ upstream }: Installation): string | unde
 
 /**
  * Whether Keelson behaves like upstream versions after 1.6. Checks the caller's environment variables first, then Keelson's
- * Deployment. If neither decides, returns the value that `migrate` would set. A caller who cannot read the Deployments gets
- * the default.
+ * Deployment. If the variable is unset and Keelson is not deployed, returns the value that `migrate` would set. A caller
+ * who cannot read the Deployments gets the default.
  */
 export async function isPost16(cluster: InspectOptions, own: Environment): Promise<boolean> {
   if (own[COMPATIBILITY]) return readEnvironment(own).isPost16;

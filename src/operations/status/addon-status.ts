@@ -11,7 +11,10 @@ import { addonOfFile } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";
 import { findAddon, requireAddon } from "./addon-name.ts";
 
-/** The add-on that a status entry belongs to. For older releases, which wrote only the file, it is derived from the file. */
+/**
+ * The add-on that a status entry belongs to. Older releases wrote no add-on name, so it is then derived from the entry's
+ * file.
+ */
 export function addonOfItem({ addon, file }: { readonly addon?: string; readonly file?: string }): string | undefined {
   return addon ?? (file === undefined || file === "" ? undefined : addonOfFile(file));
 }
@@ -31,7 +34,7 @@ export function listedName(report: StatusReport | undefined, text: string): stri
   return report.addons?.find(({ renamedTo = [] }) => findAddon(text, renamedTo) !== undefined)?.name ?? text;
 }
 
-/** The held objects of one add-on, with the digest that confirms that add-on alone. */
+/** Filters the held prunes to one add-on, with a digest that confirms only that add-on's deletions. */
 export function heldOfAddon(held: HeldReport, addon: string): HeldReport {
   const { digest, objects, more = [], waiting = [], findings, leftOut, addons } = held;
   const isOwn = (each: { readonly addon?: string }): boolean => each.addon === addon;
@@ -43,8 +46,9 @@ export function heldOfAddon(held: HeldReport, addon: string): HeldReport {
   };
   const listed = addons?.find(isOwn);
   if (listed !== undefined) return withFullDigest({ ...own, digest: listed.digest, addons: [listed] });
-  // The add-on has no digest of its own, so use the whole list's digest if that covers only this add-on. Earlier releases
-  // stored no per-add-on digests, and a plan may not know the add-on of a removed file.
+  // The add-on has no digest of its own, so use the digest of the whole list, provided that the list covers only this
+  // add-on. A digest can be missing because earlier releases stored none per add-on, or because a plan does not know the
+  // add-on of a removed file.
   const covered = objects.filter(({ confirmable, foreign }) => confirmable && foreign !== true);
   const isSame = covered.length > 0 && covered.every((each) => isOwn(each) && !isData(each));
   return withFullDigest({ ...own, ...(digest !== undefined && leftOut === undefined && isSame && { digest }) });
@@ -58,7 +62,7 @@ export function statusOfAddon(report: StatusReport, text: string): StatusReport 
   const files = (report.files ?? []).filter(isOwn);
   const objects = report.objects.filter(isOwn);
   const keys = new Set(objects.map(({ object }) => refKey(object)));
-  // Match a held change by its object if it has no add-on name, as in the status of an earlier release.
+  // Select the add-on's held changes. Earlier releases stored them without an add-on name, so match those by object.
   const changes = report.held.changes?.filter(({ addon, object }) =>
     addon === undefined ? keys.has(refKey(object)) : addon === name,
   );
@@ -85,7 +89,7 @@ export function statusOfAddon(report: StatusReport, text: string): StatusReport 
   return { ...own, ...verdictOf(own) };
 }
 
-/** The last change and the last drift of several files. */
+/** The most recent change and the most recent drift among these files. */
 export function latestNotes(files: readonly FileStatus[]): Pick<FileStatus, "lastChange" | "lastDrift"> {
   const latest = (key: "lastChange" | "lastDrift"): ChangeNote | undefined =>
     files.flatMap((file) => file[key] ?? []).sort((a, b) => (a.at < b.at ? 1 : -1))[0];
@@ -116,8 +120,8 @@ function verdictOf(own: StatusReport): Pick<StatusReport, "summary" | "phase" | 
     leftOver: kept.filter(({ leftOver }) => leftOver).length,
     problems: problems.filter(({ file }) => file !== "").length,
   };
-  // If the status was too large to list the add-on, do not assume that it is in sync: its file statuses would not show a
-  // pending version.
+  // If the status was truncated and may omit the add-on's entry, do not conclude from its files that it is in sync. File
+  // statuses do not show a version that is waiting to be applied.
   const isKnown = own.leftOut?.addons === undefined || own.asDeclared;
   const asDeclared =
     addon?.asDeclared ??

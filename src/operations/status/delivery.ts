@@ -1,5 +1,5 @@
-// Checks whether a status reflects the files that a user has delivered. A kubelet takes up to two minutes to update a
-// volume.
+// Checks whether the daemon's status reflects the user's latest files. It may not yet, because a kubelet takes up to two
+// minutes to update a ConfigMap volume.
 import type { Settings } from "../../config/index.ts";
 import { CONFIG_MAPS, type StatusReport } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
@@ -62,8 +62,8 @@ async function lackOfDirectory(
 }
 
 /**
- * The digest that the directory has when mounted from ConfigMaps. It can differ, because storing one key per file changes
- * the file names. Undefined if the directory does not fit into ConfigMaps.
+ * The digest that the directory would have if it were mounted from ConfigMaps. This can differ from the digest on disk,
+ * because storing one key per file changes the file names. Undefined if the directory does not fit into ConfigMaps.
  */
 async function digestAsConfigMaps(directory: string, scope: Scope, signal: AbortSignal): Promise<string | undefined> {
   try {

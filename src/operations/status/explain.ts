@@ -84,7 +84,10 @@ interface Asking {
   readonly signal: AbortSignal;
 }
 
-/** Searches the directory first, then the known live objects, and then resolves the kind through discovery. */
+/**
+ * Finds the object that the user named. Searches the directory first, then the known live objects. If both fail, resolves
+ * the kind through discovery.
+ */
 async function find(opened: OpenLoop, text: string, { client, signal }: Asking): Promise<ObjectRef> {
   const asked = parseObjectPattern(text);
   if (asked === undefined) throw unreadable(text, "not an object name");
@@ -100,7 +103,7 @@ async function find(opened: OpenLoop, text: string, { client, signal }: Asking):
   ];
   for (const refs of known) {
     const all = refs.filter((ref) => matchesPattern(ref, pattern));
-    // If several match, prefer the one in the namespace of the context or of -n, as kubectl does.
+    // If several objects match, prefer the one in the current namespace (from the context or `-n`), as kubectl does.
     const own = all.filter(({ namespace }) => namespace === client.defaultNamespace);
     const matching = own.length === 1 ? own : all;
     if (matching.length > 1) throw unreadable(text, `it may be ${matching.map(describeRef).join(" or ")}`);

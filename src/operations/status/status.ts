@@ -23,7 +23,7 @@ import type { StoredStatus } from "./stored-status.ts";
 import { findStatus, parseStatus } from "./stored-status.ts";
 import { explainUnready } from "./why-unready.ts";
 
-/** If a status is less than this old, its daemon is assumed to be running. */
+/** If the status was written within this time, its daemon is assumed to be running. */
 const FRESH_MS = 2_000;
 /** How long to wait for a Lease renewal. Keelson renews its own Lease every two seconds. */
 const RENEWED_WITHIN_MS = 5_000;
@@ -41,7 +41,7 @@ export async function status(settings: Settings, io: OperationIo, addon?: string
   });
 }
 
-/** Adds explanations to a status for Pods that do not start. */
+/** Adds to a status the reasons why Pods do not start. */
 export function explainStatus(settings: Settings, report: StatusReport, io: OperationIo): Promise<StatusReport> {
   return withClient(settings, io, (client) => explain(client, report, io.signal));
 }
@@ -66,8 +66,8 @@ function required({ names, report }: StoredStatus): StatusReport {
 }
 
 /**
- * Calls `onStatus` with the status (undefined if there is none), now and after each change, until it returns true or
- * `io.signal` aborts. Resolves to whether it returned true.
+ * Calls `onStatus` with the current status (undefined if there is none), and again after each change. Stops when `onStatus`
+ * returns true or `io.signal` aborts. Resolves to true if `onStatus` ended the watch.
  */
 export async function watchStatus(
   settings: Settings,
@@ -88,7 +88,8 @@ export async function watchStatus(
         { client, clock: systemClock, names },
         (own) => {
           const text = own?.data[STATUS_KEY];
-          // Switch to the current ConfigMap once it has a status: an older daemon may be upgraded during the watch.
+          // Switch from an older release's ConfigMap to this release's once the latter has a status, because the daemon may
+          // be upgraded during the watch.
           if (names === current && text !== undefined) shown = current;
           try {
             if (names === shown && onStatus(text === undefined ? undefined : selected(parseStatus(text, names), addon)))

@@ -13,7 +13,7 @@ import type { HistoryPorts } from "../history/history-ports.ts";
 
 type SetPorts = Pick<HistoryPorts, "client" | "set" | "signal">;
 
-/** A set's status, and the names of the ConfigMaps that it was found under. */
+/** A set's status, and the names of the set's ConfigMaps in the place where the status was found. */
 export interface StoredStatus {
   readonly names: SetNames;
   /** Undefined if none has been written. */
@@ -23,8 +23,8 @@ export interface StoredStatus {
 }
 
 /**
- * Reads a set's status. Falls back to the copy in kube-system only if no current release has written a status. That copy is
- * less trustworthy, because many users can write to kube-system.
+ * Reads a set's status. If there is none in Keelson's own namespace, falls back to the status that the first release stored
+ * in kube-system. That status is less trustworthy, because many users can write to kube-system.
  */
 export async function findStatus({ client, set, signal }: SetPorts): Promise<StoredStatus> {
   const names = namesOf(set);
@@ -40,7 +40,10 @@ export async function findStatus({ client, set, signal }: SetPorts): Promise<Sto
   return { names, report: undefined, isOlder: false };
 }
 
-/** Treats a forbidden or invalid status as absent, for commands that must work without permission to read it. */
+/**
+ * Like {@link findStatus}, but treats a forbidden or invalid status as absent. For commands that must work without the
+ * status.
+ */
 export async function findStatusIfReadable(ports: SetPorts): Promise<StoredStatus> {
   try {
     return await findStatus(ports);

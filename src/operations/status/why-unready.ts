@@ -3,13 +3,13 @@ import type { StatusReport, UnreadyReport } from "../../controllers/addon/index.
 import { readUnreadyCause, workloadResource } from "../../controllers/addon/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 
-/** The number of workloads that are diagnosed. Each costs at most four requests. */
+/** The maximum number of workloads to diagnose. Each costs at most four requests. */
 const MAX_WORKLOADS = 10;
 const WITHIN_MS = 5_000;
 
 /**
- * For each unready workload and running hook, adds the reason why its Pods do not start, if `client` has permission to find
- * out. Sends no request if everything is healthy, and a bounded number otherwise.
+ * For each unready workload and running hook, adds the reason why its Pods do not start, if `client` has the necessary
+ * permissions. Sends no request if everything is healthy, and a limited number of requests otherwise.
  */
 export async function explainUnready<T extends StatusReport>(
   client: KubeClient,
