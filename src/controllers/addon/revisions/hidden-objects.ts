@@ -9,6 +9,8 @@ interface HiddenObjectsContext {
   readonly store: Pick<RevisionStore, "list" | "load" | "members">;
   readonly evidence: Pick<DirectoryEvidence, "invalidFiles">;
   readonly changeLog: ChangeLog;
+  /** The hidden objects that were found last time. They are the only copy if the revisions have been deleted since. */
+  readonly found: readonly RevisionObject[];
   readonly signal: AbortSignal;
 }
 
@@ -20,7 +22,7 @@ interface HiddenObjectsContext {
 export async function withHidden(
   desired: DesiredSet,
   hidden: ReadonlySet<string>,
-  { store, evidence, changeLog, signal }: HiddenObjectsContext,
+  { store, evidence, changeLog, found, signal }: HiddenObjectsContext,
 ): Promise<readonly RevisionObject[] | undefined> {
   const objects = [...objectsOf(desired)];
   const faulty = desired.isHeld ? new Set() : evidence.invalidFiles;
@@ -40,6 +42,7 @@ export async function withHidden(
       objects.push(...(await store.load(revision, signal)).contents.filter(({ key }) => lacking.delete(key)));
     if (lacking.size === 0) break;
   }
+  objects.push(...found.filter(({ key }) => lacking.delete(key)));
   if (lacking.size === 0) return objects;
   const message =
     "no revision is stored while an error in the directory hides {objects}: a rollback to it would delete them";

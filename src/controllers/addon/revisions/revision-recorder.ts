@@ -90,6 +90,8 @@ export class RevisionRecorder {
   #settled:
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
+  /** See `HiddenObjectsContext.found`. */
+  #hiddenObjects: RevisionDraft["objects"] = [];
   #checkIntervalMs = MIN_CHECK_INTERVAL_MS;
   /** When storing the next revision began to wait for a pending render, as a monotonic time. */
   #waitingSince: number | undefined;
@@ -231,7 +233,9 @@ export class RevisionRecorder {
     if (keys === before && !this.#hasBeenApplied()) return;
     // On a lagging node, add no hidden objects: the node applies a revision, which already includes them.
     const isLagging = decided.decisions.of().stage === "lagging";
-    const objects = isLagging ? objectsOf(desired) : await withHidden(desired, hidden, { ...this.#ports, signal });
+    const context = { ...this.#ports, found: this.#hiddenObjects, signal };
+    const objects = isLagging ? objectsOf(desired) : await withHidden(desired, hidden, context);
+    this.#hiddenObjects = objects?.filter(({ key }) => hidden.has(key)) ?? this.#hiddenObjects;
     if (objects !== undefined) await this.#store(desired, { objects, decided, isFirst: before === undefined }, signal);
     const revision = objects && this.newest;
     this.#settled = { desired, hidden: keys, revision };
