@@ -10,6 +10,7 @@ import { type Fixture, markRequests, withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { collections, MODE_LABEL, NAMESPACE, writeLoad } from "../load.ts";
 import type { Settings } from "../options.ts";
+import { type Ratio, reportRatios } from "../ratios.ts";
 import { countRequests } from "../requests.ts";
 import { atMost, type Section } from "../results.ts";
 import { median } from "../statistics.ts";
@@ -54,17 +55,22 @@ export async function measureDelivery(settings: Settings): Promise<readonly Sect
         Daemon.start({ fixture, directory: path, intervalSeconds: 1, environment: more });
       settings.progress("delivery: installing, and restarting with the directory");
       // Install the objects first, so that both measured daemons start with them in place and with the same source name.
-      await idle(await start(directory, { KEELSON_SOURCE: "bench" }), 2).then(({ daemon }) => daemon.stop());
-      const onDisk = await idle(await start(directory, { KEELSON_SOURCE: "bench" }), IDLE);
-      await onDisk.daemon.stop();
+      await (await idle(await start(directory, { KEELSON_SOURCE: "bench" }), 2)).stop();
+      const onDisk = (): Promise<Daemon> => start(directory, { KEELSON_SOURCE: "bench" });
+      const following = (): Promise<Daemon> => start(reference, { ...environment, KEELSON_SOURCE: "bench" });
+      const memory = { own: [] as number[], other: [] as number[] };
+      for (let round = 0; round < settings.rounds; round += 1) {
+        memory.other.push(await idleMemory(await onDisk()));
+        memory.own.push(await idleMemory(await following()));
+      }
       settings.progress("delivery: following the artifact");
-      const { daemon } = await idle(await start(reference, { ...environment, KEELSON_SOURCE: "bench" }), 3);
+      const daemon = await idle(await following(), 3);
       const [since, before] = [await markRequests(fixture), asked.length];
-      const { megabytes } = await idle(daemon, IDLE - 3);
+      await idle(daemon, IDLE - 3);
       const [checks, api] = [asked.slice(before), countRequests(await since())];
       const changes = await measureChanges(fixture, release, asked);
       await daemon.stop();
-      return [section({ load, checks, api: api.total - api.watches, extra: megabytes - onDisk.megabytes, ...changes })];
+      return [section({ load, checks, api: api.total - api.watches, memory, ...changes })];
     });
   } finally {
     proxy.close();
@@ -105,10 +111,17 @@ function countingProxy(host: string, asked: Asked[]): ReturnType<typeof createSe
   });
 }
 
-async function idle(daemon: Daemon, seconds: number): Promise<{ readonly daemon: Daemon; readonly megabytes: number }> {
+async function idle(daemon: Daemon, seconds: number): Promise<Daemon> {
   await daemon.untilReady();
   await pause(seconds * 1000);
-  return { daemon, megabytes: daemon.residentMegabytes() };
+  return daemon;
+}
+
+/** Measures the memory of an idle daemon in MB, and stops the daemon. */
+async function idleMemory(daemon: Daemon): Promise<number> {
+  const megabytes = (await idle(daemon, IDLE)).residentMegabytes();
+  await daemon.stop();
+  return megabytes;
 }
 
 async function measureChanges(
@@ -136,14 +149,18 @@ function section(of: {
   readonly load: string;
   readonly checks: readonly Asked[];
   readonly api: number;
-  readonly extra: number;
+  readonly memory: Pick<Ratio, "own" | "other">;
   readonly milliseconds: readonly number[];
   readonly pull: readonly Asked[];
 }): Section {
   const { checks, pull } = of;
   const intervals = Math.round(((checks.at(-1)?.at ?? 0) - (checks[0]?.at ?? 0)) / 1000) + 1;
   const kilobytes = pull.reduce((sum, { bytes }) => sum + bytes, 0) / 1000;
+  const memory = reportRatios([
+    { name: "idle memory", unit: "MB", peer: "the directory on disk", limit: 1.05, ...of.memory },
+  ]);
   return {
+    ...memory,
     part: "delivery",
     title: "Signed artifacts",
     method: [
@@ -159,7 +176,7 @@ function section(of: {
         limit: 1000,
         unit: "ms",
       }),
-      atMost("memory beyond the same directory on disk", of.extra, { limit: 5, unit: "MB" }),
+      ...memory.figures,
     ],
     tables: [],
     notes: [],
