@@ -38,7 +38,7 @@ export interface Figure {
    */
   readonly measured: string;
   readonly isMet: boolean;
-  /** Whether RESULTS.md omits this figure. */
+  /** True if RESULTS.md omits this metric. */
   readonly isMinor?: boolean;
 }
 

@@ -144,7 +144,7 @@ export const MADE: Partial<Readonly<Record<Kind, readonly string[]>>> = {
   `),
 };
 
-/** Go's functions, each with the kinds of its arguments. A word that is not a kind is used literally. */
+/** Go's built-in template functions, each followed by its argument types. Any other token is a literal argument. */
 export const BUILTIN_CALLS: readonly string[] = words(`
   and any any  or any any any  not any  len list  len text  len map  len any  index list count  index map key
   index text count  index map "c" "d"  index list 0  slice text count count  slice list count  slice list 0 1 2

@@ -34,8 +34,8 @@ export function valuesOfAddon(
 }
 
 /**
- * The differences between an add-on's active version and its version in the source, as far as the source is already
- * rendered. Values are masked.
+ * Compares an add-on's active version with its version in the source. Changes that are not rendered yet are omitted.
+ * Values are masked.
  */
 export function pendingChanges({ packages, pipeline, engine }: SetParts, addon: string): readonly PendingChange[] {
   const next = packages.states.find(({ record }) => record.name === addon)?.record.next;

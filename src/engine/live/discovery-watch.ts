@@ -5,7 +5,7 @@ import type { GroupVersionKind } from "../../object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import { LONGEST_WAIT_MS, limitedWait } from "../failures.ts";
 
-/** The kinds whose objects change what the API server serves. */
+/** The kinds that add or remove API resources: CRDs and APIServices. */
 const DEFINING: readonly GroupVersionKind[] = [
   { group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition" },
   { group: "apiregistration.k8s.io", version: "v1", kind: "APIService" },

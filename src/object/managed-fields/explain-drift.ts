@@ -271,8 +271,8 @@ export function ownerOf({
 }
 
 /**
- * Used if our Apply entry is missing from managedFields. Reports that once, instead of listing every field as `unowned`
- * although its value is still correct.
+ * If our Apply entry is missing from managedFields, reports the missing entry once, instead of listing every unchanged
+ * field as `unowned`.
  */
 function withoutEntry(found: readonly DriftedField[], manager: string): readonly DriftedField[] {
   const lost: DriftedField = {

@@ -80,8 +80,8 @@ export class ClusterValues {
   }
 
   /**
-   * The content of a referenced object. If the set declares the object, returns the content that will be applied: the live
-   * object may have drifted, or may still come from a rollback that has just ended.
+   * Returns the data of a referenced object. If the set declares the object, uses the data that will be applied,
+   * because the live object may have drifted, or may still contain the values of a rollback that is no longer active.
    */
   #objectOf(reference: ValuesReference): ValuesObject {
     const live = this.#followed.get(keyOf(reference))?.object ?? NOT_READ;

@@ -361,7 +361,7 @@ export class Installer {
     const backoff = before?.backoff ?? new Backoff(retry, clock);
     const message =
       step.kind === "hook" ? `${describeHook(this.#record, step.run)}: ${messageOf(error)}` : messageOf(error);
-    // Log the error only for a removed package. For any other package, the reporter logs it as an error in `keelson.yaml`.
+    // Log only for a removed package. Otherwise the reporter logs the error, and attributes it to `keelson.yaml`.
     if (situation().found === undefined && before?.message !== message) this.#log("error", message);
     this.#failure = {
       inputs,

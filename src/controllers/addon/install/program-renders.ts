@@ -49,7 +49,9 @@ export class ProgramRenders {
     this.#capabilities = capabilities;
   }
 
-  /** The record after a change of the files, or `keelson refresh`. */
+  /**
+   * Returns the updated package record after the package's files have changed, or a user has run `keelson refresh`.
+   */
   async change(record: PackageRecord, found: ValidPackage, options: ChangeOptions): Promise<PackageRecord> {
     const { metadata, spec } = found.descriptor;
     const latest = latestOf(record);

@@ -8,7 +8,7 @@ import { writeOwn } from "./own-config-map.ts";
 /** Folders of `_environments`, in the order of merging. Empty if the user chose none. */
 export type Environment = readonly string[];
 
-/** `production,eu-west`, or `none`. */
+/** Joins the names with commas, as in `production,eu-west`. Returns `none` if the list is empty. */
 export function formatEnvironment(environment: Environment): string {
   return environment.join(",") || "none";
 }

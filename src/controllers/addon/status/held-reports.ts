@@ -61,7 +61,7 @@ export interface HeldGroup extends Pick<HeldObject, "addon" | "leftOver" | "fore
 /** The digest that confirms the deletions of one add-on. */
 export interface HeldAddon {
   readonly addon: string;
-  /** Covers the add-on's confirmable objects other than CRDs, Namespaces and volumes. */
+  /** The digest of the add-on's objects whose deletion a user can confirm, except CRDs, Namespaces and volumes. */
   readonly digest: string;
   /** Set if only CRDs, Namespaces and volumes remain. `digest` then covers those objects. */
   readonly data?: true;

@@ -96,8 +96,8 @@ export class AddonRecords {
   }
 
   /**
-   * Called with the control ConfigMap, and with the stored active revisions if they were read again. Calls must not
-   * overlap.
+   * Loads the revisions that the control ConfigMap refers to. Pass `stored` if the active revisions were read from the
+   * cluster again. Calls must not overlap.
    */
   async load(control: Control, stored?: readonly ActiveRevision[]): Promise<void> {
     const revisions = new Map<number, Promise<Revision | KeelsonError>>();
