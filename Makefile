@@ -149,9 +149,9 @@ test-conformance: build-program control-plane-where-possible ## the built-in API
 	@mkdir -p $(RESULTS)
 	npm run test:conformance -- $(call REPORTERS,conformance)
 
-test-images: build-program control-plane-where-possible test-programs image-tools-where-possible ## build a release for amd64, publish it on loopback, pull and run it
+test-images: build-program control-plane-where-possible test-programs image-tools-where-possible ## build a release for ARCH (amd64), publish it on loopback, pull and run it
 	@mkdir -p $(RESULTS)
-	npm run test:images -- $(call REPORTERS,images)
+	KEELSON_NIGHTLY=1 KEELSON_ARCHITECTURES=$(ARCH) npm run test:images -- $(call REPORTERS,images)
 
 test-monitoring: control-plane-where-possible monitoring-tools-where-possible ## promtool on the alert rules, a real Prometheus on a daemon
 	@mkdir -p $(RESULTS)
@@ -177,7 +177,7 @@ test-nodes: control-plane-where-possible node-where-possible ## failover between
 
 test-browser: build-program control-plane-where-possible chromium-where-possible ## the dashboard in Chromium, on a real control plane
 	@mkdir -p $(RESULTS)
-	npm run test:browser -- $(call REPORTERS,browser)
+	KEELSON_NIGHTLY=1 npm run test:browser -- $(call REPORTERS,browser)
 
 # Without root or Debian (exit code 3) the suite says that it is skipped.
 .PHONY: chromium-where-possible

@@ -13,7 +13,6 @@ export function firstOrAll<T>(count: number, cases: readonly T[]): readonly T[] 
 const SHORT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   conformance: { KEELSON_DIFFERENTIAL_SEQUENCES: "200" },
   crashes: { KEELSON_CRASH_RUNS: "1" },
-  images: { KEELSON_ARCHITECTURES: "amd64" },
   integration: {
     KEELSON_FUZZ_EDITS: "300",
     KEELSON_REGISTRIES: "10",

@@ -5,17 +5,17 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
  * durations and would start the largest files first.
  */
 const LONG_FILES = [
-  "images/images",
+  "images/images.nightly",
   "simulation/laws",
   "integration/helm-differential",
   "model/model",
   "conformance/differential",
   "e2e/documentation",
-  "e2e/operate",
-  "e2e/sriov-guide",
-  "faults/answers",
+  "e2e/operate.nightly",
+  "e2e/sriov-guide.nightly",
+  "faults/answers.nightly",
   "faults/outages",
-  "faults/leadership",
+  "faults/leadership.nightly",
   "integration/lifecycle-charts",
 ];
 

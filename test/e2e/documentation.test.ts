@@ -26,7 +26,7 @@ const PAGES = [
   "examples/addons/README.md",
   "examples/sriov/README.md",
   ...readdirSync(join(repositoryRoot, "docs/guides"))
-    // Skip the SR-IOV guide here: sriov-guide.test.ts runs it on a real control plane.
+    // Skip the SR-IOV guide here: sriov-guide.nightly.test.ts runs it on a real control plane.
     .filter((name) => name.endsWith(".md") && name !== "sriov.md")
     .map((name) => `docs/guides/${name}`),
 ];
