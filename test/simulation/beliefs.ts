@@ -7,6 +7,8 @@ export class Beliefs {
   readonly paused: Set<string> = new Set();
   /** Packages whose `keelson refresh` may still be pending, for example until a pause ends. */
   readonly refreshing: Set<string> = new Set();
+  /** Charts that ran in a mistyped namespace in the disturbed run. That was a version, so the two histories differ. */
+  readonly misplaced: Set<string> = new Set();
   isSetPinned = false;
   /**
    * Add-ons whose objects were deleted by a rollback of the whole set. This does not count as an uninstall, so restoring

@@ -38,6 +38,7 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
 }
 
 async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
+  if (simulation.beliefs.misplaced.has(addon.id)) return;
   // Skip a pinned add-on that was once uninstalled: its earlier versions may have expired with the set's revisions.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
   if (simulation.beliefs.isPinned(addon.id) || has(addon, "capabilities")) {
