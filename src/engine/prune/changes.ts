@@ -51,6 +51,8 @@ export class Changes {
   #policies: RemovalPolicies | undefined;
   /** The change numbers of the unapplied package versions that the current change has replaced. */
   #replaced: readonly number[] = [];
+  /** See {@link includeHidden}. */
+  #hidden: readonly number[] = [];
 
   constructor(inventory: Inventory) {
     this.#inventory = inventory;
@@ -76,7 +78,20 @@ export class Changes {
     [this.#begun, this.#earlier, this.#byAddon] = [state, earlier, byAddon];
     const numbers = [...removing, ...unapplied.map(([, , change]) => change), ...[...byAddon.values()].flat()];
     this.#current = numbers.reduce((a, b) => Math.max(a, b), 0) + 1;
+    this.#hidden = [];
     this.takeInputs(this.#policies);
+  }
+
+  /**
+   * Call when the source's errors may have changed. An object that an error was hiding may have been removed only now, so
+   * its prune must also wait for everything in the current change.
+   */
+  includeHidden(): void {
+    const hidden = this.#inventory.keys().filter((key) => this.#inventory.of(key).isRemoved !== true);
+    this.#hidden = union(
+      this.#hidden,
+      hidden.flatMap((key) => this.thatRemoved(key)),
+    );
   }
 
   /**
@@ -138,7 +153,7 @@ export class Changes {
     if (earlier !== undefined) return earlier.joined;
     const known = this.#earlier.get(version.key);
     return union(
-      [this.#current, ...this.#replaced],
+      [this.#current, ...this.#replaced, ...this.#hidden],
       [...(known?.joined ?? []), ...(this.#byAddon.get(version.addon) ?? [])],
     );
   }

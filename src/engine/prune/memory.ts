@@ -27,6 +27,8 @@ export class PruneMemory {
   readonly #situation: Situation;
   /** See `RemovalEvidence.changeBegan`; undefined before the first desired set. */
   #changeBegan: number | undefined;
+  /** The keys of the source's errors in the last desired set; undefined before the first. */
+  #errors: string | undefined;
   /** The versions that were still unapplied when Keelson began to ignore the source: see `RemovalPolicies.isSuspended`. */
   #suspended: readonly Pending[] = [];
 
@@ -50,6 +52,9 @@ export class PruneMemory {
       changes.begin(changes.state(removed, this.#unapplied()));
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired.policies);
+    const errors = [...desired.broken].sort().join("\n");
+    if (errors !== this.#errors) changes.includeHidden();
+    this.#errors = errors;
     this.#suspended = desired.policies?.isSuspended === true ? this.#unapplied() : [];
     // If there is a `source`, hide its errors from the inventory. The source itself tracks which objects the errors may
     // affect, and does so more precisely and with less state.
@@ -77,6 +82,7 @@ export class PruneMemory {
     this.#situation.changes.begin(changes);
     this.#suspended = [];
     this.#situation.inventory.merge(missing);
+    this.#situation.changes.includeHidden();
     this.#situation.inventory.requireConfirmation(passedOver);
   }
 
