@@ -93,7 +93,7 @@ package-programs:
 	@tools/programs kustomize >/dev/null || [ $$? -eq 3 ] || [ "$$CI" != true ]
 	@tools/debian-packages "shell completion and guides" zsh=zsh fish=fish jq=jq || [ $$? -eq 3 ] || [ "$$CI" != true ]
 
-bench: build-program control-plane-build ## regenerate bench/RESULTS.md on Node.js 24, about 45 minutes
+bench: build-program control-plane-build ## regenerate bench/RESULTS.md on Node.js 24, about 70 minutes
 	tools/node24 bench/bench.mjs
 
 fuzz: build-program ## a million mutated manifests, or INPUTS of them: none may throw or take longer than a second

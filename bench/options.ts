@@ -53,7 +53,7 @@ export const help: string = `Usage: tools/node24 bench/bench.mjs [flags]     on 
        npm run bench -- [flags]                 on your Node.js
 
 Measures Keelson and its peers, and prints the results. On Node.js 24, a run with no flag except --only also
-updates bench/RESULTS.md after each part. The default parts take about 45 minutes.
+updates bench/RESULTS.md after each part. The default parts take about 70 minutes.
 
   --only PARTS        default: ${PAGE_PARTS.join(",")}
                       on request: ${OTHER_PARTS.join(",")}

@@ -20,7 +20,7 @@ ConfigMaps, ServiceAccounts, Services, ClusterRoles and Deployments without repl
 Memory is resident memory, and 1 MB is 1,000,000 bytes.
 On a virtual machine, absolute times can differ by a factor of two between runs, for every tool. Compare the ratios.`;
 
-const COMMANDS = `\`make bench\` regenerates this page in about 45 minutes; it needs Linux and Go. \`tools/node24 bench/bench.mjs --only PART\` repeats one
+const COMMANDS = `\`make bench\` regenerates this page in about 70 minutes; it needs Linux and Go. \`tools/node24 bench/bench.mjs --only PART\` repeats one
 part and prints more detail. \`--help\` lists the parts, including longer ones that only print their results: outage recovery, real
 nodes and larger workloads. [results.json](results.json) has further figures, and the project's target for each, met or missed.`;
 
