@@ -18,6 +18,8 @@ describeWithControlPlane(
     afterAll(() => served.stop());
 
     it("serves metrics to a user with the permission", async () => {
+      // Wait for both creations to be counted: a watch event can report an object before the response to its write arrives.
+      await served.shows(scraper, /^keelson_changes_total\{controller="addon",outcome="created"\} 2$/m);
       const body = await served.shows(scraper, /^keelson_converged\{controller="addon"\} 1$/m);
 
       for (const line of [
