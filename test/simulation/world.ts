@@ -6,6 +6,8 @@ import type { Machine, Program } from "./machine/machine.ts";
 import { type Addon, isPackage, type Layout, type Source } from "./source.ts";
 
 const BASE_OVERRIDE = "{apiVersion: v1, kind: ConfigMap, metadata: {name: base}, data: {local: value}}\n";
+/** This many write requests in this time mean that a daemon is in a loop. */
+const LOOP = { writes: 30, withinMs: 2_000 } as const;
 
 /** The output of a command. */
 export interface Ran {
@@ -64,6 +66,8 @@ export class World {
   readonly #configMaps: Map<string, string> = new Map();
   readonly #encrypted: Map<string, string> = new Map();
   #transitions = 0;
+  /** The times of the daemons' last write requests, oldest first. */
+  #writes: readonly number[] = [];
 
   private constructor(options: WorldOptions, cluster: Cluster) {
     this.name = options.name;
@@ -81,6 +85,11 @@ export class World {
   async close(): Promise<void> {
     await Promise.all(this.nodes.map((node) => this.stop(node)));
     await this.cluster.close();
+  }
+
+  /** Whether the daemons write more often than retries and periodic updates explain. */
+  get isBusy(): boolean {
+    return (this.#writes.at(-LOOP.writes) ?? -Infinity) > this.#options.machine.now() - LOOP.withinMs;
   }
 
   log(line: string): void {
@@ -166,9 +175,13 @@ export class World {
 
   start(node: Node, program: Program = this.#options.machine.program): void {
     if (node.daemon !== undefined) return;
-    const { log } = this.#options;
+    const { log, machine } = this.#options;
     const stop = new AbortController();
-    const { kubeconfig, cut } = this.cluster.plane.route(() => stop.signal.aborted || this.onWrite?.(node));
+    const { kubeconfig, cut } = this.cluster.plane.route(() => {
+      if (stop.signal.aborted) return;
+      this.#writes = [...this.#writes.slice(1 - LOOP.writes), machine.now()];
+      this.onWrite?.(node);
+    });
     const print = (text: string): void => void (stop.signal.aborted || log(`${node.name}: ${text.trimEnd()}`));
     const environment = { ...this.#environment(node), KUBECONFIG: kubeconfig };
     const args = ["run", "--http-address=off"];

@@ -39,7 +39,10 @@ export function candidateOf(
   // its objects have moved to other add-ons.
   const isDeclared = directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
   if (!isDeclared && 2 * declaring.length <= pinned.length) return progress;
-  return { ...progress, digests: digestsOf(addon, directory, moves) };
+  const digests = digestsOf(addon, directory, moves);
+  // A pin can itself make an object count as moved. Without `declared`, that would look like a new version and end the pin.
+  const declared = pin === undefined || moves.size === 0 ? undefined : digestsOf(addon, directory)?.input;
+  return { ...progress, digests: digests && { ...digests, declared } };
 }
 
 /** The progress of an add-on. Plain files are always ready, because each readable document is applied independently. */

@@ -64,6 +64,8 @@ export interface Candidate {
 interface CandidateDigests {
   /** The digest of the input and the objects together. */
   readonly input: Digest;
+  /** Like `input`, but without regard to objects that moved during a rollback. An automatic pin stores this digest. */
+  readonly declared?: Digest | undefined;
   /** The digest of the objects alone. */
   readonly version: Digest;
   /** The digest of a package's input alone, which is known before rendering. */
@@ -188,7 +190,7 @@ function hasOnlyMoved({ members: before = [] }: Pin, { objects }: CandidateDiges
 /** Whether the candidate counts as rejected. A rejected version that became healthy after a resume no longer counts. */
 function isRejectedIn({ pin, rejected, resumed = [], healthy }: AddonRecord, { digests }: Candidate): boolean {
   if (digests === undefined || digests.version === healthy) return false;
-  const isIt = (each: Digest): boolean => each === digests.input || each === digests.render;
+  const isIt = (each: Digest): boolean => [digests.input, digests.declared, digests.render].includes(each);
   if (pin?.rejected !== undefined) return pin.rejected.some(isIt) || hasOnlyMoved(pin, digests);
   return rejected.some(isIt) && !resumed.includes(digests.key ?? "");
 }
