@@ -53,11 +53,15 @@ export class Renames {
     const { desired } = engine;
     if (this.#read === desired) return;
     const rows = rowsByAddon(engine);
-    const added = [...rows].filter(([addon, own]) => !healthy.has(addon) && own.every(isPlain));
-    for (const [name, version] of added.length === 0 ? [] : [...healthy].filter(([addon]) => !rows.has(addon))) {
+    for (const [name, version] of [...healthy].filter(([addon]) => !rows.has(addon))) {
+      // Include add-ons with an older healthy version: a rollback may have run them under their former name since.
+      const added = [...rows].filter(
+        ([addon, own]) => (healthy.get(addon)?.revision ?? 0) < version.revision && own.every(isPlain),
+      );
+      if (added.length === 0) continue;
       const members = await store.members(version.revision, signal).catch(ifMissing);
       const storedAs = version.storedAs ?? name;
-      const [addon] = added.find(([each, own]) => !healthy.has(each) && succeeds(each, own, members, storedAs)) ?? [];
+      const [addon] = added.find(([each, own]) => succeeds(each, own, members, storedAs)) ?? [];
       if (addon !== undefined) healthy.set(addon, { ...renamed(name, version), storedAs });
     }
     this.#read = desired;

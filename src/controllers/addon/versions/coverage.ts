@@ -1,5 +1,6 @@
 // Computes which objects a rollback covers. Files and objects can move while an add-on is pinned, so a pin follows
 // objects, not paths. Pure.
+import { basename } from "node:path";
 import type { Declared } from "../../../engine/index.ts";
 import type { Revision } from "../../../history/index.ts";
 import { addonOf, namespaceOf } from "../../../manifest/index.ts";
@@ -22,6 +23,8 @@ export interface Move {
   readonly addon: string | undefined;
   /** True if the rollback keeps the object, because the reverted change did not introduce it or another add-on may need it. */
   readonly isKept: boolean;
+  /** True if the object is declared in the rolled-back add-on's renamed folder or file. */
+  readonly isRenamed?: true;
 }
 
 /** The source's objects that a rollback assigns to a different add-on than the one that declares them. */
@@ -56,7 +59,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     const renamed = own.length === 0 ? successors(left, { ...objects, revision, size: stored.size }) : new Set();
     for (const each of left) moves.set(each, { addon, isKept: true });
     for (const each of objects.source)
-      if (renamed.has(addonOf(each.manifest))) moves.set(each, { addon, isKept: !isCovered(each) });
+      if (renamed.has(addonOf(each.manifest))) moves.set(each, { addon, isKept: !isCovered(each), isRenamed: true });
     for (const each of own) {
       const [key] = keysOf(each, objects);
       if (!isCovered(each) && !stored.has(key) && !moves.has(each) && running.has(key))
@@ -128,7 +131,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     // If the pin does not list its objects, keep the applied manifest. That manifest still names the object's former
     // add-on, which is the only evidence that the object has moved.
     const isListed = version.kind === "revision" && version.covers !== undefined;
-    return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? each : ran;
+    return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? underPinnedName(each, moved) : ran;
   };
   const following = withoutRepeats(
     source.map((each) => [each, versionOf(each)]),
@@ -162,6 +165,17 @@ function withoutRepeats(
  */
 function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined): boolean {
   return ran.manifest.digest === declared.manifest.digest && addonOf(ran.manifest) !== moved?.addon;
+}
+
+/**
+ * Assigns an object that has moved into a renamed add-on to the add-on's former name, under which it is rolled back.
+ * Otherwise one add-on would run under both names.
+ */
+function underPinnedName(declared: Declared, moved: Move | undefined): Declared {
+  if (moved?.isRenamed !== true || moved.addon === undefined) return declared;
+  const { manifest } = declared;
+  const file = moved.addon.endsWith("/") ? moved.addon + basename(manifest.origin.file) : moved.addon;
+  return { ...declared, manifest: { ...manifest, origin: { ...manifest.origin, file } } };
 }
 
 /**
