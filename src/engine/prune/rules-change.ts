@@ -2,6 +2,7 @@
 
 import { holdsData, parseRefKey } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
+import { packageKey } from "./changes.ts";
 import type { ObjectRule, PruneFacts, Removed } from "./facts.ts";
 import type { Found } from "./finding.ts";
 import { isWorkload } from "./needs.ts";
@@ -62,6 +63,7 @@ export const CHANGE_RULES: readonly ObjectRule[] = [
  *
  * If a rollback removed the object, its deletion waits only for its own add-on, and for other add-ons that a user has rolled
  * back. It does not wait for objects that are blocked on a dependency, which may be the very upgrade being rolled back.
+ * Nor does it wait for the files of a package that a user has pinned, because they are not applied before a resume.
  */
 export function unappliedFor(object: Removed, { unappliedWith, policies }: PruneFacts): readonly Unapplied[] {
   const all = unappliedWith?.(object) ?? [];
@@ -70,7 +72,9 @@ export function unappliedFor(object: Removed, { unappliedWith, policies }: Prune
   if (policy.isReviewed !== true && (policy.keepsData !== true || addon === undefined)) return all;
   const isRolledBackToo = (other: string | undefined): boolean =>
     other === addon || (policy.isReviewed === true && policies?.of(other).isReviewed === true);
-  return all.filter((each) => each.isDelayed !== true && isRolledBackToo(each.addon));
+  const isPinned = ({ key, addon: of = "" }: Unapplied): boolean =>
+    policy.isReviewed === true && key === packageKey(of);
+  return all.filter((each) => each.isDelayed !== true && !isPinned(each) && isRolledBackToo(each.addon));
 }
 
 /** The finding for a removal that has to wait for something that is not applied yet. */
