@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { addonsOf, changesByAddon, describeChange, type Members, revisionsOfVersions } from "./addon-changes.ts";
+import { addonsOf, changesByAddon, describeChange, leavingIn, type Members, revisionsOfVersions } from "./addon-changes.ts";
+import { readIndex, withLeaving, writeIndex } from "./revision-index.ts";
 import type { RevisionSummary } from "./revision.ts";
 import { listedRevisions } from "./set-history.ts";
 
@@ -32,6 +33,23 @@ describe("the changes of a revision", () => {
 
   it("do not count an object that only moved", () => {
     expect(changesByAddon(members("db/a=1 db/b=1 web/c=1"), members("db/a=1 web/b=1 web/c=1")).size).toBe(0);
+  });
+});
+
+describe("a late prune", () => {
+  const prunedAfter = (edited: string) => {
+    const waiting = members(edited);
+    const entries = withLeaving(waiting, leavingIn(members("db/a=1 db/b=1"), waiting, new Set(["b"])));
+    const stored = readIndex(writeIndex({ packs: [], entries })).entries;
+    return changesByAddon(stored, new Map([...waiting].filter(([key]) => key !== "b"))).get("db/")?.removed;
+  };
+
+  it("is no version of its own if the edit that removed the object is one", () => {
+    expect(prunedAfter("db/a=2 db/b=1")).toBeUndefined();
+  });
+
+  it("is a version if the removal was the only change", () => {
+    expect(prunedAfter("db/a=1 db/b=1")).toEqual(["b"]);
   });
 });
 

@@ -49,8 +49,27 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
     if (!change.files.includes(file)) change.files.push(file);
   }
   for (const [key, entry] of before)
-    if (!after.has(key)) changeOf(renamed.get(addonOfEntry(entry)) ?? addonOfEntry(entry)).removed.push(key);
+    if (!after.has(key) && entry.isLeaving !== true)
+      changeOf(renamed.get(addonOfEntry(entry)) ?? addonOfEntry(entry)).removed.push(key);
   return changes;
+}
+
+/**
+ * Chooses the objects to mark as `isLeaving`, so that their later prune does not count as another version. `unpruned` are
+ * the objects of `after` that the source has removed. If the removal was an add-on's only change, the prune does count:
+ * no other revision records that version.
+ */
+export function leavingIn(
+  before: Members,
+  after: Members,
+  unpruned: ReadonlySet<string> = new Set(),
+): ReadonlySet<string> {
+  const changes = unpruned.size === 0 ? undefined : changesByAddon(before, after);
+  const isLeaving = (key: string): boolean => {
+    const entry = after.get(key);
+    return entry !== undefined && (before.get(key)?.isLeaving ?? isNewVersion(changes?.get(addonOfEntry(entry))));
+  };
+  return new Set([...unpruned].filter(isLeaving));
 }
 
 /**

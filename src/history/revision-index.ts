@@ -20,6 +20,8 @@ export interface IndexEntry extends SetMember {
   /** The position in {@link RevisionIndex.packs} of the pack that contains the object's body. */
   readonly pack: number;
   readonly package?: PackageRef | undefined;
+  /** The object only waits for its prune: this revision's version of its add-on no longer declares it. */
+  readonly isLeaving?: true;
 }
 
 /** Which objects a revision has, and where their bodies are. */
@@ -39,7 +41,7 @@ export const PACKAGE_REF: v.GenericSchema<Omit<PackageRef, "isChart">> = v.objec
   mode: v.picklist(["Reconcile", "EnsureExists"]),
 });
 
-const HEAD = v.object({ packs: v.array(v.tuple([v.string(), v.number()])) });
+const HEAD = v.object({ packs: v.array(v.tuple([v.string(), v.number()])), leaving: v.optional(v.array(v.string())) });
 const ENTRY = v.tuple([
   v.string(),
   v.string(),
@@ -55,9 +57,11 @@ export function markedAs({ name, namespace, mode }: Omit<PackageRef, "isChart">,
   return { name, namespace, mode, ...(isChart && { isChart }) };
 }
 
-/** Writes an index as lines: the packs, then one line of JSON for each object. */
+/** Writes an index as lines of JSON: a head with the packs and the keys of the leaving objects, then one for each object. */
 export function writeIndex({ packs, entries }: RevisionIndex): string {
-  const lines = [JSON.stringify({ packs: packs.map(({ name, chunks }) => [name, chunks]) })];
+  const leaving = [...entries].flatMap(([key, { isLeaving }]) => (isLeaving ? key : []));
+  const head = { packs: packs.map(({ name, chunks }) => [name, chunks]), ...(leaving.length > 0 && { leaving }) };
+  const lines = [JSON.stringify(head)];
   entries.forEach(({ mode, digest, file, line, pack, package: of }, key) => {
     lines.push(
       JSON.stringify([
@@ -78,8 +82,9 @@ export function writeIndex({ packs, entries }: RevisionIndex): string {
 export function readIndex(text: string): RevisionIndex {
   const [head = "", ...lines] = text.trimEnd().split("\n");
   try {
-    const packs = v.parse(HEAD, JSON.parse(head)).packs.map(([name, chunks]) => ({ name, chunks }));
-    return { packs, entries: readEntries(lines) };
+    const { packs, leaving } = v.parse(HEAD, JSON.parse(head));
+    const entries = withLeaving(readEntries(lines), new Set(leaving));
+    return { packs: packs.map(([name, chunks]) => ({ name, chunks })), entries };
   } catch (cause) {
     throw new KeelsonError("Unreadable", "the index of the revision is damaged", { cause });
   }
@@ -102,6 +107,12 @@ function readEntries(lines: readonly string[]): ReadonlyMap<string, IndexEntry> 
       return [key, { mode, digest, file, line, pack, package: of }];
     }),
   );
+}
+
+/** Sets `isLeaving` on the entries with these keys. */
+export function withLeaving(entries: RevisionIndex["entries"], keys: ReadonlySet<string>): RevisionIndex["entries"] {
+  if (keys.size === 0) return entries;
+  return new Map([...entries].map(([key, entry]) => [key, keys.has(key) ? { ...entry, isLeaving: true } : entry]));
 }
 
 /** Merges two indexes. */

@@ -1,6 +1,7 @@
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import { withPackage } from "../manifest/index.ts";
 import { type Digest, parseRefKey } from "../object/index.ts";
+import { leavingIn } from "./addon-changes.ts";
 import { type Bodies, groupBodies, initialOf, packText, readBodies, storedBody, writeBodies } from "./pack.ts";
 import type { RevisionSource } from "./revision.ts";
 import {
@@ -19,6 +20,7 @@ import {
   type PackRef,
   type RevisionIndex,
   readIndex,
+  withLeaving,
   writeIndex,
 } from "./revision-index.ts";
 import type { PackKind } from "./revision-secrets.ts";
@@ -62,6 +64,8 @@ export interface RevisionDraft {
   readonly details?: Pick<RevisionSummary, "renders" | "inputs" | "isUnfinished" | "limit">;
   /** The objects that are not applied because of a pause or a failure, as a map from object key to add-on. Default: none. */
   readonly stuck?: ReadonlyMap<string, string>;
+  /** The keys of the objects that the source has removed, but that are not pruned yet. Default: none. */
+  readonly unpruned?: ReadonlySet<string>;
   /** A rollback or resume caused this revision, so it is never merged with the previous revision in the history. */
   readonly isRequested?: boolean;
   readonly artifact?: RevisionSummary["artifact"] | undefined;
@@ -230,7 +234,12 @@ export class RevisionStore {
       ...(artifact === undefined ? {} : { artifact }),
       ...(journal === undefined ? {} : { journal }),
     };
-    await this.#writeIndex(summary, { plain, packaged }, signal);
+    const leaving = leavingIn(before.entries, index.entries, draft.unpruned);
+    const marked = ({ packs, entries }: RevisionIndex): RevisionIndex => ({
+      packs,
+      entries: withLeaving(entries, leaving),
+    });
+    await this.#writeIndex(summary, { plain: marked(plain), packaged: marked(packaged) }, signal);
     return summary;
   }
 
@@ -268,7 +277,7 @@ export class RevisionStore {
     const pack = await packText(writeIndex(plain));
     const index = await secrets.writePack(pack, { kind: "plain", from: 1 }, signal);
     const packageIndex =
-      packaged === NOTHING
+      packaged.entries.size === 0
         ? undefined
         : await secrets.writePack(await packText(writeIndex(packaged)), { kind: "packaged" }, signal);
     const needed = [

@@ -65,9 +65,7 @@ export async function readLineage(
     const [own, change] = [name, changes.get(name)];
     const members = new Map([...all].filter(([, entry]) => addonOfEntry(entry) === own));
     const isAlone = [...changes].every(([other, each]) => other === own || !isNewVersion(each));
-    const before = steps[at - 1]?.summary;
-    const isNew = isNewVersion(change) && (change.added + change.changed > 0 || !hasSameFiles(own, before, summary));
-    const upgrade = isNew ? change : changeOfInput(own, before, summary);
+    const upgrade = isNewVersion(change) ? change : changeOfInput(own, steps[at - 1]?.summary, summary);
     stored.unshift({ summary, name, members, all, change: upgrade, isAlone });
     name = change?.formerName ?? name;
   }
@@ -80,15 +78,6 @@ export async function readLineage(
  */
 export function hasOtherInput(name: string, ...summaries: readonly (RevisionSummary | undefined)[]): boolean {
   return new Set(summaries.flatMap((each) => each?.inputs?.[name] ?? [])).size > 1;
-}
-
-/**
- * Whether a package has the same render input and overrides in both revisions. If so, an object that disappears in `after`
- * does not make a new version: the object had been removed earlier, and was only waiting to be pruned.
- */
-function hasSameFiles(name: string, before: RevisionSummary | undefined, after: RevisionSummary): boolean {
-  const [input, files] = [after.inputs?.[name], after.source?.packages[name]];
-  return input !== undefined && before?.inputs?.[name] === input && before.source?.packages[name] === files;
 }
 
 /**

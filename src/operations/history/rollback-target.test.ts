@@ -5,7 +5,12 @@ import { maySkipVersion, rollbackTarget } from "./rollback-target.ts";
 import { storedVersionOf } from "./stored-version.ts";
 
 function membersOf(version: string): Map<string, IndexEntry> {
-  const of = { name: "db", namespace: "db", mode: "Reconcile", isChart: true } as const;
+  const of = {
+    name: "db",
+    namespace: "db",
+    mode: version === "ensured" ? "EnsureExists" : "Reconcile",
+    isChart: true,
+  } as const;
   const entry = { mode: "Reconcile", digest: version, line: 1, pack: 0, package: of } as const;
   if (version === "gone") return new Map();
   return version === "crds"
@@ -46,6 +51,7 @@ it.each([
   { name: "never goes to a chart's CRDs alone", history: "crds a" },
   { name: "never goes to the time after a removal", history: "a gone b", target: 1 },
   { name: "does not count a folder that was away as a version", history: "a b gone b", target: 1 },
+  { name: "does not count a package in EnsureExists mode as a version", history: "a b ensured b", target: 1 },
   { name: "brings a removed add-on back", history: "a b gone", target: 2 },
 ])("keelson rollback ADDON $name", ({ history, hasNewer = false, latest = 99, rejected = "none", target }) => {
   const isRejected = (name: string, version: string) => version === storedVersionOf(name, membersOf(rejected));

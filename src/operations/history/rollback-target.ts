@@ -28,7 +28,7 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
     // Allow the running version even if it was once rolled back automatically, because a user may have resumed it since.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
     const isAllowed = isRunning || !isRejected(name, storedVersionOf(name, members));
-    return hasRun(members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
+    return canRestore(members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
   });
   return found?.[1].summary.revision;
 }
@@ -40,7 +40,7 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
 function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
   const later = [...stored.entries()].filter(([index, { change }]) => index > at && change !== undefined);
   const returned = later.findIndex(
-    ([index, { members }]) => hasRun(members) && outcomeOf(stored, index) !== "abandoned",
+    ([index, { members }]) => canRestore(members) && outcomeOf(stored, index) !== "abandoned",
   );
   const [before, after] = [stored[at], later[returned]?.[1]].map(
     (each) => each && storedVersionOf(each.name, each.members),
@@ -57,6 +57,11 @@ export function maySkipVersion(stored: readonly AddonInRevision[], target: numbe
   const ran = since.filter((each) => each.change !== undefined && isApplied(stored, stored.indexOf(each)));
   const between = since.filter(({ summary }) => summary.revision <= latest);
   return ran.length > VERSIONS_PER_ADDON && between.length <= latest - target;
+}
+
+/** Whether a rollback to this version could have an effect. A package in EnsureExists mode never updates its objects. */
+function canRestore(members: AddonInRevision["members"]): boolean {
+  return hasRun(members) && [...members.values()].some((entry) => entry.package?.mode !== "EnsureExists");
 }
 
 function isApplied(stored: readonly AddonInRevision[], at: number): boolean {

@@ -54,3 +54,13 @@ export async function withHidden(
   });
   return undefined;
 }
+
+/** The keys of the hidden objects whose own file is valid, and so really no longer declares them. */
+export function unprunedIn(
+  objects: readonly RevisionObject[],
+  desired: DesiredSet,
+  { invalidFiles }: HiddenObjectsContext["evidence"],
+): ReadonlySet<string> {
+  const hidden = objects.filter(({ key }) => !desired.objects.has(key));
+  return new Set(hidden.flatMap(({ key, manifest }) => (invalidFiles.has(manifest.origin.file) ? [] : key)));
+}

@@ -10,7 +10,7 @@ import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { activeRender, type Decided } from "../versions/desired.ts";
-import { withHidden } from "./hidden-objects.ts";
+import { unprunedIn, withHidden } from "./hidden-objects.ts";
 import type { Retention } from "./retention.ts";
 import { describeVersions } from "./revision-details.ts";
 import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
@@ -343,6 +343,7 @@ export class RevisionRecorder {
       instance,
       failed: engine.status().failures.size,
       stuck: this.#stuck(),
+      unpruned: unprunedIn(objects, desired, this.#ports.evidence),
       source,
       journal: journal?.state.tail,
     };
