@@ -1,6 +1,6 @@
 import type { Clock } from "../../../async/index.ts";
 import type { RenderDetails } from "../../../history/index.ts";
-import type { FoundPackage } from "../../../source/index.ts";
+import { type FoundPackage, isInFolder } from "../../../source/index.ts";
 
 interface Seen {
   /** Changes when any of the package's files changes. */
@@ -10,6 +10,8 @@ interface Seen {
   readonly settlesAt: number;
   /** The package has not changed since the process started. */
   readonly isInitial: boolean;
+  /** See {@link ChangingPackages.isArriving}. */
+  readonly isArriving: boolean;
 }
 
 /**
@@ -19,6 +21,7 @@ interface Seen {
 export class ChangingPackages {
   readonly #clock: Clock;
   readonly #settleMs: number;
+  #unsettled: readonly string[] = [];
   #seen: ReadonlyMap<string, Seen> | undefined;
 
   constructor(clock: Clock, settleMs: number) {
@@ -32,13 +35,20 @@ export class ChangingPackages {
     return times.length === 0 ? undefined : Math.min(...times);
   }
 
-  /** Records the directory's current packages. */
-  take(packages: readonly FoundPackage[]): void {
+  /** Records the directory's current packages, and the paths of the files that are being written. */
+  take(packages: readonly FoundPackage[], unsettled: Iterable<string>): void {
+    this.#unsettled = [...unsettled];
     this.#seen = new Map(packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, this.#next(each)]])));
   }
 
-  /** Whether a package has changed so recently that its files may still be incomplete. False if it matches `render`. */
-  isSettling(found: FoundPackage, render: RenderDetails | undefined): boolean {
+  /** Whether a package has just been added to the directory, or has returned to it, and its files are still being written. */
+  isArriving(name: string): boolean {
+    return this.#seen?.get(name)?.isArriving === true;
+  }
+
+  /** Whether a package's files may still be incomplete. Files that match `render` are complete as soon as they are read. */
+  isBeingWritten(found: FoundPackage, render: RenderDetails | undefined): boolean {
+    if (this.#hasUnsettledFiles(found)) return true;
     const seen = this.#seen?.get(found.name ?? "");
     if (seen === undefined || found.kind === "invalid" || found.tree === undefined) return false;
     if (render?.input === found.input || this.#clock.monotonic() >= seen.settlesAt) return false;
@@ -49,7 +59,13 @@ export class ChangingPackages {
   #next(found: FoundPackage): Seen {
     const before = this.#seen?.get(found.name ?? "");
     const [content, files] = found.kind === "valid" ? [found.legacyInput, found.tree?.size ?? 0] : [found.input, 0];
-    if (before?.content === content) return before;
-    return { content, files, settlesAt: this.#clock.monotonic() + this.#settleMs, isInitial: this.#seen === undefined };
+    const isInitial = this.#seen === undefined;
+    const isArriving = (before?.isArriving ?? !isInitial) && this.#hasUnsettledFiles(found);
+    if (before?.content === content) return { ...before, isArriving };
+    return { content, files, settlesAt: this.#clock.monotonic() + this.#settleMs, isInitial, isArriving };
+  }
+
+  #hasUnsettledFiles({ folder }: FoundPackage): boolean {
+    return this.#unsettled.some((path) => isInFolder(path, folder));
   }
 }

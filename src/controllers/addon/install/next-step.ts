@@ -14,6 +14,8 @@ export interface Situation {
   /** Undefined if the package was removed. */
   readonly found: FoundPackage | undefined;
   readonly isBeingWritten: boolean;
+  /** See `ChangingPackages.isArriving`. */
+  readonly isArriving?: boolean;
   /**
    * True if the package was really removed: it is missing from the source, the files have stopped changing, no source error
    * explains its absence, and pruning is on. Only then may its record be deleted.

@@ -52,7 +52,8 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
   const { folder, input } = found;
   // Declare no objects while a take-over is in progress, or while a restored record is being verified.
   const isTakingOver = record.isMigrating === true || record.isRestored === true;
-  const hasObjects = !isTakingOver && record.isUninstalled !== true;
+  // Also wait for the files of a returning package, because its overrides may be arriving with them.
+  const hasObjects = !isTakingOver && record.isUninstalled !== true && situation.isArriving !== true;
   const { active, run }: Partial<PackageRecord> = hasObjects ? record : {};
   const rendered = active?.input;
   if (isUnmanaged(found))

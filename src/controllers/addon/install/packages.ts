@@ -9,7 +9,7 @@ import { equalJson } from "../../../object/index.ts";
 import type { RenderSettings } from "../../../render/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { ValidPackage } from "../../../source/index.ts";
-import { type FoundPackage, findPackages, isInFolder, referencesOf, renderManifests } from "../../../source/index.ts";
+import { type FoundPackage, findPackages, referencesOf, renderManifests } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import type { Control } from "../state/control.ts";
 import { addonIdentity, type SetNames } from "../state/identity.ts";
@@ -64,7 +64,6 @@ export class Packages {
   readonly capabilities: CapabilityReader;
   readonly #ports: PackagesPorts;
   readonly #folderWrites: Limiter = new Limiter(1);
-  #unsettled: readonly string[] = [];
   #found: readonly FoundPackage[] = [];
   /** The package folders in the status ConfigMap. */
   #folders: PackageFolders = new Map();
@@ -107,9 +106,8 @@ export class Packages {
   async take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
     const packages = found ?? findPackages(snapshot, this.known);
     await this.#values.add(packages, signal);
-    this.#unsettled = [...snapshot.unsettled];
     this.#found = packages;
-    this.#changing.take(packages);
+    this.#changing.take(packages, snapshot.unsettled);
     this.#values.keepOnly(packages);
     // On a follower, reload the records if a render is missing or from an earlier Keelson release. The leader may have
     // stored input aliases since, and the follower needs them to record its directory's digest.
@@ -374,14 +372,11 @@ export class Packages {
     const found = written && this.#aliased(written);
     const record = this.#installers.get(name)?.record;
     const namespace = record?.active?.namespace;
-    const isBeingWritten =
-      found !== undefined &&
-      (this.#unsettled.some((path) => isInFolder(path, found.folder)) ||
-        this.#changing.isSettling(found, record && latestOf(record)));
     return {
       ...this.#ports.versionOf(name),
       found,
-      isBeingWritten,
+      isBeingWritten: found !== undefined && this.#changing.isBeingWritten(found, record && latestOf(record)),
+      isArriving: this.#changing.isArriving(name),
       isRemoved: found === undefined && this.#ports.isRemoved(name),
       isPaused: this.isPaused(name),
       awaited: found?.kind === "valid" ? this.#ports.awaitedBy(found) : undefined,
