@@ -88,6 +88,8 @@ export interface DesiredSet extends DeprecatedAddons {
    * applied, if that version is known.
    */
   readonly delayed?: ReadonlyMap<string, DesiredObject> | undefined;
+  /** The declarations in plain files that are not used, because a package declares the same object. By key. */
+  readonly shadowed?: ReadonlyMap<string, DesiredObject> | undefined;
   readonly remarks: readonly SetRemark[];
 }
 
@@ -157,7 +159,7 @@ export async function resolveDesired(
   previous: DesiredSet = NOTHING_DESIRED,
 ): Promise<DesiredSet> {
   const remarks: SetRemark[] = [];
-  const objects = placeObjects(input.declared, {
+  const { objects, shadowed } = placeObjects(input.declared, {
     resources: await findResources(input.declared, context),
     context,
     previous,
@@ -179,6 +181,7 @@ export async function resolveDesired(
   return {
     snapshot,
     objects,
+    ...(shadowed.size > 0 && { shadowed }),
     mentioned,
     broken,
     isEmpty,
@@ -202,7 +205,7 @@ function placeObjects(
     readonly context: ResolveContext;
     readonly remarks: SetRemark[];
   },
-): Map<string, DesiredObject> {
+): Record<"objects" | "shadowed", ReadonlyMap<string, DesiredObject>> {
   const { resources, context, previous, remarks } = at;
   const objects = new Map<string, DesiredObject>();
   const repeated = new Map<string, DesiredObject[]>();
@@ -222,15 +225,18 @@ function placeObjects(
     else if (others === undefined) repeated.set(key, [first, desired]);
     else others.push(desired);
   }
+  const shadowed = new Map<string, DesiredObject>();
   for (const [key, declarations] of repeated) {
     // Prefer declarations whose API version is served, because the others cannot be applied.
     const served = declarations.filter(({ resource }) => resource !== undefined);
     const used = activeDeclaration(served.length > 0 ? served : declarations);
     if (used !== undefined) objects.set(key, used);
+    const plain = activeDeclaration(declarations.filter(({ manifest }) => manifest.package === undefined));
+    if (plain !== undefined && used?.manifest.package !== undefined) shadowed.set(key, plain);
     for (const duplicate of describeDuplicates(declarations, used))
       remarks.push({ severity: "error", code: "DuplicateObject", key, ...duplicate });
   }
-  return objects;
+  return { objects, shadowed };
 }
 
 /** Whether a CRD in the same set defines the object's API group. If so, it is no error that the kind is not served yet. */

@@ -143,7 +143,11 @@ export class NodeSets {
     // Leave out the nodes that have the same directory as this one: they cannot be ahead of it.
     const { digest: same } = this.#ports.digests.of(desired, snapshot.packageInputs);
     const noted = new Map(Object.entries(own?.data ?? {}).filter(([name, digest]) => name !== node && digest !== same));
-    const directory = await this.#standsFor({ ...snapshot, desired }, noted.size === 0 ? [] : revisions, signal);
+    const directory = await this.#standsFor(
+      { ...snapshot, desired, own: same },
+      noted.size === 0 ? [] : revisions,
+      signal,
+    );
     await this.#note({ digest: directory, filesSequence: snapshot.filesSequence }, signal);
     for (;;) {
       const lag = lagOf({
@@ -178,11 +182,11 @@ export class NodeSets {
    * returns the superseded revision's digest.
    */
   async #standsFor(
-    { desired, packages, packageInputs, packageAliases }: AddonSnapshot & { readonly desired: DesiredSet },
+    directory: AddonSnapshot & { readonly desired: DesiredSet; readonly own: Digest },
     revisions: readonly RevisionSummary[],
     signal: AbortSignal,
   ): Promise<Digest> {
-    const { digest: own } = this.#ports.digests.of(desired, packageInputs);
+    const { desired, own, packages, packageInputs, packageAliases } = directory;
     if (own === NOTHING || revisions.some(({ digest }) => digest === own)) return own;
     const newest = revisions.at(-1);
     // Skip failed packages: they report the input digest of their stored render, which may be newer than the directory.

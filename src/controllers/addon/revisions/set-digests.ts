@@ -16,7 +16,7 @@ export function objectsOf({ objects }: Pick<DesiredSet, "objects">): readonly Re
  * can therefore compute it without rendering. If there are no packages, the result equals the digest of the desired set.
  */
 export function sourceOf(
-  { delayed }: DesiredSet,
+  { delayed, shadowed = new Map() }: DesiredSet,
   applied: readonly RevisionObject[],
   inputs: RevisionSource["packages"],
 ): RevisionSource {
@@ -25,7 +25,10 @@ export function sourceOf(
       ? applied
       : [...applied.filter(({ key }) => !delayed.has(key)), ...objectsOf({ objects: delayed })];
   if (Object.keys(inputs).length === 0) return { digest: setDigest(objects), packages: {} };
-  const plain = objects.filter(({ manifest }) => manifest.package === undefined);
+  // Include the shadowed objects. The digest must not depend on the stored renders, which change while a node is down.
+  const plain = [...objects, ...objectsOf({ objects: shadowed })].filter(
+    ({ manifest }) => manifest.package === undefined,
+  );
   return { digest: digestOf([setDigest(plain), inputs]), packages: inputs };
 }
 
