@@ -55,6 +55,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
   for (const { live, reason } of engine.waiting)
     if (reason !== undefined) add(known.addonOf(live.key), outOfSync("progressing"));
   for (const { step } of engine.paused) add(known.addonOf(step.key), outOfSync("progressing"));
+  for (const { addon, filter } of engine.kept) if (filter === "paused") add(addon, outOfSync("progressing"));
   for (const [name, decision] of decisions.all)
     if (name !== "" && isUnderWay(decision)) add(name, outOfSync("progressing"));
   for (const name of [...decisions.in("rolled-back"), ...decisions.in("failed"), ...mistyped].filter(Boolean))
