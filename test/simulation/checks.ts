@@ -109,6 +109,10 @@ function isFree(simulation: Simulation, addon: Addon): boolean {
  */
 function requireProgress(simulation: Simulation, [status]: Statuses): void {
   const { source, calm, addons } = simulation;
+  for (const addon of addons.filter(({ id }) => simulation.beliefs.paused.has(id))) {
+    const isListed = simulation.running(addon) === undefined || entryOf(status, calm, addon) !== undefined;
+    simulation.require(isListed, "Truth/status", `${addon.id} is paused and runs, but the status does not list it`);
+  }
   for (const addon of addons.filter((each) => isFree(simulation, each))) {
     const dependency = addons.find(({ id }) => id === addon.after);
     if (dependency && !(isFree(simulation, dependency) && entryOf(status, calm, dependency)?.state === "ready"))
@@ -132,6 +136,8 @@ function requireProgress(simulation: Simulation, [status]: Statuses): void {
 /** Runs the checks that may fail at first and pass after a longer wait. */
 export async function checkOutcome(simulation: Simulation): Promise<void> {
   const statuses = await simulation.both((world) => world.status());
+  for (const { name, isBusy } of simulation.worlds)
+    simulation.require(!isBusy, "Truth/rest", `${name}: no add-on changes, but the daemons keep writing`);
   compareRuns(simulation, statuses);
   requireProgress(simulation, statuses);
   for (const [at, world] of simulation.worlds.entries()) simulation.deletions.checkOutcomes(world, statuses[at]);

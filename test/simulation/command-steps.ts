@@ -38,7 +38,8 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
 }
 
 async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
-  if (simulation.beliefs.misplaced.has(addon.id)) return;
+  // Skip a chart that ran in a mistyped namespace, unless the target is known to be newer than that mistake.
+  if (simulation.beliefs.misplaced.has(addon.id) && rollbackTarget(simulation, addon) === undefined) return;
   // Skip a pinned add-on that was once uninstalled: its earlier versions may have expired with the set's revisions.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
   if (simulation.beliefs.isPinned(addon.id) || has(addon, "capabilities")) {

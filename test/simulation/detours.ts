@@ -43,7 +43,10 @@ async function misdescribe(simulation: Simulation, addon: Addon, how: string): P
   // Do not change a name that an override or a dependency refers to.
   const isNamed = disturbed.layoutOf(addon).values === "override" || addons.some(({ after }) => after === addon.id);
   if (how === "name" && isNamed) return;
-  if (how === "namespace") beliefs.misplaced.add(addon.id);
+  if (how === "namespace") {
+    beliefs.misplaced.add(addon.id);
+    beliefs.lineage.delete(addon.id);
+  }
   await withLayout(simulation, addon, { mistake: how as Layout["mistake"] }, async () => {
     await machine.sleep(9_000);
     for (const note of how === "mode" ? [DETOUR, release.note] : []) {
