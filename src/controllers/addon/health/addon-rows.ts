@@ -8,6 +8,7 @@ import type { ObjectRef } from "../../../object/index.ts";
 import { describeRef } from "../../../object/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import type { AddonSnapshot, Pipeline } from "../candidates/pipeline.ts";
+import { addonsOfSnapshot } from "../candidates/rules.ts";
 import { addonAt } from "../state/addon.ts";
 import type { Decided } from "../versions/desired.ts";
 import { failureText } from "./failure-text.ts";
@@ -55,6 +56,25 @@ export function unreadyIn(
 /** The add-ons that have an object which waits for a dependency. */
 export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
   return new Set([...(delayed?.values() ?? [])].map(({ manifest }) => addonOf(manifest)));
+}
+
+/**
+ * The add-ons whose health cannot be judged, because only a part of their objects is desired. These are packages before
+ * their installation, add-ons that were removed during a pause, and the {@link partlyHiddenAddons}.
+ */
+export function incompleteAddons(
+  engine: Pick<Engine, "plan">,
+  directory: AddonSnapshot,
+): Pick<ReadonlySet<string>, "has"> {
+  const { snapshot, packages } = directory;
+  const [hidden, declared] = [partlyHiddenAddons(engine, directory), addonsOfSnapshot(snapshot, packages)];
+  const unrendered = packages.filter(({ rendered, state }) => rendered === undefined && state !== "unmanaged");
+  const isPaused = (addon: string): boolean =>
+    engine.plan().kept.some((each) => each.filter === "paused" && each.addon === addon);
+  return {
+    has: (addon) =>
+      unrendered.some(({ name }) => name === addon) || hidden.has(addon) || (!declared.has(addon) && isPaused(addon)),
+  };
 }
 
 /**

@@ -10,7 +10,7 @@ import type { SetNames } from "../state/identity.ts";
 import type { HealthyVersion, SavedState } from "../state/saved-state.ts";
 import { digestsOf, rejectedBy } from "../versions/digests.ts";
 import type { DesiredRow, Unready } from "./addon-rows.ts";
-import { delayedAddons, isSettled, partlyHiddenAddons, rowsByAddon } from "./addon-rows.ts";
+import { delayedAddons, incompleteAddons, isSettled, rowsByAddon } from "./addon-rows.ts";
 import { CrashWatch, type CrashWatchPorts } from "./crash-watch.ts";
 import { HealthTimer } from "./health-timer.ts";
 import { OutageCheck } from "./outage-check.ts";
@@ -216,7 +216,7 @@ export class AutomaticRollback {
     const rows = rowsByAddon(engine);
     this.#renames.followUnchanged(rows);
     const isRecorded = this.#ports.revisionOf(engine.desired) !== undefined;
-    const hidden = current && partlyHiddenAddons(engine, current);
+    const incomplete = current && incompleteAddons(engine, current);
     for (const addon of this.#timers.keys())
       if (!rows.has(addon) || this.facts.limitOf(addon) === 0) this.#timers.delete(addon);
     if (current !== undefined && isSettled(this.#ports) && !engine.desired.isEmpty)
@@ -224,12 +224,12 @@ export class AutomaticRollback {
         const isOver = rows.has(addon)
           ? this.facts.limitOf(addon) === 0 && !this.facts.isPinned(addon)
           : !addonsOfSnapshot(current.snapshot, current.packages).has(addon);
-        if (isOver && isRecorded && !hasInvalidFiles(addon, current) && !hidden?.has(addon)) healthy.delete(addon);
+        if (isOver && isRecorded && !hasInvalidFiles(addon, current) && !incomplete?.has(addon)) healthy.delete(addon);
       }
 
     const judged = [...rows].filter(([addon]) => this.facts.limitOf(addon) > 0);
     const upgrades = judged.flatMap(
-      ([addon, own]) => this.#observeAddon(addon, own, () => hidden?.has(addon) !== true) ?? [],
+      ([addon, own]) => this.#observeAddon(addon, own, () => incomplete?.has(addon) !== true) ?? [],
     );
     this.#warnings = judged.flatMap(([addon, own]) =>
       this.facts.warningsOf(addon, own).map((text) => [addon, text] as const),
