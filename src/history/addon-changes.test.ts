@@ -1,7 +1,14 @@
 import { describe, expect, it } from "vitest";
-import { addonsOf, changesByAddon, describeChange, leavingIn, type Members, revisionsOfVersions } from "./addon-changes.ts";
-import { readIndex, withLeaving, writeIndex } from "./revision-index.ts";
+import {
+  addonsOf,
+  changesByAddon,
+  describeChange,
+  leavingIn,
+  type Members,
+  revisionsOfVersions,
+} from "./addon-changes.ts";
 import type { RevisionSummary } from "./revision.ts";
+import { readIndex, withLeaving, writeIndex } from "./revision-index.ts";
 import { listedRevisions } from "./set-history.ts";
 
 /** `db/a=2` is version 2 of object a, in the folder db. */
@@ -33,6 +40,12 @@ describe("the changes of a revision", () => {
 
   it("do not count an object that only moved", () => {
     expect(changesByAddon(members("db/a=1 db/b=1 web/c=1"), members("db/a=1 web/b=1 web/c=1")).size).toBe(0);
+  });
+
+  it("count the first version of an add-on that was split off another", () => {
+    const changes = changesByAddon(members("db/a=1 db/b=1"), members("db/a=1 web/b=1"));
+
+    expect([...changes].map(([addon, { added }]) => [addon, added])).toEqual([["web/", 1]]);
   });
 });
 

@@ -37,8 +37,10 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
     return change;
   };
   for (const [former, addon] of renamed) changeOf(addon).formerName = former;
+  const known = new Set([...addonsOf(before), ...renamed.values()]);
   for (const [key, entry] of after) {
-    const was = before.get(key);
+    // Count all objects of a new add-on as added, even if they have only moved: they are its first version.
+    const was = known.has(addonOfEntry(entry)) ? before.get(key) : undefined;
     if (was?.digest === entry.digest && was.mode === entry.mode) continue;
     // Ignore a change to a Namespace that several packages share. Its entry changes whenever a different package becomes
     // the first to declare it.
