@@ -41,7 +41,8 @@ export function packageSteps(
       return CHECK_MS;
     }
     if (packages.isEmpty) return undefined;
-    if (packages.isLoaded && packages.states.every(isIdle)) return IDLE_MS;
+    // Check the steps last, because a package may have settled since `advance`.
+    if (packages.isLoaded && packages.states.every(isIdle) && packages.steps.length === 0) return IDLE_MS;
     return Math.max(1, Math.min(checkAt - clock.monotonic(), packages.settlesInMs ?? CHECK_MS));
   };
 }
