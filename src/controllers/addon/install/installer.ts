@@ -9,6 +9,7 @@ import { takeRelease } from "./helm-release.ts";
 import { advanceHooks, forget, type HookPorts } from "./hook-steps.ts";
 import { continuingNext, continuingWith, withHistory } from "./kept-versions.ts";
 import {
+  folderStep,
   hasLostNamespace,
   isBackingOff,
   isRefreshed,
@@ -103,9 +104,10 @@ export class Installer {
   get step(): PackageStep | undefined {
     const { situation, live, clock } = this.#ports;
     if (this.#running !== undefined) return this.#running.step;
-    return (this.#valid(this.#failure)?.retryAt ?? 0) > clock.monotonic()
-      ? undefined
-      : nextStep(this.#record, situation(), live);
+    const { kind, retryAt = 0 } = this.#valid(this.#failure) ?? {};
+    const step = nextStep(this.#record, situation(), live);
+    if (retryAt <= clock.monotonic()) return step;
+    return kind === "render" && step?.kind === "render" ? folderStep(this.#record, situation()) : undefined;
   }
 
   /** For a plan: renders what has changed without storing it. Rejects only with `Aborted`. */

@@ -76,18 +76,24 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
  * The next step of a pinned package. A record that was restored from a backup is verified even during a pin, because its
  * render shows which objects have moved into the package.
  */
-function pinnedStep(record: PackageRecord, { found, running, isListed }: Situation): PackageStep | undefined {
-  if (running === undefined) return undefined;
-  if (record.isRestored === true) return { kind: "verify" };
-  // Store a moved package's new folder even during a pin. If the descriptor becomes unreadable, only the stored folder
-  // identifies the package.
+function pinnedStep(record: PackageRecord, situation: Situation): PackageStep | undefined {
+  if (situation.running === undefined) return undefined;
+  return record.isRestored === true ? { kind: "verify" } : folderStep(record, situation);
+}
+
+/**
+ * Stores the new folder of a moved package that cannot be rendered now. If its descriptor becomes unreadable, only the stored
+ * folder identifies the package.
+ */
+export function folderStep(record: PackageRecord, { found, isListed }: Situation): PackageStep | undefined {
   const isMoved = !isListed && record.isMigrating !== true && latestOf(record) !== undefined;
   return isMoved && found?.kind === "valid" && !isUnmanaged(found) ? { kind: "sync", found } : undefined;
 }
 
 function renderStep(record: PackageRecord, found: AliasedPackage, situation: Situation): PackageStep | undefined {
   const [{ active, run }, { isBeingWritten, isListed, capabilities, running }] = [record, situation];
-  if (isBeingWritten || obstacleOf(record, situation) !== undefined) return undefined;
+  if (isBeingWritten) return undefined;
+  if (obstacleOf(record, situation) !== undefined) return folderStep(record, situation);
   if (needsRender(record, situation)) return { kind: "render", found };
   if (!isListed || latestOf(record)?.folder !== found.folder) return { kind: "sync", found };
   // Do not render again during a rollback: the result would be a new version, which would end the rollback.
