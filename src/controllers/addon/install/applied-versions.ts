@@ -6,6 +6,7 @@ import {
   type Render,
   type Revision,
   type RevisionStore,
+  renderId,
 } from "../../../history/index.ts";
 import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import {
@@ -46,7 +47,7 @@ export async function isContradicted(
     .flatMap(({ live }) => (live?.metadata.labels?.[PACKAGE_LABEL] === name ? (appliedOf(live) ?? []) : []))
     .filter((applied) => !known.has(applied));
   if (others.length === 0 || context.revisions === undefined) return others.length > 0;
-  const older = await notYetReplaced(name, context.revisions, context.signal);
+  const older = await notYetReplaced({ name, id: renderId(active) }, context.revisions, context.signal);
   return others.some((applied) => !older.has(applied));
 }
 
@@ -57,10 +58,17 @@ export type RevisionReader = Pick<RevisionStore, "list" | "members">;
  * The digests of a package's objects in recent revisions. These older versions may still have been live when the backup was
  * taken, if a pause or an error blocked their update.
  */
-async function notYetReplaced(name: string, store: RevisionReader, signal: AbortSignal): Promise<ReadonlySet<string>> {
+async function notYetReplaced(
+  { name, id }: { readonly name: string; readonly id: string },
+  store: RevisionReader,
+  signal: AbortSignal,
+): Promise<ReadonlySet<string>> {
   const digests = new Set<string>();
   try {
-    for (const { revision, failed, unapplied } of (await store.list(signal)).toReversed()) {
+    const all = await store.list(signal);
+    // Ignore the revisions after the restored render's last one. They exist if only the render was restored.
+    const last = all.findLastIndex(({ renders }) => renders?.[name] === id);
+    for (const { revision, failed, unapplied } of all.slice(0, last < 0 ? undefined : last + 1).toReversed()) {
       for (const entry of (await store.members(revision, signal)).values())
         if (addonOfEntry(entry) === name) digests.add(entry.digest);
       // Stop at the newest revision that contains the package and was fully applied. The latest revisions may lack the
