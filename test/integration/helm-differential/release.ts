@@ -31,6 +31,7 @@ export class Release {
   readonly #generated: unknown[] = [];
   #values: Values | undefined;
   #daemon: Daemon | undefined;
+  #confirmed: string | undefined;
 
   constructor(
     { plane, client }: { readonly plane: Plane; readonly client: KubeClient },
@@ -148,14 +149,10 @@ export class Release {
     if (daemon === undefined) return this.#helm("uninstall", "r");
     daemon.remove("p");
     const head = "/api/v1/namespaces/keelson-system/secrets?labelSelector=keelson.dev/render=r,keelson.dev/set=";
-    let confirmed: string | undefined;
     await eventually(
       "the package is uninstalled",
       async () => {
-        const { held } = (await daemon.status()) ?? {};
-        const needsConfirmation = held?.objects.some(({ reason }) => reason.includes("delete hooks"));
-        if (needsConfirmation && held?.digest !== confirmed) await daemon.confirm(held?.digest);
-        confirmed = needsConfirmation ? held?.digest : undefined;
+        await this.#confirm(/delete hooks|adopted it/);
         return (await this.#admin.list(head + this.#namespace)).length === 0;
       },
       SLOW,
@@ -221,8 +218,25 @@ export class Release {
     });
   }
 
-  #waitForFiles(): Promise<void> {
-    return this.#keelson("wait", `--for-source=${this.#daemon?.path}`, "--timeout=80s");
+  /** Waits for the files to be applied. Confirms the prune of adopted objects, which Helm deletes without asking. */
+  async #waitForFiles(): Promise<void> {
+    let isWaiting = true;
+    const wait = this.#keelson("wait", `--for-source=${this.#daemon?.path}`, "--timeout=80s").finally(() => {
+      isWaiting = false;
+    });
+    const confirm = async (): Promise<boolean> => {
+      await this.#confirm(/adopted it/);
+      return !isWaiting;
+    };
+    await Promise.all([wait, eventually("keelson wait ends", confirm, SLOW)]);
+  }
+
+  /** Confirms the held prunes once, if the reason of one of them matches. */
+  async #confirm(pattern: RegExp): Promise<void> {
+    const { held } = (await this.#daemon?.status()) ?? {};
+    const digest = held?.objects.some(({ reason }) => pattern.test(reason)) ? held.digest : undefined;
+    if (digest !== undefined && digest !== this.#confirmed) await this.#daemon?.confirm(digest);
+    this.#confirmed = digest;
   }
 
   async #until(claim: string, holds: (status: string) => boolean): Promise<void> {
@@ -242,7 +256,7 @@ export class Release {
       operations,
       environment: { ...this.#environment, KEELSON_ADDON_PATH: this.#daemon?.path ?? "" },
     });
-    if (code !== 0) throw new TypeError(err);
+    if (code !== 0) throw new TypeError(`${err}\n${this.#daemon?.log.slice(-12).join("\n")}`);
   }
 
   async #helm(...args: string[]): Promise<void> {

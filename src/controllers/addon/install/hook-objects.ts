@@ -121,7 +121,7 @@ export async function releaseHooks(hooks: readonly ManifestObject[], context: Ho
 export async function leaveHooks(
   refs: readonly HookRef[],
   isDeleted: (ref: HookRef) => Promise<boolean>,
-  writer: HookWriter,
+  writer: HookWriter & { readonly isUnmanaged: boolean },
 ): Promise<void> {
   const { client, signal } = writer;
   const leave = async (ref: HookRef): Promise<void> => {
@@ -138,6 +138,7 @@ export async function leaveHooks(
     const isApplied = found.live?.metadata.managedFields?.some(({ manager }) =>
       /^keelson(?:-package)?(?:\.|$)/.test(manager ?? ""),
     );
+    if (writer.isUnmanaged) await handOverToHelm(found, writer);
     if (isHook && !isKept && !isApplied && (await isDeleted(ref)))
       await remove(found, { ...writer, isSuperseded: () => true });
     else await release(found, writer);
@@ -277,6 +278,21 @@ async function release({ resource, target, live }: Found, { client, signal }: Te
   const body = JSON.stringify({ metadata: { "$deleteFromPrimitiveList/finalizers": [FINALIZER] } });
   await client
     .patch(resource, target, { type: "strategic", body }, { fieldManager: FIELD_MANAGER, signal })
+    .catch(unlessGone);
+}
+
+/** Makes Helm the manager of a hook object's fields. Helm does not force conflicts for hooks, so its next upgrade would fail. */
+async function handOverToHelm({ resource, target, live }: Found, { client, signal }: Term): Promise<void> {
+  const entries = live?.metadata.managedFields ?? [];
+  const at = entries.findIndex(({ manager, operation }) => manager === FIELD_MANAGER && operation === "Apply");
+  if (at < 0) return;
+  const path = `/metadata/managedFields/${at}/manager`;
+  const body = JSON.stringify([
+    { op: "test", path, value: FIELD_MANAGER },
+    { op: "replace", path, value: "helm" },
+  ]);
+  await client
+    .patch(resource, target, { type: "json", body }, { fieldManager: FIELD_MANAGER, signal })
     .catch(unlessGone);
 }
 

@@ -106,7 +106,11 @@ export async function forget(record: PackageRecord, step: HookStep): Promise<voi
     return !(await isMoved);
   };
   const refs = hookObjectsOf(record).filter((ref) => !isSharedHook(ref));
-  await leaveHooks(refs, isDeleted, { ...step, cause: `hook of the removed package ${record.name}` });
+  await leaveHooks(refs, isDeleted, {
+    ...step,
+    isUnmanaged: !isRemoved,
+    cause: `hook of the removed package ${record.name}`,
+  });
   if (!isRemoved || !keepsRender(record, live)) return save(undefined);
   const ended = { next: undefined, run: undefined, owesHooks: false, isInstalled: false };
   return save({ ...record, ...ended, active: render, isUninstalled: true });
