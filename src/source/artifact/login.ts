@@ -35,7 +35,7 @@ export class Login {
   #secrets: readonly string[] = [];
   /**
    * Whether a 404 should trigger a login, because some registries respond to anonymous requests with 404 instead of 401.
-   * True only for the first request of each poll of the registry.
+   * True in each poll of the registry, until a request has a final response.
    */
   #mayBeHidden = true;
 
@@ -52,9 +52,13 @@ export class Login {
 
   /** Sends a request, and logs in if needed. Returns a 401 or 403 only if all credentials were rejected. */
   async send(request: Request, signal: AbortSignal): Promise<Reply> {
+    const reply = await this.#sendOrLogIn(request, signal);
+    if (!isTransient(reply)) this.#mayBeHidden = false;
+    return reply;
+  }
+
+  async #sendOrLogIn(request: Request, signal: AbortSignal): Promise<Reply> {
     const isRegistry = this.#transport.isRegistry(request.url);
-    const mayBeHidden = this.#mayBeHidden;
-    this.#mayBeHidden = false;
     if (this.#options.clock.monotonic() >= this.#grant.expiresAt) {
       // Drop the expired token before logging in again. If the token service fails, the next request is then anonymous, and
       // gets a new challenge.
@@ -62,8 +66,7 @@ export class Login {
       return this.#logIn(request, undefined, signal);
     }
     const reply = await this.#sendWith(this.#grant, request, signal);
-    if (isTransient(reply)) this.#mayBeHidden = mayBeHidden;
-    if (!isRefusal(reply) && !(reply.status === 404 && mayBeHidden)) return reply;
+    if (!isRefusal(reply) && !(reply.status === 404 && this.#mayBeHidden)) return reply;
     this.#learn(reply, this.#grant);
     if (isRegistry) this.#challenge ??= await this.#ping(signal);
     return this.#challenge === undefined ? reply : this.#logIn(request, reply, signal);
