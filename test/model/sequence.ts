@@ -47,6 +47,8 @@ export class Sequence {
   readonly #nodes: KeelsonProcess[];
   #hands: Targets;
   #takeBack: () => void = () => {};
+  /** The objects that the added node's files declare. */
+  #copied = "";
 
   private constructor(root: string, fixture: Fixture, name: string) {
     const env = { ...environmentOf(name), ...fixture.env };
@@ -99,6 +101,7 @@ export class Sequence {
     added.start();
     this.#nodes.push(added);
     this.#takeBack = directory.remember();
+    this.#copied = this.#declared;
   }
 
   /** Switches to the other node: later daemon operations act on that node's daemon. */
@@ -109,7 +112,8 @@ export class Sequence {
 
   /**
    * Breaks one file of the current node, and returns a function that fixes it. Does nothing if there is only one file,
-   * because the directory would then declare nothing, and later prunes would need a confirmation.
+   * because the directory would then declare nothing, and later prunes would need a confirmation. Also does nothing if the
+   * release changed no object: the node then does not lag, so the broken file would take effect.
    */
   breakFile(seed: number): () => void {
     const { directory } = this.#hands.daemon;
@@ -118,7 +122,7 @@ export class Sequence {
       path.endsWith(".yaml"),
     );
     const [first = "", ...others] = paths.sort().map((path) => join(directory, path));
-    if (others.length === 0) return () => {};
+    if (others.length === 0 || this.#copied === this.#declared) return () => {};
     const path = random.pick([first, ...others]);
     const text = readFileSync(path, "utf8");
     writeFileSync(path, text.slice(0, random.below(text.length)));
@@ -136,6 +140,15 @@ export class Sequence {
   takeBack(): void {
     this.#takeBack();
     this.#model.filesChanged(KEYS);
+  }
+
+  get #declared(): string {
+    const { directory } = this.#hands;
+    const objects = directory.paths.flatMap((path) => directory.addonsOf(path));
+    return objects
+      .map((each) => JSON.stringify(each))
+      .sort()
+      .join();
   }
 
   async close(): Promise<void> {

@@ -62,7 +62,7 @@ export const clusterDisruptions: readonly Disruption[] = [
         await eventually(`a write of ${name} is rejected`, isRefused, { ...PATIENT, intervalMs: 250 });
       }
       return async () => {
-        await admin.delete(`${WEBHOOKS}/trouble.faults.dev`);
+        await admin.delete(`${WEBHOOKS}/disrupted.faults.dev`);
         await webhook.stop();
       };
     },
