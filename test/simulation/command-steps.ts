@@ -32,7 +32,8 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
     return undefined;
   // Make no prediction if the previous version may have been rolled back automatically. `rollback` skips such a version,
   // even if a resume has applied it again.
-  const mayBeRejected = has(addon, "auto-rollback") && releaseOf(lineage.at(-2) ?? "v0/good").flaw === "image";
+  const mayBeRejected =
+    has(addon, "auto-rollback") && /image|invalid|post-/.test(releaseOf(lineage.at(-2) ?? "v0/good").flaw ?? "");
   if (running === stampOf(source, addon.id)) return mayBeRejected ? undefined : lineage.at(-2);
   return release.flaw === "pre-fails" ? running : undefined;
 }
