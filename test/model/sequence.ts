@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -48,7 +48,7 @@ export class Sequence {
   #hands: Targets;
   #takeBack: () => void = () => {};
   /** The objects that the added node's files declare. */
-  #copied = "";
+  #copied: readonly (readonly [path: string, object: string])[] = [];
 
   private constructor(root: string, fixture: Fixture, name: string) {
     const env = { ...environmentOf(name), ...fixture.env };
@@ -111,19 +111,18 @@ export class Sequence {
   }
 
   /**
-   * Breaks one file of the current node, and returns a function that fixes it. Does nothing if there is only one file,
-   * because the directory would then declare nothing, and later prunes would need a confirmation. Also does nothing if the
-   * release changed no object: the node then does not lag, so the broken file would take effect.
+   * Breaks one file of the added node, and returns a function that fixes it. Chooses a file only if another file has an object
+   * that the release has changed or removed. Otherwise nothing would show that the node lags.
    */
   breakFile(seed: number): () => void {
-    const { directory } = this.#hands.daemon;
     const random = new Random(seed);
-    const paths = readdirSync(directory, { recursive: true, encoding: "utf8" }).filter((path) =>
-      path.endsWith(".yaml"),
+    const released = new Set(this.#declared.map(([, object]) => object));
+    const outdated = this.#copied.filter(([, object]) => !released.has(object));
+    const files = [...new Set(this.#copied.map(([file]) => file))].filter((file) =>
+      outdated.some(([other]) => other !== file),
     );
-    const [first = "", ...others] = paths.sort().map((path) => join(directory, path));
-    if (others.length === 0 || this.#copied === this.#declared) return () => {};
-    const path = random.pick([first, ...others]);
+    if (files.length === 0) return () => {};
+    const path = join(this.#hands.daemon.directory, random.pick(files));
     const text = readFileSync(path, "utf8");
     writeFileSync(path, text.slice(0, random.below(text.length)));
     return () => writeFileSync(path, text);
@@ -142,13 +141,11 @@ export class Sequence {
     this.#model.filesChanged(KEYS);
   }
 
-  get #declared(): string {
+  get #declared(): readonly (readonly [path: string, object: string])[] {
     const { directory } = this.#hands;
-    const objects = directory.paths.flatMap((path) => directory.addonsOf(path));
-    return objects
-      .map((each) => JSON.stringify(each))
-      .sort()
-      .join();
+    return directory.paths.flatMap((path) =>
+      directory.addonsOf(path).map((each) => [path, JSON.stringify(each)] as const),
+    );
   }
 
   async close(): Promise<void> {
