@@ -72,7 +72,8 @@ describeWithControlPlane(
       daemon.start();
       await eventually("the daemon has read the revisions", async () => (await ownSecrets()).length > before, PATIENT);
       await daemon.statusWhere(admin, "the status has the revision", (now) => "revision" in now && now.revision === 3);
-      expect((await ownSecrets()).slice(before).filter((request) => !request.startsWith("list "))).toEqual([]);
+      const list = expect.stringMatching(/^list /);
+      expect((await ownSecrets()).slice(before)).toEqual([list, list]);
       expect(await fixture.history()).toHaveLength(3);
     });
 
@@ -101,6 +102,7 @@ describeWithControlPlane(
       );
       // Expect one `keelson-objects` Secret with the objects of the first revision, and one for each later change.
       expect(names.filter((name) => name.startsWith("keelson-objects"))).toHaveLength(3);
+      expect((await fixture.history()).map(({ revision }) => revision)).toEqual([2, 3]);
     });
 
     it.concurrent("shows revisions and their differences without Secret values", async (context) => {
