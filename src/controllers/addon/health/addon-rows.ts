@@ -67,13 +67,19 @@ export function incompleteAddons(
   directory: AddonSnapshot,
 ): Pick<ReadonlySet<string>, "has"> {
   const { snapshot, packages } = directory;
-  const [hidden, declared] = [partlyHiddenAddons(engine, directory), addonsOfSnapshot(snapshot, packages)];
+  const hidden = partlyHiddenAddons(engine, directory);
+  // Listing the add-ons iterates over all objects, and most health checks never ask.
+  let declared: ReadonlySet<string> | undefined;
+  const isDeclared = (addon: string): boolean => {
+    declared ??= addonsOfSnapshot(snapshot, packages);
+    return declared.has(addon);
+  };
   const unrendered = packages.filter(({ rendered, state }) => rendered === undefined && state !== "unmanaged");
   const isPaused = (addon: string): boolean =>
     engine.plan().kept.some((each) => each.filter === "paused" && each.addon === addon);
   return {
     has: (addon) =>
-      unrendered.some(({ name }) => name === addon) || hidden.has(addon) || (!declared.has(addon) && isPaused(addon)),
+      unrendered.some(({ name }) => name === addon) || hidden.has(addon) || (!isDeclared(addon) && isPaused(addon)),
   };
 }
 
