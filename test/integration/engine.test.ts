@@ -209,7 +209,11 @@ describeWithControlPlane(
     it("reports no failure if an object is tried just before the namespace that is declared with it", async () => {
       const proxy = await plane().startFaultProxy();
       const daemon = await startEngine(plane(), { set: "m", kubeconfig: plane().kubeconfigThrough(proxy, "keelson") });
-      proxy.addFault({ method: "GET", path: /^\/api\/v1\/namespaces$/ }, { kind: "delay", ms: 1_000 });
+      let answer = (): void => {};
+      const until = new Promise<void>((resolve) => {
+        answer = resolve;
+      });
+      proxy.addFault({ method: "GET", path: /^\/api\/v1\/namespaces$/, times: 1 }, { kind: "late", until });
 
       await daemon.declare(
         reconciled(namespace("m-new")),
@@ -219,6 +223,7 @@ describeWithControlPlane(
         await daemon.engine.pass();
         return daemon.engine.status().failures.size > 0;
       });
+      answer();
       await daemon.converged();
 
       expect(daemon.outcomesOf("m-a")).toEqual(["created"]);
