@@ -258,7 +258,7 @@ describeWithApiServer(
 
       const held = steps.filter(({ action }) => action === "hold").map(({ object: of, reason }) => [of.kind, reason]);
       // Expect 2 ConfigMaps, because Keelson does not count kube-root-ca.crt, which every namespace has.
-      expect(held).toContainEqual(["Namespace", expect.stringMatching(/\b2 ConfigMap/)]);
+      expect(held, JSON.stringify(steps)).toContainEqual(["Namespace", expect.stringMatching(/\b2 ConfigMap/)]);
       expect(held).toContainEqual(["CustomResourceDefinition", expect.stringMatching(/\b1 Pedal/)]);
       expect(await admin.get("/api/v1/namespaces/takes")).toMatchObject({ status: { phase: "Active" } });
     });
