@@ -11,7 +11,7 @@ import type { FailureKeeper } from "../health/failure-keeper.ts";
 import { deleteHooks, type HookWriter, leaveHooks, releaseHooks, runHook, type WatchExits } from "./hook-objects.ts";
 import { withInterrupted } from "./kept-versions.ts";
 import type { LiveObjects } from "./live-objects.ts";
-import { isSuperseded, keepsRender, type Situation } from "./next-step.ts";
+import { isOrphaned, isSuperseded, keepsRender, type Situation } from "./next-step.ts";
 import { describeHook } from "./package-view.ts";
 import { hasClaimTemplates } from "./passwords.ts";
 import {
@@ -108,7 +108,7 @@ export async function forget(record: PackageRecord, step: HookStep): Promise<voi
   const refs = hookObjectsOf(record).filter((ref) => !isSharedHook(ref));
   await leaveHooks(refs, isDeleted, {
     ...step,
-    isUnmanaged: !isRemoved,
+    isUnmanaged: isOrphaned(record, situation()),
     cause: `hook of the removed package ${record.name}`,
   });
   if (!isRemoved || !keepsRender(record, live)) return save(undefined);
