@@ -27,3 +27,13 @@ it("counts those that do not fit even so", () => {
   expect(listed).toEqual(addons.slice(0, 1_000 - (leftOut?.addons ?? 0)));
   expect(listed.length).toBeLessThan(100);
 });
+
+it("keeps the new names of renamed add-ons, within the size limit", () => {
+  const renamed = addons.map((addon) => ({ ...addon, renamedTo: [`new ${addon.name}`] }));
+  const moreAddons = groupedAddons(renamed, 60_000);
+
+  expect(withGroupedAddons({ moreAddons } as unknown as StatusReport).addons?.slice(0, 100)).toEqual(
+    renamed.slice(0, 100),
+  );
+  expect(JSON.stringify({ moreAddons }, undefined, 2).length).toBeLessThan(60_000);
+});

@@ -3,17 +3,28 @@ import { compareText } from "../../../object/index.ts";
 import { addonNamed } from "../state/addon.ts";
 import type { AddonGroup, AddonStatus, StatusReport } from "./status-reports.ts";
 
+/** The bytes that quotes, brackets and indentation add to an entry, and to a group. */
+const ENTRY_OVERHEAD = 12;
+const GROUP_OVERHEAD = 120;
+
 /** Encodes as many add-ons as fit into `bytes`, grouped by state. */
 export function groupedAddons(addons: readonly AddonStatus[], bytes: number): readonly AddonGroup[] {
   const groups = new Map<string, AddonGroup & { readonly addons: string[] }>();
   let left = bytes;
-  for (const { name, state, stage, asDeclared, healthy, pending, objects, converged, ready } of addons) {
+  for (const { name, state, stage, asDeclared, healthy, pending, renamedTo, objects, converged, ready } of addons) {
     const entry = `${objects} ${converged} ${ready} ${name}`;
-    // Add 12 bytes per entry for quotes and indentation.
-    left -= Buffer.byteLength(entry) + 12;
-    if (left < 0) break;
-    const shared = { state, asDeclared, healthy, ...(stage && { stage }), ...(pending && { pending }) };
+    // Keep `renamedTo`: commands need it to find a pinned add-on by its new name.
+    const shared = {
+      state,
+      asDeclared,
+      healthy,
+      ...(stage && { stage }),
+      ...(pending && { pending }),
+      ...(renamedTo && { renamedTo }),
+    };
     const id = JSON.stringify(shared);
+    left -= Buffer.byteLength(entry) + ENTRY_OVERHEAD + (groups.has(id) ? 0 : Buffer.byteLength(id) + GROUP_OVERHEAD);
+    if (left < 0) break;
     if (groups.get(id)?.addons.push(entry) === undefined) groups.set(id, { ...shared, addons: [entry] });
   }
   return [...groups.values()];

@@ -216,7 +216,8 @@ export interface AddonStatus extends Addon {
 }
 
 /** Add-ons in one state, without their messages and versions. */
-export interface AddonGroup extends Pick<AddonStatus, "state" | "stage" | "asDeclared" | "healthy" | "pending"> {
+export interface AddonGroup
+  extends Pick<AddonStatus, "state" | "stage" | "asDeclared" | "healthy" | "pending" | "renamedTo"> {
   /** One string for each add-on: `OBJECTS CONVERGED READY NAME`. */
   readonly addons: readonly string[];
 }
