@@ -64,6 +64,8 @@ export interface RevisionDraft {
   readonly details?: Pick<RevisionSummary, "renders" | "inputs" | "isUnfinished" | "limit">;
   /** The objects that are not applied because of a pause or a failure, as a map from object key to add-on. Default: none. */
   readonly stuck?: ReadonlyMap<string, string>;
+  /** The keys in `stuck` whose objects are paused. Default: none. */
+  readonly paused?: readonly string[];
   /** The keys of the objects that the source has removed, but that are not pruned yet. Default: none. */
   readonly unpruned?: ReadonlySet<string>;
   /** A rollback or resume caused this revision, so it is never merged with the previous revision in the history. */
@@ -337,9 +339,11 @@ export class RevisionStore {
 /**
  * The add-ons to record as unapplied. An add-on that changed is unapplied if all its changed objects are paused or failed.
  * An add-on that did not change stays unapplied if it was before, and any of its objects is still paused or failed.
+ * In the first revision every object counts as added, even if it was in the cluster before. So there an add-on is also
+ * unapplied if any of its changes is paused.
  */
 function unappliedAddons(
-  { stuck = new Map() }: RevisionDraft,
+  { stuck = new Map(), paused = [] }: RevisionDraft,
   {
     difference,
     index,
@@ -359,6 +363,7 @@ function unappliedAddons(
     const entry = index.entries.get(key);
     if (entry !== undefined && !stuck.has(key)) addons.delete(addonOfEntry(entry));
   }
+  for (const key of before === undefined ? paused : []) addons.add(stuck.get(key) ?? "");
   return [...addons].sort().slice(0, MAX_UNAPPLIED);
 }
 

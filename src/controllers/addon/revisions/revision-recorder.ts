@@ -334,6 +334,7 @@ export class RevisionRecorder {
   ): Promise<void> {
     const { store, engine, clock, log, instance, limit, retention, journal, onRevision } = this.#ports;
     journal?.flush();
+    const [{ failures, paused }, stuck] = [engine.status(), this.#stuck()];
     const draft = {
       ...describeVersions(desired, decided, limit),
       digest,
@@ -341,8 +342,9 @@ export class RevisionRecorder {
       objects,
       now: clock.now(),
       instance,
-      failed: engine.status().failures.size,
-      stuck: this.#stuck(),
+      failed: failures.size,
+      stuck,
+      paused: paused.map(({ step }) => step.key).filter((key) => stuck.has(key)),
       unpruned: unprunedIn(objects, desired, this.#ports.evidence),
       source,
       journal: journal?.state.tail,
