@@ -10,6 +10,8 @@ export class Beliefs {
   /** Charts that ran in a mistyped namespace in the disturbed run. That was a version, so the two histories differ. */
   readonly misplaced: Set<string> = new Set();
   isSetPinned = false;
+  /** Add-ons whose earlier versions the previous release may have deleted: it keeps only `--revisions` revisions. */
+  readonly expired: Set<string> = new Set();
   /**
    * Add-ons whose objects were deleted by a rollback of the whole set. This does not count as an uninstall, so restoring
    * such an add-on is an upgrade.

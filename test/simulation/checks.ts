@@ -243,15 +243,16 @@ export async function observe(simulation: Simulation): Promise<void> {
       releaseOf(stampOf(source, id)).flaw === "image"
     )
       beliefs.reject(source, id);
-    const lineage = beliefs.lineage.get(id) ?? [];
-    if (
-      running === undefined ||
-      isRolledBack ||
-      beliefs.isPinned(id) ||
-      source.addons[id]!.isRemoved ||
-      stamps.length > 1
-    )
-      beliefs.lineage.delete(id);
-    else if (lineage.at(-1) !== running) beliefs.lineage.set(id, [...lineage, running]);
+    if (isRolledBack || stamps.length > 1) beliefs.lineage.delete(id);
+    else noteLineage(simulation, id, running);
   }
+}
+
+function noteLineage({ beliefs, source }: Simulation, id: string, running: string | undefined): void {
+  const lineage = beliefs.lineage.get(id) ?? [];
+  // If the history was lost while a pause kept an earlier version running, no revision has that version.
+  const isUnstored = lineage.length === 0 && beliefs.paused.has(id) && running !== stampOf(source, id);
+  if (running === undefined || isUnstored || beliefs.isPinned(id) || source.addons[id]!.isRemoved)
+    beliefs.lineage.delete(id);
+  else if (lineage.at(-1) !== running) beliefs.lineage.set(id, [...lineage, running]);
 }

@@ -43,23 +43,28 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   if (simulation.beliefs.misplaced.has(addon.id) && rollbackTarget(simulation, addon) === undefined) return;
   // Skip a pinned add-on that was once uninstalled: its earlier versions may have expired with the set's revisions.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
-  if (simulation.beliefs.isPinned(addon.id) || has(addon, "capabilities")) {
+  const mayBeExpired = simulation.beliefs.isPinned(addon.id) || simulation.beliefs.expired.has(addon.id);
+  if (mayBeExpired || has(addon, "capabilities")) {
     // Skip the rollback if a dry run finds no usable target. Only the last five versions are kept, and an old version may
     // need an API that is gone.
     const previews = await simulation.both((world) => world.keelson(["rollback", world.nameOf(addon), "--dry-run"]));
-    const isExpired =
-      simulation.beliefs.isPinned(addon.id) && previews.some(({ err }) => /expired|no earlier/.test(err));
+    const isExpired = mayBeExpired && previews.some(({ err }) => /expired|no earlier/.test(err));
     if (isExpired || previews.every(({ err }) => err.includes("no longer serves"))) return;
   }
   const target = rollbackTarget(simulation, addon);
+  const ran = new Set(
+    simulation.calm.cluster.effects.all.flatMap((each) => (each.addon === addon.id ? each.stamp : [])),
+  );
   const isDone = await order(simulation, addon, "rollback", "--yes");
   await simulation.settle();
+  const running = simulation.running(addon);
+  const isKnown = running === undefined || ran.has(running);
+  simulation.require(isKnown, "Truth/rollback-target", `rollback ${addon.id} went to ${running}, which never ran`);
   const hooks = simulation
     .effectsIn(simulation.calm)
     .filter((each) => each.addon === addon.id && each.what === "succeeded" && !each.key.endsWith("-job"));
   simulation.require(hooks.length === 0, "Truth/rollback-hooks", `a rollback ran ${hooks.map(describeEffect)}`);
   if (target === undefined) return;
-  const running = simulation.running(addon);
   const message = `rollback ${addon.id} must go to ${target}, but ${isDone ? `went to ${running}` : "failed"}`;
   simulation.require(isDone && running === target, "Independence/rollback-target", message);
 }

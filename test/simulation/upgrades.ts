@@ -25,6 +25,8 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   }
   await world.stop(leader);
   world.start(leader);
+  // The previous release deletes revisions only after it has stored one.
+  if (how !== "idle") for (const { id } of simulation.addons) simulation.beliefs.expired.add(id);
 }
 
 export const UPGRADE_STEPS: Readonly<Record<string, StepKind>> = {
