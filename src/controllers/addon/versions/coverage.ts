@@ -164,7 +164,10 @@ function withoutRepeats(
  * object stays under the former name.
  */
 function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined): boolean {
-  return ran.manifest.digest === declared.manifest.digest && addonOf(ran.manifest) !== moved?.addon;
+  // Compare the bodies too, because the digest of a package's object includes the package's name.
+  const [before, after] = [ran.manifest, declared.manifest];
+  const isSame = before.digest === after.digest || (before.body === after.body && ran.mode === declared.mode);
+  return isSame && addonOf(before) !== moved?.addon;
 }
 
 /**
