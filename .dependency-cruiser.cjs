@@ -44,9 +44,9 @@ const LAYERS = {
   "controllers/sriov/simulation": [...layer3, "controllers/sriov/api"],
   config: layer2,
   setup: [...layer4, "config", "apiserver"],
-  // The one-shot work of commands.
+  // The logic of the commands that run once and exit.
   operations: layer5,
-  // Its other dependencies are injected.
+  // The HTTP server gets everything from higher layers by dependency injection.
   http: layer1,
   // The public API. It must not include the daemon's setup.
   library: [...layer4, "apiserver"],
@@ -54,7 +54,7 @@ const LAYERS = {
   daemon: layer6,
   sandbox: [...layer6, "daemon"],
   cli: [...layer6, "daemon", "sandbox"],
-  // The embedded API server is the oracle of tests: it shares no code with the client.
+  // Tests check the client against the embedded API server, so the server must not import the client.
   apiserver: [...layer0, "object", "log"],
 };
 

@@ -53,13 +53,13 @@ demo: dist/keelson.js ## a tour of the daemon on the built-in API server: drift,
 demo-real: build-program control-plane-build ## the tour on a real control plane, with kubectl
 	tools/demo
 
-# Each check uses one core, so they run beside the tests. Their output comes last.
+# Each check uses only one core, so run the checks in parallel with the tests. Print the checks' output last.
 test: build-program ## lint, types, unit tests, and end-to-end tests on the embedded API server; needs only Node.js
 	@mkdir -p $(RESULTS)
 	@$(MAKE) --keep-going check-format check-types check-layers check-words check-dead-code >$(RESULTS)/checks.log 2>&1 & \
 	code=0; $(MAKE) --old-file=build-program tests || code=$$?; wait $$! || code=$$?; cat $(RESULTS)/checks.log; exit $$code
 
-# One run for all suites, so that no core is idle at the end of each.
+# All suites share one vitest run. Separate runs would each leave cores idle while their last files finish.
 test-all: build-program test-setup ## the suites on real control planes, in their short form; needs Go
 	@mkdir -p $(RESULTS)
 	npm run test:all -- $(call REPORTERS,test-all)
@@ -81,7 +81,7 @@ test-cluster: build-program control-plane-where-possible test-programs ## integr
 	@mkdir -p $(RESULTS)
 	npm run test:cluster -- $(call REPORTERS,cluster)
 
-# Optional outside CI: tests that need a missing program are skipped.
+# Outside CI these programs are optional: if one cannot be installed, the tests that need it are skipped.
 test-programs: package-programs
 	@for name in actionlint age cosign cosign2 crane flux oras sops; do \
 	  tools/programs $$name >/dev/null || [ $$? -eq 3 ] || [ "$$CI" != true ] || exit; \
@@ -198,7 +198,8 @@ node_modules/.package-lock.json: package-lock.json
 control-plane-where-possible:
 	@tools/control-plane/build || [ $$? -eq 3 ]
 
-# The parts of `npm run check` one by one, so that `make -k` reports every failure. Its unit tests are in tests.
+# One target for each part of `npm run check`, so that `make -k` reports every failure. The target `tests` runs the unit
+# tests.
 .PHONY: check-format check-types check-layers check-words check-dead-code tests
 check-format: node_modules/.package-lock.json
 	npm run format

@@ -10,7 +10,7 @@ const project = (name: string, include: string[], options: Record<string, unknow
     include,
     testTimeout: 30_000,
     setupFiles: ["test/fast-check.setup.ts"],
-    // Less garbage collection in Go programs: a control plane starts with a fifth less CPU time.
+    // Make Go programs collect garbage less often. A control plane then needs a fifth less CPU time to start.
     env: { GOGC: "400", ...sizes(name) },
     ...options,
     exclude: [...NIGHTLY_ONLY, ...(options.exclude ?? [])],
@@ -26,12 +26,14 @@ const EMBEDDED = ["test/e2e/{command-line,sandbox,package}.test.ts"];
 
 const config: ViteUserConfig = defineConfig({
   test: {
-    // Runs on control planes pass --maxWorkers=3: their files wait for much of the time, so two would leave a core idle.
+    // Suites that use a control plane override this with --maxWorkers=3. Their tests spend much time waiting, so two
+    // workers would leave a core idle.
     maxWorkers: 2,
     sequence: { sequencer: LongFilesFirst },
     // Each file is in one project, because vitest's --exclude has no effect on projects.
     projects: [
-      // Modules keep no state and tests mock none, so the files of a worker can share them.
+      // Turn off isolation, so that the test files in a worker share loaded modules. This is safe because modules keep no
+      // state, and no test mocks a module.
       project("unit", ["src/**/*.test.ts", "ui/**/*.test.ts", "tools/**/*.test.ts"], {
         isolate: false,
         exclude: TEMPLATES,
@@ -39,7 +41,7 @@ const config: ViteUserConfig = defineConfig({
       project("embedded", EMBEDDED, { ...withProcesses, testTimeout: 180_000 }),
       // `make test` runs the two projects above, which need only Node.js.
       project("templates", TEMPLATES),
-      // Loading the source takes seconds, so these files share it too.
+      // Turn off isolation here too, because loading the source again for each test file would take seconds.
       project("integration", ["test/integration/**/*.test.ts"], {
         ...withProcesses,
         isolate: false,
@@ -52,7 +54,7 @@ const config: ViteUserConfig = defineConfig({
       project("images", ["test/images/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000 }),
       project("monitoring", ["test/monitoring/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
       project("model", ["test/model/**/*.test.ts"], { hookTimeout: 120_000 }),
-      // A history allocates many short-lived objects.
+      // Enlarge V8's young generation, because the simulation allocates many short-lived objects.
       project("simulation", ["test/simulation/**/*.test.ts"], { execArgv: ["--max-semi-space-size=64"] }),
       project("e2e", ["test/e2e/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000, exclude: EMBEDDED }),
       project("browser", ["test/browser/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),

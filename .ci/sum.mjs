@@ -56,7 +56,8 @@ function messagesOf({ failureMessages = [] }) {
 
 function countStep({ name, code, report }) {
   const counts = STEPS_WITH_TESTS.has(name) ? countReport(report) : [];
-  // Checks (format, types, layers, dead code) and crashes count nothing themselves.
+  // If the step failed without a failed test, count one failure. This covers crashes and the checks (format, types, layers,
+  // dead code), which report no test results.
   if (code !== 0 && counts.every(({ failed }) => failed === 0)) {
     counts.push({ passed: 0, failed: 1, skipped: 0, why: [`${name}: exit code ${code}`] });
   }
@@ -66,7 +67,7 @@ function countStep({ name, code, report }) {
 const clock = (seconds) =>
   `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`.padStart(6);
 
-/** Files run side by side, so their times add up to more than that of the step. */
+/** Prints the time of a step and of its slowest test files. Files run in parallel, so their sum can exceed the step's time. */
 function printTimes({ name, seconds, report }) {
   print(`${clock(seconds)} make ${name}`);
   if (!existsSync(`${report}.times`)) return;

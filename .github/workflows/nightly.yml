@@ -30,10 +30,11 @@ jobs:
       - run: make test-nightly
         env:
           SEED: ${{ inputs.seed }}
-          # The job below plays them.
+          # Skip the simulated histories here, because the `simulation` job runs them.
           HISTORIES: 0
 
-  # 5,000 histories. Each part draws its own first seed, and a failure prints the command that replays it.
+  # Runs 5,000 simulated histories (random sequences of events) in five parts. Each part picks its own random first seed. A
+  # failure prints the command that reproduces it.
   simulation:
     runs-on: ubuntu-24.04
     timeout-minutes: 300
