@@ -30,7 +30,7 @@ export interface Outcome {
   readonly keelson: Passes & { readonly daemonMegabytes: number };
 }
 
-/** V8 returns unused memory about eight seconds after a process becomes idle. */
+/** How long the daemon idles before its memory is read. V8 frees unused memory after about eight idle seconds. */
 const IDLE_MS = 20_000;
 /** Time to wait while the API server builds OpenAPI documents for new CRDs. No request shows when it has finished. */
 const OPENAPI_MS = 5_000;
@@ -61,8 +61,8 @@ export async function measureBesideKubectl(load: Workload, rounds: number, setti
 }
 
 async function costOfPass(command: Command): Promise<Cost> {
-  // Measure the control plane's CPU time as the total of all child processes. This works because no other child process is
-  // busy before or after a pass.
+  // Measure the control plane's CPU time as the total of all child processes. This works because the total is read just
+  // before and after `command` runs, when no other child process is busy.
   const serverCpu = (): number => {
     const { user, system } = process.cpuUsage();
     return cpuSecondsOf(process.pid) - (user + system) / 1e6;

@@ -14,7 +14,7 @@ function besideOf({ name, measured }: Figure): Beside {
   return { name, own, peer, other };
 }
 
-/** One row per figure, and one column per peer. */
+/** A table with one row per measurement, and a column for Keelson and for each tool that it is compared with. */
 export function tableBesidePeers(figures: readonly Figure[]): Omit<Table, "title"> {
   const all = figures.map(besideOf);
   const peers = [...new Set(all.flatMap(({ peer }) => peer ?? []))];
@@ -28,7 +28,7 @@ export function tableBesidePeers(figures: readonly Figure[]): Omit<Table, "title
   };
 }
 
-/** Every measurement in which a peer costs less than Keelson. The table names them without repeating their values. */
+/** A table of the measurements in which another tool beats Keelson. It lists their names, but does not repeat their values. */
 export function tableOfLosses(
   sections: readonly Pick<Section, "title" | "comparison" | "figures">[],
 ): Omit<Table, "title"> {
@@ -41,7 +41,10 @@ export function tableOfLosses(
   return { columns: ["workload", "measurement", "does better"], rows };
 }
 
-/** Lists the costs in which a peer beats Keelson. Each input row has a tool's name, its number of runs, and its costs. */
+/**
+ * Lists the columns in which another tool has a lower (better) value than Keelson. Each input row has a tool's name, its
+ * number of runs, and then its measured values.
+ */
 function lossesIn({ columns, rows }: Omit<Table, "title">): readonly (readonly string[])[] {
   const isKeelson = ([tool]: readonly string[]): boolean => tool?.startsWith("keelson") === true;
   const peers = rows.filter((row) => !isKeelson(row));

@@ -15,7 +15,7 @@ export type Program =
 
 const PACKAGES: Readonly<Record<PeerModule, string>> = { floor: ".", flux: ".", helm: "helm.sh/helm/v4/cmd/helm" };
 
-/** Builds a peer outside the checkout, unless the same sources have been built there before. */
+/** Builds a Go program from bench/peers into a folder outside the checkout. Reuses an earlier build of the same sources. */
 export function buildPeer(name: PeerModule): Program {
   const go = findGo();
   if (go === undefined) return { kind: "missing", why: "Go is not installed" };

@@ -8,7 +8,7 @@ import { keelsonApply } from "./keelson.ts";
 import { MODE_LABEL } from "./load.ts";
 import type { Command } from "./run-pass.ts";
 
-/** A contender's input: the same objects as a directory and as a chart. */
+/** The objects that each benchmarked tool applies, both as a directory of manifests and as a Helm chart. */
 export interface Input {
   readonly directory: string;
   readonly chart: string;
@@ -27,7 +27,10 @@ export interface Contender {
   readonly onePass: (fixture: Fixture, input: Input, program: string) => readonly Command[];
 }
 
-/** Returns the `wanted` contenders, and builds them if needed. Keelson comes first, then the baseline, then the peers. */
+/**
+ * Returns the tools whose ids are in `wanted`, and builds them if needed. Keelson comes first, then the baseline, then the
+ * other tools.
+ */
 export function findContenders(wanted: readonly string[]): readonly Contender[] {
   return declareContenders().flatMap(({ id, find, ...rest }) =>
     wanted.includes(id) ? [{ id, ...rest, program: find() }] : [],

@@ -20,7 +20,7 @@ interface Change {
 
 const NAME_LABEL = "app.kubernetes.io/name";
 
-/** Changes `count` different objects, in random order and ways; one in four is deleted. */
+/** Plans a random change for each of `count` randomly chosen objects. About one change in four is a deletion. */
 export function pickEdits(
   objects: readonly LoadObject[],
   { count, random }: { readonly count: number; readonly random: () => number },
@@ -30,7 +30,7 @@ export function pickEdits(
     .sort((a, b) => a.rank - b.rank)
     .map(({ object }) => object);
   return shuffled.slice(0, count).map((object) => {
-    // The daemon does not revert edits of EnsureExists objects, but it does recreate them.
+    // Always delete an EnsureExists object: the daemon recreates such objects, but does not revert edits to them.
     const isDelete = object.mode === "EnsureExists" || random() < 0.25;
     return isDelete ? deleteOf(object) : editOf(object, random);
   });

@@ -1,4 +1,4 @@
-/** A measurement that could not be taken, as opposed to one that misses its target. */
+/** Thrown if a measurement cannot be taken. A result that misses its target is not an error. */
 export class BenchError extends Error {
   override readonly name = "BenchError";
 }

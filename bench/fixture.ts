@@ -7,7 +7,7 @@ import { pause } from "../test/control-plane/eventually.ts";
 import { ApiClient } from "./api-client.ts";
 import { collections, MODE_LABEL } from "./load.ts";
 
-/** A fresh control plane for one measurement. The measured program is the user `keelson` in its audit log. */
+/** A fresh control plane for one measurement. In the audit log, the measured program appears as the user `keelson`. */
 export interface Fixture {
   readonly plane: ControlPlane;
   readonly client: ApiClient;
@@ -46,7 +46,10 @@ export async function withFixture<T>(measure: (fixture: Fixture) => Promise<T>):
 const IDLE_REQUESTS_PER_SECOND = 12;
 const QUIET_TIMEOUT_MS = 120_000;
 
-/** Waits until the control plane is idle. Gives up silently after two minutes, since activity only adds noise. */
+/**
+ * Waits until the control plane is idle. After two minutes it returns without an error, because a busy control plane only
+ * makes the measurement noisier.
+ */
 export async function untilQuiet({ plane }: Fixture): Promise<void> {
   const deadline = performance.now() + QUIET_TIMEOUT_MS;
   let before = (await plane.requests()).length;
@@ -64,7 +67,7 @@ export async function markRequests({ plane }: Fixture): Promise<() => Promise<re
   return async () => (await plane.requests({ user: "keelson" })).slice(mark);
 }
 
-/** The number of workload objects in the cluster. */
+/** Counts the benchmark's generated objects in the cluster. */
 export async function countLive({ client }: Fixture): Promise<number> {
   let count = 0;
   for (const collection of Object.values(collections)) {
@@ -74,7 +77,7 @@ export async function countLive({ client }: Fixture): Promise<number> {
   return count;
 }
 
-/** Deletes the workload and everything that Keelson has recorded. */
+/** Deletes the benchmark's generated objects, and all of Keelson's state in the cluster and on disk. */
 export async function emptyCluster(fixture: Fixture): Promise<void> {
   const remove = (path: string): Promise<unknown> => fixture.client.send({ method: "DELETE", path });
   await Promise.all(Object.values(collections).map((path) => remove(`${path}?labelSelector=${MODE_LABEL}`)));

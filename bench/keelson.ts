@@ -13,7 +13,7 @@ import type { Command } from "./run-pass.ts";
 /** The program under test: this checkout's build, unless KEELSON_BENCH_PROGRAM names another build. */
 export const keelsonProgram: string = process.env.KEELSON_BENCH_PROGRAM ?? join(repositoryRoot, "bin/keelson");
 
-/** kube-addon-manager's environment as a static Pod would set it, with leader election disabled. */
+/** The environment variables that kube-addon-manager gets as a static Pod, with leader election disabled. */
 export function keelsonEnvironment(fixture: Access, directory: string): NodeJS.ProcessEnv {
   const { KUBECONFIG: _, ...inherited } = process.env;
   return {
@@ -37,7 +37,7 @@ export interface DaemonOptions {
   readonly directory: string;
   /** Default: {@link keelsonProgram}. */
   readonly program?: string;
-  /** Seconds between passes; default 60. */
+  /** Seconds between reconcile passes; default 60. */
   readonly intervalSeconds?: number;
   /** Added to the environment that all benchmark daemons have. */
   readonly environment?: Readonly<Record<string, string>>;
@@ -81,7 +81,7 @@ export class Daemon {
     this.startedOn = Date.now();
     this.#process = spawn(program, ["run"], { env: environment, stdio: ["ignore", log, log] });
     closeSync(log);
-    // Kill the daemon on exit, because a failed benchmark part may leave it running.
+    // Kill the daemon when this process exits, because a failed measurement may leave it running.
     const kill = (): boolean => this.#process.kill("SIGKILL");
     process.once("exit", kill);
     this.#process.once("exit", () => process.off("exit", kill));

@@ -15,7 +15,7 @@ interface Pending extends Expectation {
   readonly resolve: (seenAt: number) => void;
 }
 
-/** The workload's objects, as reported by the API server's watches. */
+/** Tracks the benchmark's generated objects in the cluster through watches. */
 export class LiveView {
   readonly #names = new Set<string>();
   readonly #pending = new Map<string, Pending>();
@@ -30,9 +30,9 @@ export class LiveView {
     return view;
   }
 
-  /** Waits until the cluster has `count` workload objects. Returns the time at which the last one was seen. */
+  /** Waits until `count` generated objects exist in the cluster. Returns the time at which the last one was seen. */
   async untilCount(count: number): Promise<number> {
-    // 60 s plus 60 ms per object: several times what two idle cores need.
+    // 60 s plus 60 ms per object: several times as long as it takes on an idle two-core machine.
     const timeoutMs = 60_000 + 60 * count;
     try {
       await eventually("all are there", () => this.#names.size >= count, { timeoutMs, intervalMs: 5 });
@@ -42,7 +42,7 @@ export class LiveView {
     return this.#addedAt;
   }
 
-  /** Waits until only `count` workload objects are left. Returns the time at which the last deletion was seen. */
+  /** Waits until only `count` generated objects are left. Returns the time at which the last deletion was seen. */
   async untilOnly(count: number): Promise<number> {
     await eventually("the objects are deleted", () => this.#names.size <= count, {
       timeoutMs: 600_000,
@@ -56,7 +56,7 @@ export class LiveView {
     return this.#expect(expectation, true);
   }
 
-  /** Like `untilChanged`, but the expected state counts only after the watch has reported drift or a deletion. */
+  /** Like `untilChanged`, but ignores the expected state until the watch has reported drift or a deletion. */
   untilRestored(expectation: Expectation): Promise<number | undefined> {
     return this.#expect(expectation, false);
   }

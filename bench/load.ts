@@ -1,10 +1,10 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** The five kinds in the workload. Each has the same number of objects. */
+/** The five kinds of object that the benchmark generates, in equal numbers. */
 export type LoadKind = "ConfigMap" | "ServiceAccount" | "Service" | "ClusterRole" | "Deployment";
 
-/** One workload object, and its location. */
+/** An object that the benchmark generates, with its API path and its manifest file. */
 export interface LoadObject {
   readonly index: number;
   readonly kind: LoadKind;
@@ -34,7 +34,10 @@ export const collections: Readonly<Record<LoadKind, string>> = {
 const KINDS: readonly LoadKind[] = ["ConfigMap", "ServiceAccount", "Service", "ClusterRole", "Deployment"];
 const OBJECTS_PER_FILE = 5;
 
-/** Writes `count` objects into an emptied folder. Each file has one object of each kind. One object in ten is EnsureExists. */
+/**
+ * Empties `directory`, and writes manifests for `count` objects into it. Each file has one object of each kind. One object
+ * in ten has the mode EnsureExists.
+ */
 export function writeLoad(
   directory: string,
   count: number,
@@ -57,12 +60,12 @@ export function writeChart(directory: string, count: number): string {
   return directory;
 }
 
-/** Renders one workload file. If `value` is set, it replaces the value in the file's ConfigMap. */
+/** Renders `objects` as one manifest file. If `value` is set, it replaces the value in the file's ConfigMap. */
 export function renderFile(objects: readonly LoadObject[], value?: string): string {
   return objects.map((object) => manifestOf(object, value)).join("---\n");
 }
 
-/** The value of `setting` in a workload ConfigMap. */
+/** The value of the key `setting` in a generated ConfigMap. */
 export function settingOf({ index }: LoadObject): string {
   return `value of ${index}`;
 }

@@ -13,8 +13,8 @@ export function describeMachine(): string {
 }
 
 /**
- * Whether other processes are using the CPU. Call it between benchmark parts. Samples the next second, because the load
- * average would include the benchmark's own earlier work.
+ * Whether other processes are using the CPU. Call it between measurements. It samples CPU usage for one second, because the
+ * load average would include the benchmark's own earlier work.
  */
 export async function isMachineBusy(): Promise<boolean> {
   const used = (): number => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0);

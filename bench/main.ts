@@ -1,9 +1,9 @@
 /**
- * Benchmarks of Keelson and its peers. `npm run bench -- --help` lists the flags.
+ * Benchmarks of Keelson and competing tools. `npm run bench -- --help` lists the flags.
  *
- * Each part has its own control plane. Requests come from the API server's audit log and times from the benchmark's own
- * watches, never from the program under test. The exit code is 1 if a part could not be measured; a missed target does
- * not change it, because times depend on the machine.
+ * Each benchmark has its own control plane. Requests are counted in the API server's audit log, and times are taken from
+ * the benchmark's own watches. Neither comes from the program under test. The exit code is 1 if a benchmark could not be
+ * run. A missed target does not change the exit code, because times depend on the machine.
  */
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -82,7 +82,7 @@ try {
 } finally {
   rmSync(workspace, { recursive: true, force: true });
 }
-// Do not wait for a process or socket that a failed part left behind.
+// Exit without waiting for processes or sockets that a failed measurement left behind.
 process.stdout.write("", () => process.exit());
 
 async function run(settings: Settings): Promise<void> {
@@ -95,7 +95,7 @@ async function run(settings: Settings): Promise<void> {
     process.exitCode = 1;
     return [];
   };
-  // Report an unhandled rejection instead of crashing, because a failed part may leave requests in flight.
+  // Report an unhandled rejection instead of crashing, because a failed measurement may leave requests in flight.
   process.on("unhandledRejection", (error) => fail("a background task", error));
   let wasBusy = await isMachineBusy();
   for (const group of GROUPS) {

@@ -5,21 +5,21 @@ import { contenderIds } from "./contenders.ts";
 import { BenchError } from "./errors.ts";
 import { OTHER_PARTS, PAGE_PARTS, type PartName } from "./results.ts";
 
-/** The parts to measure, and their sizes and durations. */
+/** Which benchmarks to run, and their sizes and durations. */
 export interface Settings {
   readonly parts: readonly PartName[];
-  /** The ids of the contenders to measure. */
+  /** The ids of the tools to measure. */
   readonly peers: readonly string[];
-  /** The commit of the earlier release that some parts use as their baseline. */
+  /** The commit of the earlier Keelson release that some benchmarks use as their baseline. */
   readonly earlier: string;
-  /** The workload sizes, in objects, for the part "apply". Only `mainSize` is measured with all contenders and rounds. */
+  /** The object counts for the "apply" benchmark. Only `mainSize` is measured with all tools and in all rounds. */
   readonly passSizes: readonly number[];
   readonly mainSize: number;
-  /** How often Keelson and the baseline are measured, each time on a new control plane. */
+  /** The number of times that Keelson and the baseline are measured, each time on a new control plane. */
   readonly rounds: number;
-  /** How often each peer is measured, each time on a new control plane. */
+  /** The number of times that each competing tool is measured, each time on a new control plane. */
   readonly peerRounds: number;
-  /** Passes over an unchanged cluster on each control plane. */
+  /** How many times a tool reapplies the unchanged manifests on each control plane. */
   readonly unchangedPasses: number;
   readonly daemonSizes: readonly number[];
   readonly memorySizes: readonly number[];
@@ -28,11 +28,11 @@ export interface Settings {
   readonly fileChanges: number;
   readonly restarts: number;
   /**
-   * The number of passes, one second apart, over which memory is measured. At the default interval, 60 passes would take an
-   * hour.
+   * The number of reconcile passes over which memory is measured. They run one second apart, because 60 passes would take
+   * an hour at the default interval.
    */
   readonly memoryPasses: number;
-  /** How many of the injected faults to run. */
+  /** How many fault injection scenarios to run. */
   readonly disruptions: number;
   /** Simulated SR-IOV nodes. */
   readonly nodes: number;

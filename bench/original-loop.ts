@@ -8,12 +8,15 @@ import type { Admin } from "../test/faults/fixture/index.ts";
 import { kubectlOfThePlane, originalPass } from "./contenders.ts";
 import { BenchError } from "./errors.ts";
 
-/** A program that has to be stopped. */
+/** A running program under test. The caller must stop it. */
 export interface RunningSubject extends Subject {
   stop(): Promise<void>;
 }
 
-/** Runs a pass each minute, even if the last pass failed. The loop ignores SIGHUP, like PID 1 in a container. */
+/**
+ * A shell loop that runs the commands in `$2` each minute, even if they failed the last time. It ignores SIGHUP, like PID 1
+ * in a container.
+ */
 const LOOP = `trap "" HUP
 sleep "$1"
 while true; do
@@ -23,7 +26,7 @@ while true; do
   [ "$rest" -le 0 ] || sleep "$rest"
 done`;
 
-/** Starts the loop of kube-addons.sh on ten files; its first pass comes after `delaySeconds`. */
+/** Starts kube-addon-manager's kubectl loop on ten manifest files. Its first pass starts after `delaySeconds`. */
 export async function startOriginal(plane: ControlPlane, admin: Admin, delaySeconds: number): Promise<RunningSubject> {
   const kubectl = kubectlOfThePlane();
   if (kubectl.kind !== "ready") throw new BenchError(kubectl.why);

@@ -1,4 +1,4 @@
-// Writes RESULTS.md. Its data is kept in results.json, so that a single part can be measured again without the others.
+// Writes RESULTS.md. Its data is kept in results.json, so that one benchmark can be run again without the others.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tableBesidePeers, tableOfLosses } from "./beside-peers.ts";
@@ -24,7 +24,10 @@ const COMMANDS = `\`make bench\` regenerates this page in about 70 minutes; it n
 part and prints more detail. \`--help\` lists the parts, including longer ones that only print their results: outage recovery, real
 nodes and larger workloads. [results.json](results.json) has further figures, and the project's target for each, met or missed.`;
 
-/** Replaces the stored results of `parts`. If a part has no new section, its old section is removed as stale. */
+/**
+ * Replaces the stored results of the benchmarks in `parts`. If `sections` has no result for one of them, its old result is
+ * removed as stale.
+ */
 export function updatePage(folder: string, parts: readonly PartName[], sections: readonly PageSection[]): void {
   const store = join(folder, "results.json");
   const stored = existsSync(store) ? (JSON.parse(readFileSync(store, "utf8")) as readonly PageSection[]) : [];

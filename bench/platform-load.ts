@@ -20,18 +20,21 @@ export interface PlatformOptions {
   readonly charts: number;
   /** A factor for the size of the schemas. A value below 1 shrinks them. */
   readonly scale: number;
-  /** A later version changes the labels of all objects, the images, and every fifth CRD. Default: 0. */
+  /**
+   * The version of the charts. Each increment changes the labels of all objects, the images, and every fifth CRD. Default:
+   * 0.
+   */
   readonly version?: number;
 }
 
 export interface Platform {
-  /** Names and chart folders. */
+  /** Pairs of a chart's name and its folder. */
   readonly charts: readonly (readonly [string, string])[];
   readonly definitions: number;
   readonly megabytes: number;
 }
 
-/** Writes the same charts in each run. */
+/** Generates the charts under `root`. Every run writes the same files. */
 export function writePlatform(root: string, options: PlatformOptions): Platform {
   const counts = DEFINITIONS.slice(0, options.charts);
   let bytes = 0;

@@ -1,4 +1,5 @@
-// Targets that are a ratio between two series of measurements. A difference within the noise is reported as such.
+// Reports results whose target is a ratio between two series of measurements. If the difference between the series is
+// within the noise, the report says so.
 import type { Figure, Section } from "./results.ts";
 import { median, spread } from "./statistics.ts";
 
@@ -14,7 +15,7 @@ export interface Ratio {
   readonly limit: number;
 }
 
-/** The measurements of a section, and their table for RESULTS.md. */
+/** Converts `ratios` into results with targets, and into a comparison table for RESULTS.md. */
 export function reportRatios(ratios: readonly Ratio[]): Pick<Section, "figures" | "comparison"> {
   return {
     figures: ratios.map(figureOf),

@@ -40,7 +40,7 @@ export function describeRequests(counts: RequestCounts): string {
   return `${counts.total}${parts.length > 0 ? `: ${parts.join(", ")}` : ""}`;
 }
 
-/** The number of writes to each workload object. */
+/** The number of writes to each object, keyed by `resource/name`. */
 export function writesByObject(requests: readonly AuditedRequest[]): ReadonlyMap<string, number> {
   const writes = new Map<string, number>();
   for (const request of requests.filter((candidate) => sortOf(candidate) === "writes")) {
@@ -53,7 +53,7 @@ export function writesByObject(requests: readonly AuditedRequest[]): ReadonlyMap
 /** Kinds that define other APIs. Keelson is expected to list them without a label selector. */
 const SERVED_KINDS: ReadonlySet<string> = new Set(["customresourcedefinitions", "apiservices"]);
 
-/** The highest number of lists for one kind, and the kinds that were listed without a label selector. */
+/** The highest number of list requests for any one kind, and the kinds that were listed without a label selector. */
 export function listsPerKind(requests: readonly AuditedRequest[]): {
   readonly most: number;
   readonly unlabelled: readonly string[];
@@ -70,7 +70,7 @@ export function listsPerKind(requests: readonly AuditedRequest[]): {
   return { most: Math.max(0, ...perKind.values()), unlabelled: unlabelled.map(({ uri }) => uri) };
 }
 
-/** Drops the requests for Keelson's own bookkeeping. */
+/** Drops the requests for Keelson's own Lease, ConfigMaps, revisions and Events. */
 export function withoutOwn(requests: readonly AuditedRequest[]): readonly AuditedRequest[] {
   return requests.filter((request) => sortOf(request) !== "own");
 }

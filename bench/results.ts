@@ -1,4 +1,4 @@
-/** The parts of bench/RESULTS.md, in the page's order. */
+/** The benchmarks whose results appear in bench/RESULTS.md, in that file's order. */
 export const PAGE_PARTS = [
   "apply",
   "releases",
@@ -23,18 +23,18 @@ export const PAGE_PARTS = [
   "sriov-drain",
   "version",
 ] as const;
-/** Parts that run only on request, and only print their results. */
+/** Benchmarks that run only if `--only` names them. Their results are printed, but not saved. */
 export const OTHER_PARTS = ["charts-daemon", "serving", "history", "trouble", "sandbox", "node", "fleet"] as const;
 export type PartName = (typeof PAGE_PARTS)[number] | (typeof OTHER_PARTS)[number] | "soak";
 
-/** A measurement and its target. */
+/** One reported metric: its measured value and its target. */
 export interface Figure {
   readonly name: string;
   /** The target. */
   readonly bar: string;
   /**
-   * The result. If a peer was measured too, use the form `5.33 s; kubectl 9.11 s`, with the same unit for both. The page
-   * then shows the peer in a separate column.
+   * The result. If another tool was measured too, use the form `5.33 s; kubectl 9.11 s`, with the same unit for both.
+   * RESULTS.md then shows that tool in a separate column.
    */
   readonly measured: string;
   readonly isMet: boolean;
@@ -48,14 +48,14 @@ export interface Table {
   readonly rows: readonly (readonly string[])[];
 }
 
-/** The result of one part. */
+/** The result of one benchmark. */
 export interface Section {
   readonly part: PartName;
-  /** Parts with the same title share a section of the page. */
+  /** Benchmarks with the same title share a section of RESULTS.md. */
   readonly title: string;
-  /** How the part was measured, in a sentence or two. */
+  /** How the results were measured, in a sentence or two. */
   readonly method: string;
-  /** A table that compares Keelson with its peers. */
+  /** A table that compares Keelson with other tools. */
   readonly comparison?: Omit<Table, "title">;
   readonly figures: readonly Figure[];
   /** Details, for the terminal only. */
@@ -64,7 +64,7 @@ export interface Section {
   readonly notes: readonly string[];
 }
 
-/** A figure whose target is an upper limit. */
+/** Builds the result for a metric whose target is an upper limit. */
 export function atMost(
   name: string,
   value: number,
@@ -74,7 +74,7 @@ export function atMost(
   return { name, bar: limit === 0 ? "0" : `≤ ${limit} ${unit}`.trim(), measured, isMet: value <= limit, isMinor };
 }
 
-/** Everything that a part measured, as Markdown for the terminal. */
+/** Renders all results of one benchmark as Markdown for the terminal. */
 export function renderSection({ title, method, comparison, figures, tables, notes }: Section): string {
   return paragraphs([
     `## ${title}`,

@@ -10,7 +10,7 @@ export interface Command {
   readonly mayFail?: boolean;
 }
 
-/** The cost of a pass, over its whole process tree. */
+/** The time and memory that a run of one or more commands used, including their child processes. */
 export interface PassCost {
   readonly wallSeconds: number;
   readonly cpuSeconds: number;

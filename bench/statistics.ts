@@ -18,7 +18,7 @@ export function spread(values: readonly number[], digits = 2): string {
   return `${middle} (${Math.min(...values).toFixed(digits)}–${Math.max(...values).toFixed(digits)})`;
 }
 
-/** Numbers from 0 to 1 that are the same in each run, so that two runs edit the same objects. */
+/** Returns a seeded generator of random numbers from 0 to 1, so that every run edits the same objects. */
 export function seededRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

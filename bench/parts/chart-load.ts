@@ -1,4 +1,5 @@
-// The charts that the parts "charts" and "charts-daemon" install. KEELSON_BENCH_CHARTS names a folder of charts to use.
+// The charts that the "charts" and "charts-daemon" benchmarks install. KEELSON_BENCH_CHARTS names a folder of charts to
+// use.
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -16,11 +17,11 @@ export interface Charts {
   readonly helm: string;
   /** The path of a wrapper script for Helm that records each run. */
   readonly countedHelm: string;
-  /** Paths by release name, in an order in which Helm can install them. */
+  /** Chart paths by release name, in an order in which Helm can install the charts. */
   readonly charts: ReadonlyMap<string, string>;
   /** The names of the smallest and the largest chart. Each renders its value `benchProbe` into a ConfigMap `probe-NAME`. */
   readonly probed: readonly string[];
-  /** The add-on directory that contains the charts as packages. */
+  /** The add-on directory, which contains a Keelson package for each chart. */
   readonly directory: string;
   readonly settings: Settings;
 }

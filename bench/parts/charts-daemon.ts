@@ -69,7 +69,7 @@ async function idle(
   daemon: Daemon,
   { settings }: Charts,
 ): Promise<Record<"requests" | "megabytes", number>> {
-  // Wait, because a chart that checks for another chart's CRDs is rendered a second time.
+  // Wait for a possible second render: Keelson renders a chart again if it checks for another chart's CRDs.
   await pause(15_000);
   await untilQuiet(fixture);
   const since = await markRequests(fixture);
@@ -79,8 +79,8 @@ async function idle(
 }
 
 /**
- * Measures drift repair while the smallest and largest chart are rendered. Each object is edited only once, because
- * repeated drift counts as a field manager conflict.
+ * Measures drift repair while the smallest and the largest chart are being rendered. Each object is edited only once,
+ * because Keelson treats repeated drift as a field manager conflict.
  */
 async function driftDuringRenders(fixture: Fixture, load: Charts): Promise<number> {
   const { directory, settings } = load;

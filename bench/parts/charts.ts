@@ -1,4 +1,4 @@
-// "charts": charts as packages, compared with `helm upgrade --install`.
+// "charts": installing Helm charts with Keelson, compared with `helm upgrade --install`.
 import { eventually } from "../../test/control-plane/eventually.ts";
 import { type Fixture, markRequests, untilQuiet, withFixture } from "../fixture.ts";
 import { Daemon, keelsonApply, keelsonEnvironment, keelsonProgram } from "../keelson.ts";
@@ -8,18 +8,18 @@ import type { Section } from "../results.ts";
 import { type PassCost, runPass } from "../run-pass.ts";
 import { type Charts, describeCharts, helmUpgrade, takeHelmRuns, writeCharts, writeValues } from "./chart-load.ts";
 
-/** Keelson's default settle time. */
+/** The default of `--settle`: how long a file must be unchanged before Keelson reads it. */
 const SETTLE_SECONDS = 0.25;
 
-/** The measurements of one contender. */
+/** The measurements of one tool: Keelson or Helm. */
 interface Times {
   readonly first: PassCost;
   readonly unchanged: PassCost;
-  /** The seconds needed to apply an edit of the values, for each probed chart. */
+  /** The seconds needed to apply a change to a chart's values, for the smallest and the largest chart. */
   readonly edits: readonly number[];
 }
 
-/** Unnecessary work that Keelson did. */
+/** Counts Keelson's API writes and child processes (Helm runs) during a period in which both should be zero. */
 interface Needless {
   readonly writes: number;
   readonly children: number;
@@ -78,8 +78,8 @@ export async function measureCharts(settings: Settings): Promise<readonly Sectio
 async function measureHelm(fixture: Fixture, load: Charts): Promise<Times> {
   const loop = [...load.charts.keys()].map((name) => helmUpgrade(fixture, load, [name, 0]));
   const first = await runPass(loop);
-  // Delete the validating webhooks: they have no backend, and would reject Helm's rewrite of every object. The next Helm
-  // pass recreates them.
+  // Delete the validating webhooks. They have no backend, so they would reject Helm's updates, and Helm updates every
+  // object. The next Helm run recreates them.
   await fixture.client.send({
     method: "DELETE",
     path: "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
@@ -115,7 +115,7 @@ async function markWork(fixture: Fixture, load: Charts): Promise<() => Promise<N
   return async () => ({ writes: countRequests(await since()).writes, children: takeHelmRuns(load).length });
 }
 
-/** @returns the seconds until a daemon has applied a new value of a probed chart. */
+/** Sets a chart's `benchProbe` value. Returns the seconds until the daemon has applied it, minus the `--settle` delay. */
 export async function editValues(
   fixture: Fixture,
   load: Charts,
@@ -134,7 +134,7 @@ export async function editValues(
   return seconds - SETTLE_SECONDS;
 }
 
-/** Runs `measure` once a daemon on the directory has converged. */
+/** Starts a daemon on the charts' directory, waits until it has converged, and then runs `measure`. */
 export async function withDaemon<T>(
   fixture: Fixture,
   { directory, countedHelm }: Charts,

@@ -1,4 +1,4 @@
-// "delivery": a daemon that follows a signed artifact, compared with a daemon that reads the same directory from disk.
+// "delivery": a daemon that pulls a signed OCI artifact, compared with a daemon that reads the same files from disk.
 import { mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";

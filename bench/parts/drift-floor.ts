@@ -5,9 +5,9 @@ import type { Session } from "./session.ts";
 const ELSE = "someone else's";
 
 /**
- * Measures the baseline for drift repair: a plain watch that reverts an edit with an immediate apply. Returns the
- * milliseconds from the edit's response until the watch reports the restored object. Use it only on ConfigMaps whose edits
- * the daemon ignores.
+ * Measures the baseline for drift repair: the benchmark itself watches for an edit, and reverts it with an immediate apply.
+ * Returns the milliseconds from the edit's response until the watch reports the restored object. Pass only EnsureExists
+ * ConfigMaps, so that the daemon does not revert the edit too.
  */
 export async function measureFloor({ fixture, view }: Session, object: LoadObject): Promise<number | undefined> {
   const desired = settingOf(object);

@@ -16,7 +16,7 @@ interface Repair {
 export interface DriftSample {
   readonly size: number;
   readonly repairs: readonly Repair[];
-  /** The baseline in milliseconds, from {@link measureFloor}. It is measured between the repairs. */
+  /** The baseline repair times in milliseconds, from {@link measureFloor}. They are measured between the daemon's repairs. */
   readonly floor: readonly number[];
   readonly requests: RequestCounts;
   /** Edited objects that the daemon did not write exactly once. */

@@ -1,4 +1,4 @@
-// "environment": the extra cost of selecting an environment, in an apply that changes nothing.
+// "environment": the extra cost of `--environment` in a `keelson apply` that changes nothing.
 import { join } from "node:path";
 import { BenchError } from "../errors.ts";
 import { emptyCluster, type Fixture, markRequests, untilQuiet, withFixture } from "../fixture.ts";

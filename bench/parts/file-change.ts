@@ -13,7 +13,7 @@ export interface FileSample {
   readonly milliseconds: readonly number[];
 }
 
-/** The default settle time. */
+/** The default of `--settle`: how long a file must be unchanged before Keelson reads it. */
 const SETTLE_MS = 250;
 const TARGET_MS: number = SETTLE_MS + 150;
 

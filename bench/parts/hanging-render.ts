@@ -1,4 +1,4 @@
-// "hanging-render": how long a render that never ends delays the change of another chart.
+// "hanging-render": how long a change to one chart is delayed while the render of another chart hangs.
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { eventually } from "../../test/control-plane/eventually.ts";
 import { withFixture } from "../fixture.ts";
@@ -11,7 +11,7 @@ import { editValues, withDaemon } from "./charts.ts";
 const TARGET_SECONDS = 5;
 
 export async function measureHangingRender(settings: Settings): Promise<readonly Section[]> {
-  // Two charts are enough.
+  // Use the small set of charts from `--quick`, because this benchmark needs only two.
   const load = withHangingHelm(writeCharts({ ...settings, isQuick: true }));
   const [hanging = "", other = ""] = load.probed;
   const [hold, hangs] = [`${load.countedHelm}.hold`, `${load.countedHelm}.hangs`];
@@ -44,7 +44,10 @@ export async function measureHangingRender(settings: Settings): Promise<readonly
   ];
 }
 
-/** Makes Helm hang on the first probed chart while the `.hold` file exists. A hanging Helm creates the `.hangs` file. */
+/**
+ * Wraps Helm so that it hangs on the chart `load.probed[0]` for as long as the `.hold` file exists. The wrapper creates the
+ * `.hangs` file to signal that it is hanging.
+ */
 function withHangingHelm(load: Charts): Charts {
   const countedHelm = `${load.countedHelm}-hanging`;
   const script = `#!/bin/sh

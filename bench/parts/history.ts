@@ -1,4 +1,4 @@
-// "history": the extra cost of revisions and the journal during the first convergence.
+// "history": the extra cost of recording revisions and the audit journal while a daemon first creates all objects.
 import { join } from "node:path";
 import { withFixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
@@ -10,7 +10,7 @@ import { median, spread } from "../statistics.ts";
 
 const SIZE = 500;
 const TARGET_PERCENT = 10;
-/** Disables revisions, and disables the journal by naming a state directory that cannot be created. */
+/** Disables revision history. Also disables the audit journal, by naming a state directory that cannot be created. */
 const WITHOUT = { KEELSON_REVISIONS: "0", KEELSON_STATE_DIR: "/proc/keelson" };
 
 export async function measureHistory(settings: Settings): Promise<readonly Section[]> {

@@ -1,4 +1,5 @@
-// "large-crds": apply and the daemon on a directory with large CRDs, compared with kubectl. Also at ten times the size.
+// "large-crds": `keelson apply` and the daemon on a directory with large CRDs, compared with kubectl. The measurement is
+// repeated with a directory ten times as large.
 import { join } from "node:path";
 import {
   costTables,

@@ -1,4 +1,5 @@
-// "rss": the memory of a daemon after its first convergence, over as many passes as it normally runs in an hour.
+// "rss": a daemon's memory after it has applied all objects. The measurement covers as many reconcile passes as a daemon
+// normally runs in an hour.
 import { join } from "node:path";
 import { pause } from "../../test/control-plane/eventually.ts";
 import { untilQuiet, withFixture } from "../fixture.ts";

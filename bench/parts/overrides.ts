@@ -1,4 +1,5 @@
-// "overrides": the cost of overriding every tenth object, in the first convergence and when idle.
+// "overrides": the cost of overriding every tenth object, both while a daemon first creates the objects and while it is
+// idle.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { BenchError } from "../errors.ts";
@@ -30,8 +31,8 @@ type Samples = Readonly<Record<"with" | "without", Sample[]>>;
 export function measureOverrides(settings: Settings): Promise<readonly Section[]> {
   const load = writeLoad(join(settings.workspace, "overridden"), settings.mainSize);
   const overrides = writeOverrides(join(settings.workspace, "overrides"), load);
-  // Use one control plane for all samples. Results on two control planes differ by more than the 5 % that this part must
-  // detect.
+  // Use one control plane for all samples. Results on two control planes differ by more than the 5 % overhead that this
+  // benchmark must detect.
   return withFixture(async (fixture) => {
     const session = { fixture, load, settings, overrides, view: await LiveView.open(fixture.client) };
     // Measure idle cost first, because that also warms up the API server.

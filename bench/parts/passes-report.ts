@@ -7,7 +7,7 @@ export interface PassSample extends PassCost {
   readonly requests: RequestCounts;
 }
 
-/** The samples of one contender at one size. */
+/** The samples of one tool at one object count. */
 export interface Outcome {
   readonly name: string;
   readonly isFloor: boolean;
@@ -18,7 +18,7 @@ export interface Outcome {
   failure: string | undefined;
 }
 
-/** The absolute targets for an unchanged pass apply only to workloads of at most this many objects. */
+/** The absolute targets for reapplying unchanged manifests are checked only up to this number of objects. */
 const MAIN_SIZE = 500;
 
 export function applySection(outcomes: readonly Outcome[], size: number): Section {

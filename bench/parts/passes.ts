@@ -1,4 +1,5 @@
-// "apply": the cost of one pass of Keelson and of each peer. They take turns, each on a new control plane.
+// "apply": the cost of applying a directory once, with Keelson and with each competing tool. The tools take turns, each on
+// a new control plane.
 import { join } from "node:path";
 import { type Contender, findContenders, type Input } from "../contenders.ts";
 import { BenchError, messageOf } from "../errors.ts";
@@ -45,7 +46,7 @@ async function measureSize(
       return { contender, outcome, input, load };
     });
 
-  // Interleaved by round, so that a slow period of the machine affects all contenders.
+  // Let the tools take turns in each round, so that a temporary slowdown of the machine affects all of them.
   const rounds = main ? settings.rounds : 1;
   for (let round = 1; round <= rounds; round += 1) {
     for (const job of jobs) {

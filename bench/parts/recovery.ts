@@ -15,7 +15,7 @@ const MINUTE_S = 60;
 /** How long a fault lasts after Keelson first encounters it. */
 const LASTS_MS = 5_000;
 /**
- * The timeout for recovery: more than two of kube-addon-manager's passes, which run once a minute. A program that has not
+ * The timeout for recovery. It is long enough for two runs of kube-addon-manager's one-minute loop. A program that has not
  * recovered by then never will.
  */
 const GIVE_UP_MS = 150_000;

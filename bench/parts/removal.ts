@@ -13,8 +13,8 @@ import type { Section } from "../results.ts";
 
 const ADDONS = 20;
 /**
- * The number of objects (one file) that are not removed. Pruning after the directory became empty would need a
- * confirmation.
+ * The number of objects (one file) that stay in the directory. If the directory became empty, Keelson would wait for a
+ * confirmation before it prunes.
  */
 const STAYING = 5;
 

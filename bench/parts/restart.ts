@@ -49,7 +49,7 @@ export async function measureRestart(session: Session): Promise<RestartSample> {
   };
 }
 
-/** Seconds from the daemon's start to its last request, excluding its own bookkeeping. */
+/** Seconds from the daemon's start to its last request. Ignores requests for its own Lease, state and Events. */
 function lastRequestSeconds(requests: readonly AuditedRequest[], daemon: Daemon): number {
   const times = withoutOwn(requests).map(({ receivedAt }) => Date.parse(receivedAt));
   return (Math.max(0, ...times) - daemon.startedOn) / 1000;

@@ -1,4 +1,4 @@
-// "serving": the cost of serving probes, metrics and pages, compared with a daemon that has HTTP disabled.
+// "serving": the cost of serving probes, metrics and web pages, compared with a daemon that has HTTP disabled.
 import { get } from "node:http";
 import { join } from "node:path";
 import { pause } from "../../test/control-plane/eventually.ts";
@@ -12,7 +12,10 @@ import { countRequests } from "../requests.ts";
 import type { Section } from "../results.ts";
 import { median } from "../statistics.ts";
 
-/** The measurements of one daemon over an idle or scraped period. */
+/**
+ * The measurements of one daemon over a period with no changes. If it serves HTTP, its metrics are scraped during that
+ * period.
+ */
 interface ServingSample {
   readonly isServing: boolean;
   readonly residentMegabytes: number;
@@ -43,8 +46,8 @@ export async function measureServing(settings: Settings): Promise<readonly Secti
           const daemon = await Daemon.start({ fixture, directory: load.directory, isServing });
           try {
             await view.untilCount(size);
-            // Give the daemon a fixed time to settle in both configurations, because without HTTP it cannot report
-            // readiness.
+            // Wait a fixed time for the start-up to finish. A daemon without HTTP cannot report readiness, and both
+            // configurations should get the same wait.
             if (isServing) await daemon.untilReady();
             await pause(SETTLE_MS);
             await untilQuiet(fixture);

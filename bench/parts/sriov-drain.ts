@@ -1,5 +1,5 @@
-// "sriov-drain": the cost of drains when hundreds of nodes request one. The benchmark simulates their config daemons.
-// Its own watch measures the response times, and the audit log counts the requests.
+// "sriov-drain": the cost of node drains when hundreds of nodes request one. The benchmark simulates the nodes' SR-IOV
+// config daemons. It measures response times with its own watch, and counts requests in the audit log.
 import { systemClock } from "../../src/async/index.ts";
 import { CURRENT_ANNOTATION, NODE_STATES } from "../../src/controllers/sriov/api/index.ts";
 import { Reflector } from "../../src/kube/index.ts";
@@ -16,7 +16,7 @@ import { NAMESPACE, SriovBenchFixture } from "../sriov-fixture.ts";
 import { quantile } from "../statistics.ts";
 
 const AT_ONCE = 10;
-/** Nodes that are first drained one at a time, to measure a single drain. */
+/** The number of nodes that are drained one at a time at the start, to measure a single drain. */
 const SINGLE = 20;
 const QUIET_SECONDS = 10;
 const TIMEOUT = { timeoutMs: 300_000 };
@@ -150,7 +150,10 @@ class DrainBench {
     }
   }
 
-  /** Watches the current-state annotation of the node states, in which the operator responds to drain requests. */
+  /**
+   * Watches the current-state annotation on each SriovNetworkNodeState. The operator sets it in response to a drain
+   * request.
+   */
   async #follow(): Promise<void> {
     const client = await clientOf(this.#plane, "admin");
     const states = new Reflector({
@@ -190,7 +193,10 @@ class DrainBench {
     return ms;
   }
 
-  /** Waits until the operator has written why each node is waiting, then returns its requests over QUIET_SECONDS. */
+  /**
+   * Waits until the operator has recorded why each node is waiting. Then returns the requests that the operator sends in
+   * the next QUIET_SECONDS.
+   */
   async #requestsWhileWaiting(): Promise<readonly string[]> {
     for (let before = -1, now = 0; now !== before; ) {
       before = now;

@@ -1,5 +1,5 @@
-// "sriov-nodes": the cost of policies on many nodes. Times are computed from the request timestamps in the API server's
-// audit log. The nodes are only API objects, without config daemons.
+// "sriov-nodes": the cost of SR-IOV policies on many nodes. Times are computed from the request timestamps in the API
+// server's audit log. The nodes are only API objects, without config daemons.
 import type { ChildProcess } from "node:child_process";
 import { type ControlPlane, startControlPlane } from "../../test/control-plane/control-plane.ts";
 import { eventually, pause } from "../../test/control-plane/eventually.ts";
@@ -18,7 +18,7 @@ const WRITES = ["create", "update", "patch", "delete"];
 const WORKER = { "kubernetes.io/os": "linux", "node-role.kubernetes.io/worker": "" };
 
 interface Edits {
-  /** Median time from an edit until the last affected node state is written. */
+  /** Median time from an edit until the last affected SriovNetworkNodeState is written. */
   readonly ms: number;
   /** The operator's CPU time per edit. */
   readonly cpuMs: number;
@@ -131,7 +131,7 @@ class NodesBench {
       );
       times.push(Math.max(...reportedText.map(at)) - (await this.#fixture.lastOf("patch", path)));
     }
-    // Wait, so that the extra pass that the watch events of the last writes trigger is counted too.
+    // The last writes cause watch events, which trigger one more reconcile. Wait, so that it is counted too.
     await pause(500);
     return {
       ms: quantile(times, 0.5),

@@ -11,7 +11,10 @@ import { type Command, runPass } from "../run-pass.ts";
 import { applyCharts, type Charts, helmUpgrade, packageCharts, writeCharts } from "./chart-load.ts";
 
 const UPGRADES = 5;
-/** Makes schemas smaller than in the part "platform", because every Helm upgrade resends the CRDs in a chart's templates. */
+/**
+ * Makes schemas smaller than in the "platform" benchmark, because every Helm upgrade resends the CRDs in a chart's
+ * templates.
+ */
 const SCALE = 0.1;
 
 export async function measureStorage(settings: Settings): Promise<readonly Section[]> {

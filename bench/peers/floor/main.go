@@ -1,4 +1,4 @@
-// Command floor measures the minimum cost of a pass: it does no discovery, comparison or pruning.
+// Command floor measures the minimum cost of applying a directory: it does no discovery, comparison or pruning.
 //
 //	floor DIR         server-side apply of every object in DIR, 16 at a time
 package main

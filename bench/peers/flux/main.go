@@ -1,5 +1,5 @@
-// Command flux runs one pass of Flux's apply engine, as kustomize-controller drives it: ResourceManager.ApplyAll over
-// the objects of a directory, four at a time, without a rate limit on the client's side.
+// Command flux applies a directory once with Flux's apply engine. Like kustomize-controller, it calls
+// ResourceManager.ApplyAll on the objects, four at a time, without a client-side rate limit.
 //
 //	flux DIR
 package main
