@@ -27,7 +27,8 @@ spec:
       env:
         - name: KUBECTL_OPTS
           value: --kubeconfig=/etc/kubernetes/addon-manager/kubeconfig
-        # To follow a signed artifact (docs/guides/delivery.md), put these files next to the kubeconfig:
+        # To pull the add-ons from a signed OCI artifact (docs/guides/delivery.md), uncomment these variables, and put the
+        # files that they name next to the kubeconfig:
         # - { name: ADDON_PATH, value: "oci://registry.example.com/platform/addons:production" }
         # - { name: KEELSON_VERIFY_KEY, value: /etc/kubernetes/addon-manager/cosign.pub }
         # - { name: KEELSON_REGISTRY_CONFIG, value: /etc/kubernetes/addon-manager/registry.json }

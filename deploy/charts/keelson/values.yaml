@@ -3,17 +3,17 @@
 # -- Name of the Deployment, the roles and the ServiceAccount.
 name: keelson
 image:
-  # -- The default is the image's name after importing the release archive on a node. Change it to pull from a registry.
+  # -- The default matches an image that was imported on the node from the release archive. Change it to pull from a registry.
   repository: localhost/keelson
   # -- Default: the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 replicas: 2
-# -- Leader election: `lease` uses Keelson's own Lease, `true` follows kube-controller-manager, and `false` disables the
-# election (one replica only).
+# -- Leader election. `lease` uses Keelson's own Lease. `true` elects the replica that has the same host name as the leading
+# kube-controller-manager; set HOSTNAME to the node's name in `env`. `false` disables the election (one replica only).
 leaderElect: lease
-# -- Further flags of `keelson run`, and environment variables.
+# -- Extra flags (`args`) and environment variables (`env`) for `keelson run`.
 args: []
 env: []
 # -- The add-ons, as a map from file name to manifest. The chart stores them in the ConfigMap named by `addonsConfigMap`.
@@ -56,7 +56,7 @@ clusterName: ""
 rbac:
   # -- If false, grant the permissions yourself, before or after installing. With the default name and namespace, run:
   #   keelson rbac DIR --leader-elect=lease --http-address=:10270 | kubectl apply -f -
-  # Otherwise add --name and --service-account-namespace. podMonitor still creates its own role.
+  # With another name or namespace, add --name and --service-account-namespace. podMonitor still creates its own role.
   create: true
   rules:
     - apiGroups: ["*"]
