@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Opens one pull request for each outdated chart, and adds each cluster's plan as a comment.
 # Usage, in a clean checkout of the main branch: upgrade-charts.sh KUBECONFIG...
-# An environment whose override names its own chart keeps it. Exits with 1 if any step has failed.
+# If an environment's override names its own chart, that chart is not upgraded. Exits with 1 if any step has failed.
 set -euo pipefail
 
 addons=${ADDON_PATH:-addons}
@@ -23,7 +23,7 @@ comment_plan() {
     cat "$work/plan.md"
     echo "**The plan for $(basename "$kubeconfig") is too long for a comment: see the log of the job.**" >"$work/plan.md"
   fi
-  # 1 only means that there are changes.
+  # Accept exit code 1 of `keelson plan`, which only means that there are changes.
   gh pr comment "$branch" --body-file "$work/plan.md" && [ "$code" -le 1 ]
 }
 
@@ -37,7 +37,7 @@ upgrade() {
     fi
   fi
   known=$(gh pr list --head "$branch" --state all --json title,state)
-  # A pull request for this version is open already, or a user has closed it.
+  # Skip this version if its pull request is already open, or if a user has closed it without merging.
   if jq -e --arg title "$title" 'any(.title == $title and .state != "MERGED")' <<<"$known" >/dev/null; then return; fi
 
   git switch --quiet --force-create "$branch" "$base"
@@ -60,7 +60,8 @@ keelson outdated "$addons" -o json >"$work/outdated.json" || status=1
 jq -r '(.charts[] | select(.message) | "\(.addon): \(.message)"), (.problems[] | "\(.file): \(.message)")' "$work/outdated.json" >&2
 jq -r '.charts[] | select(.state == "outdated" and .environment == null) | "\(.addon) \(.newest)"' "$work/outdated.json" >"$work/list"
 while read -r -u 3 addon version; do
-  # An error ends only this upgrade. In a condition, the subshell would ignore set -e.
+  # Run the upgrade in a subshell, so that an error stops only this chart's upgrade. Do not call the subshell in `if` or
+  # before `||`, because Bash would then ignore its `set -e`.
   set +e
   (set -e; upgrade "$addon" "$version")
   code=$?

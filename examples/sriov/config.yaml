@@ -1,4 +1,5 @@
-# The one config of the operator's namespace: both webhooks, metrics, and the worker nodes of zone a.
+# Enables both webhooks and the metrics exporter, and runs the config daemon on the worker nodes of zone `a`. The operator
+# uses only this one SriovOperatorConfig in its namespace.
 apiVersion: sriovnetwork.openshift.io/v1
 kind: SriovOperatorConfig
 metadata:

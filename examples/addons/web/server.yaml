@@ -15,7 +15,7 @@ metadata:
     addonmanager.kubernetes.io/mode: Reconcile
     app.kubernetes.io/name: web
 spec:
-  # No replicas: Keelson does not revert scaling.
+  # `replicas` is omitted, so that Keelson does not revert scaling.
   selector:
     matchLabels:
       app.kubernetes.io/name: web

@@ -8,7 +8,7 @@ spec:
   chart: chart
   values:
     replicas: 2
-  # The chart has no value for this field.
+  # Set priorityClassName with a patch, because the chart's values cannot set it.
   patches:
     - target: { kind: Deployment }
       patch: |
