@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { KeelsonError } from "../errors/index.ts";
 import type { DataFile } from "./schema/index.ts";
 
-/** Paths at which to look for the data file, relative to this source file or to the bundle. */
+/** Possible locations of the JSON file that describes the built-in kinds, relative to this source file or to the bundle. */
 const CANDIDATES = ["./data/builtin.json", "./builtin.json", "../src/apiserver/data/builtin.json"];
 
 /** Reads the data file of built-in kinds. Throws `Unreadable` if it is missing. */

@@ -2,9 +2,9 @@
  * # apiserver: the embedded API server
  *
  * A small in-process Kubernetes 1.37 API server on the loopback interface, for the sandbox, the demo, offline plans,
- * and tests without a real control plane. Server-side apply is exact: `merge` and `managers` follow
- * structured-merge-diff 6 and kube-apiserver's field managers, and a differential test compares them with the real
- * server.
+ * and tests without a real control plane. Server-side apply behaves exactly as in kube-apiserver. The `merge` module
+ * follows structured-merge-diff 6, and the `managers` module follows kube-apiserver's field managers. A differential
+ * test compares both with the real server.
  *
  * Invariants: it shares no code with `kube` or `engine`, so that client and test oracle cannot have the same bug.
  * Requests are atomic. It only uses 127.0.0.1.

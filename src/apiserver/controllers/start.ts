@@ -87,7 +87,7 @@ function isGarbageEvent(event: StoreEvent): boolean {
   return typeof metadata === "object" && metadata !== null && objectsAt({ ...metadata }, "ownerReferences").length > 0;
 }
 
-/** Ignores API errors, such as a conflict with another writer. The next change triggers another pass. */
+/** Runs `work` and ignores API errors, such as a conflict with another writer. The next change triggers another pass. */
 function tolerateRefusals(work: () => void): void {
   try {
     work();

@@ -55,7 +55,8 @@ const STATUS_OF: Readonly<Record<string, StatusOf>> = {
     disruptionsAllowed: 0,
     expectedPods: 0,
   }),
-  // Mark a Pod as Succeeded at once unless its `restartPolicy` is `Always`. This simulates one-off Pods, such as hooks.
+  // Mark a Pod as Succeeded at once unless its `restartPolicy` is `Always`. This simulates one-off Pods, such as Helm
+  // hooks.
   pods: (object, now) => {
     const isServer = objectAt(object, "spec")?.restartPolicy === "Always";
     const ready = isServer ? { status: "True" } : { status: "False", reason: "PodCompleted" };
@@ -91,7 +92,7 @@ export function isBehind(object: JsonObject): boolean {
   return (numberAt(status, "observedGeneration") ?? 0) < generation;
 }
 
-/** Writes the status of a workload that is ready. */
+/** Updates a workload's status to mark it as ready. */
 export function makeReady(cluster: ServedCluster, api: Api, object: JsonObject): void {
   const statusOf = STATUS_OF[api.table];
   if (statusOf === undefined) return;

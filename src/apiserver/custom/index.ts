@@ -1,11 +1,11 @@
 /**
  * # apiserver/custom: custom resources
  *
- * The APIs that CustomResourceDefinitions serve: pruning, defaulting and validation by structural schemas, and several
- * versions without conversion.
+ * Serves the APIs that CustomResourceDefinitions define. Objects are pruned, defaulted and validated with the CRD's
+ * structural schema. A CRD may have several versions, but fields are not converted between them.
  *
  * Invariants: an API is rebuilt when its CRD changes. Objects are stored in the storage version.
  *
- * No CEL rules, no conversion webhooks, no `oneOf`/`anyOf`/`allOf`/`not`.
+ * Not supported: CEL rules, conversion webhooks, and `oneOf`/`anyOf`/`allOf`/`not`.
  */
 export { CustomResources } from "./custom-resources.ts";

@@ -132,8 +132,8 @@ function answerDocument(
 }
 
 /**
- * For a kind that it does not know, kubectl requests the OpenAPI v2 document and accepts only protobuf. This server
- * responds with a protobuf document that lists no kinds.
+ * The content type of OpenAPI v2 in protobuf. If kubectl does not know a kind, it requests the OpenAPI v2 document and
+ * accepts only this type. This server responds with a document that lists no kinds.
  */
 const OPENAPI_V2_PROTOBUF = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
 const EMPTY_OPENAPI_V2 = Buffer.concat([Buffer.from([0x0a, 3]), Buffer.from("2.0")]);

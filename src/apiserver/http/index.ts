@@ -1,7 +1,7 @@
 /**
  * # apiserver/http: HTTP
  *
- * Routes, content negotiation, discovery, OpenAPI, tables and watches on top of `rest`.
+ * Adds routing, content negotiation, discovery, OpenAPI, tables and watches on top of the `apiserver/rest` module.
  *
  * Invariants: once its body is read, a request is handled in one turn of the event loop. A bug causes a 500, never a
  * crash. A watch keeps no state besides its subscription.

@@ -2,7 +2,10 @@ import { isJsonObject, type JsonObject } from "../../object/index.ts";
 import type { Api, ApiRegistry } from "../rest/index.ts";
 import type { BuiltinTypes, FieldNode, TypeNode } from "../schema/index.ts";
 
-/** The OpenAPI 3 document of one group and version: names, types and merge keys. The data file has no descriptions. */
+/**
+ * Builds the OpenAPI 3 document of one group and version, with field names, types and merge keys. It has no descriptions,
+ * because the data file of built-in kinds has none.
+ */
 export function openApiV3(apis: ApiRegistry, types: BuiltinTypes, group: string, version: string): JsonObject {
   const writer = new SchemaWriter("#/components/schemas/");
   const paths: Record<string, unknown> = {};

@@ -121,8 +121,8 @@ function decodeField(values: readonly WireValue[], type: TypeNode): unknown {
 }
 
 /**
- * Decodes one occurrence of a repeated field into list items. An occurrence is one item, or many items if they are numbers
- * in protobuf's packed encoding.
+ * Decodes one wire value of a repeated field into list items. The value is normally one item, but protobuf's packed
+ * encoding puts many numbers into one value.
  */
 function decodeItems(value: WireValue, type: TypeNode): readonly unknown[] {
   const isNumber = type.go === "int32" || type.go === "int64" || type.go === "bool";

@@ -69,7 +69,8 @@ interface ResourcePath {
 }
 
 function resourceRoute(apis: ApiRegistry, { group, version, rest }: ResourcePath): Route {
-  // `namespaces/x/pods` is pods in x; `namespaces/x/status` is a subresource of the namespace itself.
+  // Detect a namespace prefix in the path. `namespaces/x/pods` addresses the Pods in namespace x, but `namespaces/x/status`
+  // addresses a subresource of the Namespace x itself.
   const isScoped =
     rest[0] === "namespaces" && rest.length > 2 && !(group === "" && (rest[2] === "status" || rest[2] === "finalize"));
   const namespace = isScoped ? (rest[1] ?? "") : "";

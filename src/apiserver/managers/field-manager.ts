@@ -39,7 +39,7 @@ const BEFORE_FIRST_APPLY = "before-first-apply";
 const KUBECTL = "kubectl";
 const MAX_ANNOTATIONS_BYTES = 256 * 1024;
 
-/** Identity and server-set fields, which no manager owns. */
+/** Fields that no manager may own: those that identify the object, and those that the server sets. */
 const NEVER_OWNED: FieldSet = FieldSet.of(
   ["f:apiVersion"],
   ["f:kind"],
@@ -180,7 +180,7 @@ export class FieldManager {
     const { apiVersion, subresource } = this.#api;
     let known = managed;
     if (known.managers.size === 0) {
-      // Fields that existed before the first apply are recorded as one Update entry.
+      // Record the fields that existed before the first apply as one Update entry.
       known = capUpdateManagers(this.#updateAs(this.#api.empty(), live, known, BEFORE_FIRST_APPLY));
     }
     const typedConfig = this.#api.typed(config);

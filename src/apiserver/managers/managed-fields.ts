@@ -8,13 +8,13 @@ export interface Managed {
   readonly times: ReadonlyMap<string, string>;
 }
 
-/** {@link FieldSetCache} starts a new generation after this many field sets, and drops the oldest generation. */
+/** {@link FieldSetCache} keeps field sets in two maps. When the newer map has this many, the older map is dropped. */
 const GENERATION = 500;
 
 /**
  * Caches parsed field sets by the identity of their JSON object, so that stored managedFields are not parsed again. A
- * parsed set is several times larger than its JSON, so the cache keeps only recent sets: those of the current and the
- * previous generation.
+ * parsed set is several times larger than its JSON, so the cache keeps only recent sets, in two maps. When `#young` is
+ * full, it becomes `#old`, and the previous `#old` is dropped.
  */
 export class FieldSetCache {
   #young: WeakMap<JsonObject, FieldSet> = new WeakMap();

@@ -6,9 +6,9 @@ const NO_MEMBERS: ReadonlySet<PathElement> = new Set();
 const NO_CHILDREN: ReadonlyMap<PathElement, FieldSet> = new Map();
 
 /**
- * An immutable set of field paths, stored as a tree. A path element is a "member" if a path in the set ends there, and has
- * children if longer paths continue through it. Both can be true. The operations match those of structured-merge-diff's
- * `fieldpath.Set`.
+ * An immutable set of field paths, stored as a tree. A path element is in `members` if a path ends at that element, and in
+ * `children` if a longer path continues through it. An element can be in both. The operations match those of
+ * structured-merge-diff's `fieldpath.Set`.
  */
 export class FieldSet {
   static readonly EMPTY: FieldSet = new FieldSet(NO_MEMBERS, NO_CHILDREN);

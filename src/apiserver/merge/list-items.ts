@@ -6,8 +6,8 @@ import { keyElement, type PathElement, valueElement } from "./path-element.ts";
 export type ItemProblem = { readonly problem: string };
 
 /**
- * The path element that identifies a list item. For a map list, the element consists of the item's key fields, with schema
- * defaults for omitted keys. For a set, the element is the item's value.
+ * The path element that identifies a list item. If the list type is `map`, the element consists of the item's key fields,
+ * with schema defaults for omitted keys. If the list type is `set`, the element is the item's value.
  */
 export function elementOfItem(list: ListNode, item: unknown): PathElement | ItemProblem {
   if (list.atomic) return { problem: "invalid indexing of non-associative list" };

@@ -5,8 +5,8 @@ import { describeElement, type PathElement } from "./path-element.ts";
 import { SchemaMismatch, type SchemaProblem } from "./schema-errors.ts";
 
 /**
- * Merges `applied` over `live`: granular maps and associative lists item by item, everything else as a whole. Returns
- * undefined if the result is empty. Throws {@link SchemaMismatch}.
+ * Merges `applied` over `live`. Granular maps and associative lists are merged item by item, and any other value is
+ * replaced as a whole. Returns undefined if the result is empty. Throws {@link SchemaMismatch}.
  */
 export function mergeTyped(live: unknown, applied: unknown, type: TypeNode): unknown {
   const problems: SchemaProblem[] = [];
@@ -35,8 +35,8 @@ function keepApplied(lhs: unknown, rhs: unknown): unknown {
 function mergeMaps(lhs: unknown, rhs: unknown, map: MapNode, place: Place): unknown {
   const left = isJsonObject(lhs) ? lhs : undefined;
   const right = isJsonObject(rhs) ? rhs : undefined;
-  // Keep the applied value as it is if the map is atomic, or if both sides are empty or null. Merging two such sides would
-  // lose the difference between `{}` and null.
+  // Keep the applied value unchanged if the map is atomic, or if the live and the applied value are both empty or null.
+  // Merging two empty values would lose the difference between `{}` and null.
   if (map.atomic || (isEmptyObject(left) && isEmptyObject(right))) return keepApplied(lhs, rhs);
   const out: Record<string, unknown> = {};
   let size = 0;
@@ -146,7 +146,8 @@ function interleave(live: IndexedList, applied: IndexedList, emit: Emit): void {
       r += 1;
       nextShared = shared.shift();
     } else if (left !== undefined && right !== undefined && nextShared !== undefined && nextShared !== left) {
-      // The live item is in both lists, but another item precedes it in the applied list. Skip it for now.
+      // The live item is in both lists, but another item precedes it in the applied list. Skip it for now: it is emitted at
+      // its position in the applied list.
       l += 1;
     } else {
       if (left !== undefined && merged.has(left)) l += 1;

@@ -11,12 +11,12 @@ export function fieldElement(name: string): PathElement {
   return `f:${name}`;
 }
 
-/** The path element for an item of a set. */
+/** The path element for an item in a list of type `set`. */
 export function valueElement(value: unknown): PathElement {
   return `v:${goJson(value)}`;
 }
 
-/** The path element for the map list item that has these keys. `entries` may be in any order. */
+/** The path element for an item in a list of type `map`. `entries` are the item's key fields, in any order. */
 export function keyElement(entries: readonly (readonly [string, unknown])[]): PathElement {
   const sorted = entries.length < 2 ? entries : [...entries].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
   return `k:{${sorted.map(([name, value]) => `${JSON.stringify(name)}:${goJson(value)}`).join(",")}}`;

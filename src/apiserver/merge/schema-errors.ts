@@ -4,7 +4,10 @@ export interface SchemaProblem {
   readonly message: string;
 }
 
-/** Values that do not fit their schema. The API server reports this as HTTP 500 without a reason. */
+/**
+ * An error for values that do not fit their schema. The API server responds with HTTP 500 and a Status that has no `reason`
+ * field.
+ */
 export class SchemaMismatch extends Error {
   readonly problems: readonly SchemaProblem[];
 

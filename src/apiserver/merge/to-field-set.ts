@@ -4,7 +4,10 @@ import { type FieldSet, FieldSetBuilder } from "./field-set.ts";
 import { elementOfItem } from "./list-items.ts";
 import { fieldElement, type PathElement } from "./path-element.ts";
 
-/** The set of fields that are present in `value`: leaves, list items, undeclared keys, and empty or null maps and lists. */
+/**
+ * The set of fields that are present in `value`: leaves, list items, keys that are not named in the schema, and empty or
+ * null maps and lists.
+ */
 export function toFieldSet(value: unknown, type: TypeNode): FieldSet {
   const builder = new FieldSetBuilder();
   visit(value, type, [], builder);

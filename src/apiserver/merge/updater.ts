@@ -102,7 +102,10 @@ export class Updater {
     return { object: equalValues(live.value, next.value) ? undefined : next.value, managers };
   }
 
-  /** Removes the changed fields from the field sets of all other managers, and returns the changes. Mutates `managers`. */
+  /**
+   * Makes all other managers lose ownership of the fields that a write changed. Mutates `managers`, and returns the
+   * comparison of `live` with `next`.
+   */
   #takeOver(change: {
     live: TypedObject;
     next: TypedObject;

@@ -3,7 +3,9 @@ import type { Api } from "./api.ts";
 import { forbidden } from "./api-error.ts";
 import type { ServedCluster } from "./cluster.ts";
 
-/** Runs the built-in mutating admission plugins on a new object. No manager owns the fields that they set. */
+/**
+ * Runs the built-in mutating admission plugins on a new object. The fields that the plugins set belong to no field manager.
+ */
 export function admitCreate(cluster: ServedCluster, api: Api, draft: Draft): void {
   switch (api.table) {
     case "persistentvolumeclaims":

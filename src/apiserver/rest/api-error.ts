@@ -98,7 +98,7 @@ export function invalid(
   return new ApiError(422, "Invalid", `${who} ${JSON.stringify(name)} is invalid: ${list}`, { details });
 }
 
-/** An unexpected error: 500 without a reason. */
+/** An unexpected error: HTTP 500, with a Status that has no `reason` field. */
 export function unexpectedError(message: string): ApiError {
   return new ApiError(500, "", message);
 }

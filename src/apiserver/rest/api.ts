@@ -48,13 +48,14 @@ export interface Api {
   readonly strategy: Strategy;
   readonly codec: Codec;
   /**
-   * Converts objects between the kind's versions, for managedFields. `subresource` decides which fields a write cannot
-   * change, and therefore cannot own.
+   * Returns the converter between the kind's API versions, which is needed to update managedFields. The converter also
+   * knows which fields a write through `subresource` cannot change. The write's field manager does not get ownership of
+   * those fields.
    */
   versions(subresource: string): Versions;
   /** Pairs an object with its schema type, for server-side apply. */
   typed(object: JsonObject): TypedObject;
-  /** Validation that runs after the kind's own rules in `strategy`. Checks a custom resource against its structural schema. */
+  /** Checks a custom resource against its structural schema. Runs after the validation rules in `strategy`. */
   validate?(object: JsonObject, old: JsonObject | undefined): readonly FieldError[];
   /** Present for custom resources. */
   readonly custom?: CustomApi;

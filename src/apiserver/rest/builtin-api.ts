@@ -106,8 +106,8 @@ function buildCodec(of: {
   readonly conversion: Conversion | undefined;
 }): Codec {
   const { apiVersion, kind, type, conversion } = of;
-  // PersistentVolumes and claims get their default `status.phase` on read, not on creation. The next write stores the
-  // phase.
+  // PersistentVolumes and PersistentVolumeClaims get their default `status.phase` when they are read, not when they are
+  // created. The phase is therefore not stored until the next write.
   const defaultsOnRead = kind === "PersistentVolumeClaim" || kind === "PersistentVolume";
   return {
     decode(object) {
@@ -133,7 +133,7 @@ function buildCodec(of: {
   };
 }
 
-/** Merges the write-only `stringData` into `data`, as the server's conversion does. */
+/** Merges a Secret's write-only `stringData` into `data`, as kube-apiserver does. Returns other kinds unchanged. */
 function normalize(object: JsonObject, kind: string): JsonObject {
   if (kind !== "Secret" || !isDraft(object.stringData)) return object;
   const data: Draft = isDraft(object.data) ? { ...object.data } : {};

@@ -16,7 +16,7 @@ import { alreadyExists, invalid, unexpectedError } from "./api-error.ts";
 import { admitNamespace, generateName, newUid, nowText, type ServedCluster, type WriteRequest } from "./cluster.ts";
 import { decodeBody, matchNamespace } from "./decode.ts";
 
-/** The field manager of an API, for one request. */
+/** Creates the {@link FieldManager} that updates managedFields for one request. */
 export function fieldManagerOf(
   cluster: ServedCluster,
   request: Pick<WriteRequest, "api" | "subresource">,
@@ -74,7 +74,7 @@ export function dedupeOwners(object: JsonObject): JsonObject {
   return unique.length === owners.length ? object : withMetadata(object, { ownerReferences: unique });
 }
 
-/** Validates and stores an object that does not exist yet, by POST, PUT or apply. */
+/** Validates and stores a new object. A POST, a PUT or a server-side apply can create one. */
 export function storeNew(cluster: ServedCluster, request: WriteRequest, object: JsonObject): JsonObject {
   const { api, dryRun } = request;
   const draft = copyWithSharedLabels(wipeSystemFields(object));
@@ -95,8 +95,8 @@ export function storeNew(cluster: ServedCluster, request: WriteRequest, object: 
 }
 
 /**
- * Deep-copies an object. Defaulting can make a Job and its Pod template point to the same labels map. If so, they also
- * point to one map in the copy.
+ * Deep-copies an object. After defaulting, a Job and its Pod template can share one labels map. The copy preserves this
+ * sharing.
  */
 function copyWithSharedLabels(object: JsonObject): Draft {
   const draft = copyObject(object);

@@ -27,9 +27,9 @@ function cannotHandle({ api }: WriteRequest): string {
 }
 
 /**
- * Restores `managedFields: []` after decoding has dropped it. A client sends the empty list to reset managedFields. Use
- * this only for built-in kinds: for custom resources kube-apiserver also drops the empty list, so only `[{}]` resets their
- * managedFields.
+ * Restores `managedFields: []`, which decoding drops. A client sends this empty list to reset managedFields. Call this only
+ * for built-in kinds. For a custom resource, kube-apiserver ignores the empty list, and the client must send `[{}]`
+ * instead.
  */
 export function keepReset(draft: Draft, source: JsonObject): Draft {
   const sent = metadataOf(source).managedFields;

@@ -99,7 +99,7 @@ function checkPreconditions(api: Api, stored: JsonObject, options: DeleteOptions
   }
 }
 
-/** The object marked as terminating; undefined if it can be removed immediately. */
+/** Returns the object marked as terminating, or undefined if the object can be removed immediately. */
 function markDeleted(
   cluster: ServedCluster,
   api: Api,

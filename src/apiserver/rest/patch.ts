@@ -32,7 +32,7 @@ export const APPLY_PATCH = "application/apply-patch+yaml";
 
 const MAX_OPERATIONS = 10_000;
 
-/** The body of a PATCH, its content type, and whether a server-side apply forces conflicts. */
+/** The body and content type of a PATCH. `force` lets a server-side apply take over fields from other field managers. */
 export interface PatchBody {
   readonly contentType: string;
   readonly text: string;

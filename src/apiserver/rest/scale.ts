@@ -187,10 +187,10 @@ function entriesOf(value: unknown): readonly JsonObject[] {
 }
 
 /**
- * Computes the parent object's managedFields after a write to its scale subresource, with the new owners of the replicas
- * field. As in kube-apiserver, a manager that set the replicas with an Update of the parent ends up with two entries,
- * because Update entries are keyed by apiVersion and a Scale has a different apiVersion. The entry that owns the replicas
- * has no timestamp.
+ * Computes the parent object's managedFields after a write to its scale subresource, which can change who owns the replicas
+ * field. As in kube-apiserver, a manager that set the replicas with an Update of the parent ends up with two entries. The
+ * reason is that Update entries are keyed by apiVersion, and the Scale's apiVersion differs from the parent's. The entry
+ * that owns the replicas has no timestamp.
  */
 function parentEntries(parent: JsonObject, scaleFields: unknown, api: Api): readonly JsonObject[] {
   const path = replicasField(api);

@@ -12,7 +12,7 @@ const EXISTS = /^(!?)\s*([A-Za-z0-9._/-]+)$/;
 const EQUALS = /^([A-Za-z0-9._/-]+)\s*(==|!=|=|>|<)\s*([A-Za-z0-9._-]*)$/;
 const IN = /^([A-Za-z0-9._/-]+)\s+(in|notin)\s*\(([^()]*)\)$/;
 
-/** Parses a label selector (`a=b,c!=d,e in (f,g),!h`). Throws 400. */
+/** Parses a label selector (`a=b,c!=d,e in (f,g),!h`). Throws a 400 error if the selector is invalid. */
 export function parseLabelSelector(text: string): Matcher {
   const tests = splitRequirements(text).map(parseRequirement);
   return (object) => {

@@ -62,8 +62,8 @@ export function updateObject(
   const key = objectKey(api.namespaced ? request.namespace : "", name);
   const stored = cluster.store.get(api.table, key);
   if (stored === undefined) {
-    // If a PUT can create this kind, let a PUT to the status subresource create it too. The object must then be valid
-    // without a spec.
+    // Some kinds can be created by a PUT. For those kinds, let a PUT to the status subresource create the object too. That
+    // only succeeds if the object is valid without a spec.
     const isCreatable = subresource === "" || subresource === "status";
     const mayCreate =
       (subresource === "" && change.allowCreate) || (isCreatable && api.strategy.createOnUpdate === true);
@@ -146,7 +146,10 @@ function keepIdentity(draft: Draft, existing: JsonObject): void {
   metadata.resourceVersion = before.resourceVersion;
 }
 
-/** Preserves the status if it is a subresource, and increments the generation if a relevant field changed. */
+/**
+ * Keeps the existing status if the kind has a status subresource. Increments `metadata.generation` if a field that it
+ * tracks has changed. The tracked fields depend on the kind, and usually include the spec.
+ */
 function prepareUpdate(api: Api, draft: Draft, existing: JsonObject): void {
   if (hasSubresource(api, "status")) copyField(draft, existing, "status");
   api.strategy.prepareUpdate?.(draft, existing);
@@ -219,8 +222,8 @@ function validateChanged(api: Api, draft: Draft, existing: JsonObject, errors: F
 
 /**
  * If a write would change only the timestamps in managedFields, restores the old timestamps so that the write is a no-op.
- * Built-in objects are compared in stored form. In custom resources an empty map differs from an absent map, so applying an
- * empty map causes a write every time.
+ * Built-in objects are compared in stored form. Custom resources are not, so an empty map differs from an absent map, and
+ * an apply that contains an empty map is never a no-op.
  */
 function revertTimes(draft: Draft, existing: JsonObject, api: Api): void {
   const metadata = ensureObject(draft, "metadata");

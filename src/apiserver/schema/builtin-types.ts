@@ -31,7 +31,7 @@ const SPECIAL: Readonly<
   "runtime.RawExtension": { go: "raw", base: UNTYPED_ATOMIC },
 };
 
-/** Compiles the types of the data file lazily. */
+/** The schema types of the built-in kinds. Each type is compiled on first use, from its entry in {@link DataFile}. */
 export class BuiltinTypes {
   readonly #data: DataFile;
   readonly #nodes: Map<string, TypeNode> = new Map();
@@ -72,7 +72,7 @@ export class BuiltinTypes {
     draft.go = "struct";
     draft.map = { fields, element: undefined, atomic: model.a === "atomic" };
     for (const [key, field] of Object.entries(model.f)) fields.set(key, this.#fieldOf(field));
-    // Kubernetes' schema conversion treats a struct without fields as a map that accepts any key.
+    // Treat a struct without fields as a map that accepts any key, as Kubernetes does when it converts the schema.
     if (fields.size === 0) draft.map = { fields, element: UNTYPED_DEDUCED, atomic: false };
   }
 

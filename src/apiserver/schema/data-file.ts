@@ -15,7 +15,7 @@
  */
 export type CompactType = string | CompactList | CompactMap | CompactRef;
 
-/** A list type of the data file. */
+/** A list type. {@link CompactType} explains the properties. */
 export interface CompactList {
   readonly l: CompactType;
   readonly k?: readonly string[];
@@ -23,7 +23,7 @@ export interface CompactList {
   readonly pk?: string;
 }
 
-/** A map type of the data file. */
+/** A map type. {@link CompactType} explains the properties. */
 export interface CompactMap {
   readonly m: CompactType;
   readonly a?: string;
@@ -35,7 +35,7 @@ export interface CompactRef {
   readonly a?: string;
 }
 
-/** `[type, flags, extra?]`. */
+/** A struct field, as `[type, flags, extra?]`. {@link CompactType} explains the flags and `extra`. */
 export type CompactField =
   | readonly [CompactType, string]
   | readonly [CompactType, string, { readonly d?: unknown; readonly p?: string }];
@@ -55,7 +55,10 @@ export interface CompactSubresource {
   readonly gv?: string;
 }
 
-/** A resource: plural name, kind, singular, verbs, namespaced, short names, categories, subresources. */
+/**
+ * A resource. `n` is its plural name, `k` its kind, `s` its singular name, `v` its verbs and `sn` its short names. `ns` is
+ * true if it is namespaced. `c` lists its categories, and `sub` its subresources.
+ */
 export interface CompactResource {
   readonly n: string;
   readonly k: string;

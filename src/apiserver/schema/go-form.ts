@@ -27,7 +27,7 @@ export function toGoForm(object: JsonObject, type: TypeNode, options: { readonly
   const codec = new GoCodec(type.name ?? "", options.stored === true);
   const { apiVersion, kind, ...rest } = object;
   const struct = codec.struct(rest, type);
-  // Copy `apiVersion` and `kind` unchanged, because the data file's struct types do not include them.
+  // Copy `apiVersion` and `kind` unchanged, because the schema types of built-in kinds do not include them.
   return { object: { apiVersion, kind, ...struct }, unknownFields: codec.unknownFields };
 }
 
@@ -37,7 +37,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
 
 class GoCodec {
   readonly unknownFields: string[] = [];
-  /** The path to the current value, formatted only for messages. */
+  /** The path to the current value, as segments. They are joined only when a message needs the path. */
   readonly #path: string[] = [];
   readonly #root: string;
   readonly #stored: boolean;

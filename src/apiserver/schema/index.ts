@@ -1,12 +1,13 @@
 /**
  * # apiserver/schema: the types of values
  *
- * What a field may contain and how it merges ({@link TypeNode}), from the data file for built-in kinds and from
- * structural schemas for custom resources. Also emulates Go's codec for built-in objects ({@link toGoForm}).
+ * A {@link TypeNode} describes what a field may contain and how it is merged. The types of built-in kinds come from a
+ * generated data file, and those of custom resources from their structural schemas. This module also emulates Go's JSON
+ * codec for built-in objects ({@link toGoForm}).
  *
  * Invariants: all functions are pure. Types are compiled once and never change.
  *
- * It validates only types. Rules across fields are in `strategy`.
+ * It validates only types. Cross-field validation is in the `strategy` module.
  */
 export { BuiltinTypes } from "./builtin-types.ts";
 export type { CompactResource, DataFile } from "./data-file.ts";

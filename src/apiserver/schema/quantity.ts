@@ -1,7 +1,7 @@
 /** A quantity's exact value and the notation it was written in. */
 interface Quantity {
   readonly mantissa: bigint;
-  /** Power of ten. */
+  /** The quantity's value is `mantissa * 10 ** exponent`. */
   readonly exponent: number;
   readonly format: "binary" | "decimal" | "exponent";
 }

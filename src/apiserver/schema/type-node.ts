@@ -23,7 +23,7 @@ export type GoKind =
   | "map"
   | "raw";
 
-/** A list type. If it is not atomic, it is a map list when it has `keys`, and a set otherwise. */
+/** A list type. Its Kubernetes list type is `atomic` if `atomic` is true, `map` if it has `keys`, and `set` otherwise. */
 export interface ListNode {
   readonly element: TypeNode;
   readonly atomic: boolean;
@@ -33,13 +33,16 @@ export interface ListNode {
 /** One declared field of a map, with the options from its Go struct tag. */
 export interface FieldNode {
   readonly type: TypeNode;
-  /** The schema's default value. Used when defaulting an object, and to identify a list item that omits this key field. */
+  /**
+   * The schema's default value, used when defaulting an object. If the field is a list's key, the default also serves as
+   * the key of an item that omits the field.
+   */
   readonly default?: unknown;
   readonly pointer: boolean;
   readonly omitEmpty: boolean;
   readonly omitZero: boolean;
   readonly required: boolean;
-  /** The protobuf field number; a path of numbers for a field of an embedded message. */
+  /** The protobuf field number, as a path. For example, `[2, 5]` is field 5 of the message in field 2. */
   readonly proto?: readonly number[];
   /** How a strategic merge patch treats the field. */
   readonly patchStrategy?: string;
@@ -81,9 +84,12 @@ function buildUntyped(): { readonly untyped: TypeNode; readonly deduced: TypeNod
 
 const common = buildUntyped();
 
-/** A type that accepts any value. One manager owns the whole value (kube-openapi: `__untyped_atomic_`). */
+/** A type that accepts any value. One field manager owns the whole value (kube-openapi: `__untyped_atomic_`). */
 export const UNTYPED_ATOMIC: TypeNode = common.untyped;
-/** Accepts any value. Maps are owned key by key, and lists as a whole (kube-openapi: `__untyped_deduced_`). */
+/**
+ * A type that accepts any value. Field managers own maps key by key, and lists as a whole (kube-openapi:
+ * `__untyped_deduced_`).
+ */
 export const UNTYPED_DEDUCED: TypeNode = common.deduced;
 
 /** The type of `key` in a map: the declared field's type if there is one, otherwise the type for undeclared keys. */

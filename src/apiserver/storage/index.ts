@@ -1,7 +1,8 @@
 /**
  * # apiserver/storage: the equivalent of etcd
  *
- * Objects in tables, one resourceVersion sequence, events for watches, and a bounded history.
+ * Stores objects in one table per resource. All tables share one resourceVersion sequence. Emits events for watches,
+ * and keeps a bounded history of those events.
  *
  * Invariants: writes are synchronous and totally ordered. A stored object is never mutated.
  *

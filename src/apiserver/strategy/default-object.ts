@@ -10,7 +10,8 @@ export function defaultObject(value: Draft, type: TypeNode): void {
   if (type.name !== undefined) DEFAULTERS[type.name]?.(value);
   for (const [name, field] of type.map?.fields ?? []) {
     const declared = field.default;
-    // Skip a schema default of `{}` or a zero value: it only means that the Go field is not a pointer.
+    // Ignore a schema default that is `{}`, "", 0 or false. Such a default only says that the Go field is not a pointer,
+    // and that it therefore starts with its zero value.
     const isReal =
       declared !== undefined && declared !== "" && declared !== 0 && declared !== false && !isDraft(declared);
     if (isReal && isUnset(value[name])) value[name] = declared;

@@ -63,7 +63,7 @@ function hasItems(value: unknown): boolean {
   return Array.isArray(value) && value.length > 0;
 }
 
-/** Sets a Pod's defaults. Resource requests default to the limits here, but not in Pod templates. */
+/** Sets the defaults that apply to Pods but not to Pod templates. For example, resource requests default to the limits. */
 function defaultPod(pod: Draft): void {
   const spec = ensureObject(pod, "spec");
   for (const container of [...objectsAt(spec, "containers"), ...objectsAt(spec, "initContainers")]) {

@@ -40,7 +40,7 @@ function defaultDeployment(deployment: Draft): void {
   }
 }
 
-/** The annotation in which apps/v1 stores a DaemonSet's template generation. It is always set. */
+/** The annotation in which apps/v1 stores a DaemonSet's template generation. Every DaemonSet has it. */
 const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 
 function defaultDaemonSet(daemonSet: Draft): void {
@@ -81,8 +81,8 @@ function defaultJob(job: Draft): void {
   setDefaults(spec, { parallelism: 1, backoffLimit: isUnset(spec.backoffLimitPerIndex) ? 6 : 2 ** 31 - 1 });
   const labels = objectAt(objectAt(objectAt(spec, "template"), "metadata"), "labels");
   const metadata = ensureObject(job, "metadata");
-  // Share the template's labels map, as the Go code does, so that labels added to the template later also appear on the
-  // Job.
+  // If the Job has no labels, give it the Pod template's labels map, not a copy. As in kube-apiserver, labels that are
+  // added to the template later then also appear on the Job.
   if (labels !== undefined && objectAt(metadata, "labels") === undefined) metadata.labels = labels;
   setDefaults(spec, {
     completionMode: "NonIndexed",
@@ -142,7 +142,7 @@ function defaultCustomResourceDefinition(definition: Draft): void {
 
 const defaultRoleRef: Defaulter = (binding) => setDefaults(ensureObject(binding, "roleRef"), { apiGroup: RBAC });
 
-/** Defaults of all other groups by type name (kubernetes: pkg/apis/<group>/<version>/defaults.go). */
+/** Defaults of all API groups except core, by type name (kubernetes: pkg/apis/<group>/<version>/defaults.go). */
 export const GROUP_DEFAULTS: Readonly<Record<string, Defaulter>> = {
   "apps.v1.Deployment": defaultDeployment,
   "apps.v1.DaemonSet": defaultDaemonSet,

@@ -65,7 +65,7 @@ export function copyJson(value: unknown): unknown {
   return Array.isArray(value) ? value.map(copyJson) : copyObject({ ...value });
 }
 
-/** A deep copy of an object. managedFields are shared, because they are never modified in place. */
+/** A deep copy of an object. managedFields is not copied but shared, because it is never modified in place. */
 export function copyObject(value: JsonObject): Draft {
   const out: Draft = {};
   for (const key of Object.keys(value)) out[key] = key === "managedFields" ? value[key] : copyJson(value[key]);

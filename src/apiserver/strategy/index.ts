@@ -1,11 +1,12 @@
 /**
  * # apiserver/strategy: the rules of each kind
  *
- * Defaulting, preparation for create and update, validation and generation. It follows Kubernetes'
- * `pkg/apis/<group>/<version>/defaults.go`, `pkg/apis/<group>/validation` and
- * `pkg/registry/<group>/<kind>/strategy.go`, as far as the sandbox and the differential test need.
+ * Sets defaults, prepares objects for create and update, validates them, and defines which changes increment
+ * `metadata.generation`. It follows Kubernetes' `pkg/apis/<group>/<version>/defaults.go`,
+ * `pkg/apis/<group>/validation` and `pkg/registry/<group>/<kind>/strategy.go`. It implements only the parts that are
+ * needed by the sandbox and by the differential test against a real API server.
  *
- * Invariants: no I/O, and only drafts are modified.
+ * Invariants: no I/O. It modifies only objects that are not shared ({@link Draft}).
  *
  * Validation covers names, labels, required and immutable fields, and unions of the common kinds, not every rule.
  */

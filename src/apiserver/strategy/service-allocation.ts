@@ -4,7 +4,7 @@ import type { FieldErrors } from "./field-errors.ts";
 
 const NODE_PORTS = { first: 30000, last: 32767 };
 
-/** Allocates the cluster IPs, from 10.96.0.0/16, and node ports of Services. */
+/** Allocates cluster IPs and node ports for Services. The IPs come from 10.96.0.0/16. */
 export class ServiceAllocator {
   readonly #services: () => Iterable<JsonObject>;
 
@@ -168,7 +168,8 @@ function syncClusterIps(spec: Draft, before: JsonObject | undefined): void {
 }
 
 /**
- * When a Service's type changes, drops the fields that the new type does not allow, unless the client changed those fields.
+ * When a Service's type changes, drops the fields that the new type does not allow. Keeps a field if the same update also
+ * changed its value.
  */
 export function dropTypeDependentFields(spec: Draft, before: JsonObject): void {
   const dropUnchanged = (...fields: readonly string[]): void => {

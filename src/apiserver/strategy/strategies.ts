@@ -17,7 +17,8 @@ export interface Strategy {
   /** The fields whose change increments `metadata.generation`; undefined if the kind has no generation. */
   readonly generation?: readonly string[];
   /**
-   * If true, changing a list or map from empty to absent, or back, also increments the generation (Go's reflect.DeepEqual).
+   * If true, a list or map that changes from empty to absent, or back, also increments the generation. kube-apiserver
+   * compares such kinds with Go's reflect.DeepEqual, which distinguishes the two.
    */
   readonly strictGeneration?: boolean;
   readonly nameProblem?: (name: string) => string | undefined;

@@ -32,8 +32,8 @@ function decodedLength(base64: string): number {
 }
 
 /**
- * Rejects a change to a Secret's type. If a ConfigMap or Secret is immutable, also rejects changes to its data and to
- * `immutable`.
+ * Rejects a change to a Secret's type. If a ConfigMap or Secret has `immutable: true`, also rejects changes to its data and
+ * to that flag.
  */
 export function validateImmutableData(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   if (object.kind === "Secret") checkImmutable("type", object.type, old.type, errors);
@@ -199,8 +199,8 @@ export function validateClaimUpdate(object: JsonObject, old: JsonObject, errors:
   const before = objectAt(old, "spec") ?? {};
   const { volumeAttributesClassName: _, ...rest } = spec;
   const { volumeAttributesClassName: __, ...fixedBefore } = before;
-  // Two fields may be set once if they are unset: `storageClassName` (by a retroactive default StorageClass) and
-  // `volumeName` (by the volume binder).
+  // Do not compare `storageClassName` or `volumeName` if it was unset, because each may be set once. Kubernetes sets the
+  // first when it assigns a default StorageClass retroactively, and the second when it binds the claim.
   const fixed: Record<string, unknown> = { ...rest };
   for (const field of ["storageClassName", "volumeName"]) if (before[field] === undefined) delete fixed[field];
   if (equalValues(fixed, fixedBefore)) return;
@@ -237,8 +237,8 @@ export function validateVolumeUpdate(object: JsonObject, old: JsonObject, errors
 }
 
 /**
- * The volume source fields of a PersistentVolume's spec, for the immutability check. `controllerExpandSecretRef` may be
- * added to an existing volume, so it is omitted if `before` does not have it.
+ * Returns the volume source fields of `spec`, for the immutability check. Omits `controllerExpandSecretRef` if the old spec
+ * (`before`) does not have it, because that field may be added to an existing volume.
  */
 function sourceOf(spec: JsonObject, before: JsonObject): JsonObject {
   const source = Object.fromEntries(Object.entries(spec).filter(([name]) => !BESIDE_SOURCE.has(name)));

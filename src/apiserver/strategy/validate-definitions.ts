@@ -3,7 +3,7 @@ import { objectAt, objectsAt, textAt } from "./draft.ts";
 import type { FieldErrors } from "./field-errors.ts";
 import { checkImmutable } from "./validate-meta.ts";
 
-/** A CRD's group, scope and kind are immutable. */
+/** Rejects changes to a CRD's group, scope and kind. */
 export function validateDefinitionUpdate(definition: JsonObject, old: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(definition, "spec") ?? {};
   const before = objectAt(old, "spec") ?? {};
@@ -41,7 +41,10 @@ export function validateCrd(definition: JsonObject, errors: FieldErrors): void {
   }
 }
 
-/** Checks the rules for structural schemas that are most often broken: every node needs a type, and map lists need keys. */
+/**
+ * Checks the most commonly broken rules for structural schemas: every schema node needs a type, and a list with
+ * `x-kubernetes-list-type: map` needs keys.
+ */
 function checkStructural(schema: JsonObject, path: string, errors: FieldErrors): void {
   const isAny =
     schema["x-kubernetes-int-or-string"] === true || schema["x-kubernetes-preserve-unknown-fields"] === true;

@@ -262,7 +262,7 @@ export function validateStorageClass(object: JsonObject, errors: FieldErrors): v
   if (!modes.includes(mode)) errors.notSupported("volumeBindingMode", mode, modes);
 }
 
-/** A StorageClass's provisioning settings are immutable. */
+/** Rejects changes to a StorageClass's provisioning settings. */
 export function validateStorageClassUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   checkForbiddenChange(object, old, "parameters", errors);
   checkForbiddenChange(object, old, "provisioner", errors);

@@ -160,5 +160,5 @@ function validateRequirement(requirement: JsonObject, path: string, errors: Fiel
   if (problem !== undefined) errors.invalid(`${path}.key`, requirement.key, problem);
 }
 
-/** The usual rule for object names. */
+/** The default rule for object names: a name must be a DNS subdomain. */
 export const DEFAULT_NAME_RULE: (name: string) => string | undefined = subdomainProblem;

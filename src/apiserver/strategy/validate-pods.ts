@@ -3,7 +3,7 @@ import { type Draft, isDraft, isUnset, numberAt, objectAt, objectsAt, textAt } f
 import type { FieldErrors } from "./field-errors.ts";
 import { envNameProblem, labelProblem, portNameProblem } from "./names.ts";
 
-/** Checks the parts of a Pod spec that the sandbox validates: containers, ports, env, probes, volumes and mounts. */
+/** Checks a Pod spec's containers, ports, env, probes, volumes, mounts and restart policy, and no other fields. */
 export function validatePodSpec(spec: JsonObject, path: string, errors: FieldErrors): void {
   const volumes = validateVolumes(spec, `${path}.volumes`, errors);
   const names = new Set<string>();

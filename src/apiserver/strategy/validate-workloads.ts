@@ -201,7 +201,7 @@ export function validatePod(object: JsonObject, errors: FieldErrors): void {
 
 const POD_MUTABLE_CONTAINER = new Set(["image"]);
 
-/** Only a Pod's images, deadlines, scheduling gates and added tolerations may change. */
+/** Rejects changes to a Pod's spec, except to its images, `activeDeadlineSeconds`, scheduling gates and tolerations. */
 export function validatePodUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
   if (equalValues(fixedPodSpec(object), fixedPodSpec(old))) return;
   errors.forbidden(
