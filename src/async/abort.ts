@@ -12,8 +12,8 @@ export function throwIfAborted(signal: AbortSignal | undefined): void {
 }
 
 /**
- * Creates an AbortController that also aborts when `parent` does. Call `unlink` afterwards, so that a long-lived `parent`
- * does not keep the listener.
+ * Creates an AbortController that also aborts when `parent` does. Call `unlink` when the controller is no longer needed, so
+ * that a long-lived `parent` does not keep the listener.
  */
 export function linkedController(parent: AbortSignal | undefined): {
   readonly controller: AbortController;
@@ -31,8 +31,9 @@ export function linkedController(parent: AbortSignal | undefined): {
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
 /**
- * Returns a signal that fires when `signal` does, or after `ms`. Does not pass `AbortSignal.timeout` to `AbortSignal.any`,
- * because Node.js may garbage-collect such a timeout before it fires, and the caller would wait forever.
+ * Returns a signal that fires when `signal` does, or after `ms`. It uses its own timer instead of `AbortSignal.timeout`.
+ * Node.js may garbage-collect a timeout signal that only `AbortSignal.any` refers to, and the caller would then wait
+ * forever.
  */
 export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {
   const late = new AbortController();
@@ -48,7 +49,7 @@ export function fired(signal: AbortSignal): Promise<void> {
   return waitFor(new Promise<never>(() => {}), signal).catch(() => {});
 }
 
-/** Waits for `promise`, but rejects with `Aborted` as soon as `signal` fires. The promise's work continues. */
+/** Waits for `promise`, but rejects with `Aborted` as soon as `signal` fires. The work behind `promise` is not cancelled. */
 export function waitFor<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   if (signal.aborted) {
     // Prevents an unhandled rejection.

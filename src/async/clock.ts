@@ -41,8 +41,8 @@ export const systemClock: Clock = {
 
 /**
  * Starts a timer that never fires early. setTimeout can fire a few milliseconds early, because it counts whole milliseconds
- * from the event loop's cached time. A caller that wakes too early could skip its work and never wake again. So if any time
- * remains, this function sets another timeout.
+ * from the event loop's cached time. A caller that is woken early could find its work not yet due, skip it, and never be
+ * woken again. So this function checks the time when the timeout fires, and sets another timeout if any time remains.
  */
 function startTimer(ms: number, callback: () => void): () => void {
   const due = performance.now() + ms;

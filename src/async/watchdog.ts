@@ -23,14 +23,15 @@ interface HeartbeatState {
   readonly name: string;
   readonly detail: string;
   doing: string;
-  /** The loop counts as stuck once this tick has passed. Infinity if the loop has no deadline. */
+  /** The deadline, as a watchdog tick number. The loop is stuck after this tick. Infinity if there is no deadline. */
   due: number;
 }
 
 const TICK_MS = 5_000;
 
 /**
- * Detects loops that hang while the event loop still runs: a promise that never settles leaves no other trace.
+ * Detects loops that hang, for example on a promise that never settles. Nothing else reveals such a hang, because the
+ * Node.js event loop keeps running.
  *
  * Time is counted in timer ticks, not by the clock. A process that was suspended for an hour (SIGSTOP, machine sleep)
  * would otherwise wake up with every deadline missed, before its loops had a chance to run.
@@ -66,7 +67,8 @@ export class Watchdog {
       pulse.due = due;
     };
     return {
-      // Allow one extra tick. The next tick may come at any moment, which would otherwise shorten the deadline.
+      // Add one extra tick, because part of the current tick has already passed. Without it, the loop could get less time
+      // than `withinMs`.
       expect: (doing, withinMs) => beat(doing, this.#ticks + 1 + Math.ceil(withinMs / TICK_MS)),
       rest: (doing) => beat(doing, Number.POSITIVE_INFINITY),
       fail: (why) => beat(why, -1),

@@ -11,11 +11,14 @@ export interface WorkQueueOptions {
   /** Returns a key's phase. A key waits until the keys of all lower phases are done. Default: all keys share one phase. */
   readonly phaseOf?: (key: string) => number;
   /**
-   * Milliseconds after which a running key no longer blocks higher phases; default 3,000. Without this limit, one hanging
-   * webhook would block all other work.
+   * Milliseconds after which a running key no longer blocks higher phases; default 3,000. Without this limit, one request
+   * that hangs in an admission webhook would block all higher phases.
    */
   readonly patienceMs?: number;
-  /** The watchdog heartbeat. The queue sets its deadline from the key that has been running the longest. */
+  /**
+   * The watchdog heartbeat. The queue sets the heartbeat's deadline to `WORK_WITHIN_MS` after the start of the
+   * longest-running key.
+   */
   readonly heartbeat?: Heartbeat | undefined;
 }
 
