@@ -27,8 +27,8 @@ interface TestCluster {
 }
 
 /**
- * Starts an embedded API server and applies version 1 of the add-ons, as from a workstation. The tests run the real
- * commands against this server.
+ * Starts an embedded API server and applies version 1 of the add-ons, as a user would from a workstation. The tests run the
+ * real commands against this server.
  */
 export async function cluster(): Promise<TestCluster> {
   const server = await startServer({ controllers: false });

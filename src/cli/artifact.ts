@@ -1,7 +1,7 @@
 import type { StatusReport } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 
-/** Formats an artifact as `sha256:… (main@sha1:0123abc, https://…)`. */
+/** Formats an OCI artifact as `sha256:… (main@sha1:0123abc, https://…)`. */
 export function describeArtifact({ digest, revision, source }: NonNullable<StatusReport["artifact"]>): string {
   const notes = [revision, source].filter((each) => each !== undefined);
   return notes.length === 0 ? digest : `${digest} (${notes.join(", ")})`;
@@ -19,7 +19,7 @@ export function parseDigest(text: string | undefined): string | undefined {
 }
 
 /**
- * Explains why the artifact with this digest is not applied. Returns undefined if the status shows it as applied, or if
+ * Explains why the OCI artifact with this digest is not applied. Returns undefined if the status shows it as applied, or if
  * `digest` is undefined.
  */
 export function lackOfArtifact(report: StatusReport, digest: string | undefined): string | undefined {
@@ -33,8 +33,8 @@ export function lackOfArtifact(report: StatusReport, digest: string | undefined)
 }
 
 /**
- * Returns the reason why the artifact with this digest was rejected and will never be applied, or undefined if it was not
- * rejected. If an add-on's rollback caused the rejection, it counts only while that add-on is still pinned.
+ * Returns why the OCI artifact with this digest was rejected and will never be applied, or undefined if it was not
+ * rejected. If an add-on's rollback caused the rejection, the rejection applies only while that add-on is pinned.
  */
 export function rejectionOf(report: StatusReport | undefined, digest: string | undefined): string | undefined {
   const isCovered = (addon: string | undefined): boolean =>

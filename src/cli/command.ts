@@ -11,7 +11,7 @@ export interface Operand {
   readonly words?: readonly string[];
 }
 
-/** A flag that belongs to one command and is not in the settings table. */
+/** A flag that belongs to one command. Flags for Keelson's settings are defined separately, in `SETTINGS`. */
 export interface CommandOption {
   /** Long name without dashes. */
   readonly name: string;
@@ -45,10 +45,10 @@ export interface Invocation {
   readonly commands: readonly Command[];
 }
 
-/** The arguments of a command handler, with the extra ones for commands that load settings. */
+/** The arguments for the handler of a command that loads settings. */
 export interface BackedInvocation extends Invocation {
   readonly settings: Settings;
-  /** The settings that were passed as flags on the command line. DIR and `-f` count as `--addon-path`. */
+  /** The settings that were passed as flags on the command line. The `DIR` argument and `-f` count as `--addon-path`. */
   readonly givenFlags: ReadonlySet<string>;
   readonly operations: Operations;
   readonly io: OperationIo;
@@ -95,7 +95,7 @@ interface CommandBase {
 export type Command =
   /** A command that needs neither settings nor a cluster. */
   | (CommandBase & { readonly kind: "plain"; readonly run: (invocation: Invocation) => Promise<number> })
-  /** A command that loads settings and calls an operation. `settings` selects which rows of the settings table apply. */
+  /** A command that loads settings and calls one of the `operations`. `settings` determines which settings it accepts. */
   | (CommandBase & {
       readonly kind: "backed";
       readonly settings: SettingsCommand;
@@ -132,7 +132,10 @@ export const TARGET_OPERAND: Operand = {
 /** The object name that follows {@link TARGET_OPERAND} in kubectl's two-word form, such as `deploy web`. */
 export const NAME_OPERAND: Operand = { name: "NAME", help: "the object's name, if TARGET is a kind" };
 
-/** The operand that limits a command to one add-on. Handlers receive its value as the option {@link ADDON_OPTION}. */
+/**
+ * The operand that limits a command to one add-on. A handler reads its value from `options`, as if the user had passed
+ * {@link ADDON_OPTION}.
+ */
 export const ADDON_OPERAND: Operand = {
   name: "ADDON",
   help: "only this add-on: a package, top-level folder or top-level file",

@@ -125,7 +125,7 @@ describe("every script", () => {
   );
 });
 
-/** Pairs of the text that is typed before Tab, and the only name that starts with that text. */
+/** Each pair is the text that is typed before Tab, and the name that it must complete to. */
 const TYPED = [
   ["a", "a$(touch MARK).yaml"],
   ["b", "b`touch MARK`;touch MARK"],

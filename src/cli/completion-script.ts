@@ -98,8 +98,9 @@ complete -o default -F _keelson keelson kubectl-keelson
 }
 
 /**
- * Helper functions for the bash script. Names come from the cluster, so they are never passed to `compgen -W`, which
- * expands its words. Names are also quoted, because bash inserts a completion into the command line verbatim.
+ * Helper functions for the bash script. Object names come from the cluster and may contain shell syntax. They are therefore
+ * never passed to `compgen -W`, which would expand them. They are also quoted, because bash inserts a completion into the
+ * command line verbatim.
  */
 const BASH_FUNCTIONS = `_keelson_reply() {
   local word
@@ -176,7 +177,7 @@ function zshFlag(flag: CommandFlag): string {
   const names = spellings(flag);
   const repeat = flag.repeated === true ? "*" : "";
   const [only = ""] = names;
-  // Only the long name is completed. `*` tells `_arguments` that the flag may be repeated.
+  // Complete only the flag's long name. A leading `*` tells zsh's `_arguments` that the flag may be repeated.
   const name = `${repeat}${only}`;
   if (flag.value === undefined) return `${name}${help}`;
   return `${name}=${help}:${flag.value}:${zshValues(flag.value, flag.words)}`;

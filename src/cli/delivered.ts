@@ -42,8 +42,8 @@ export class Delivered {
   }
 
   /**
-   * With `--for-source`: explains why the daemon runs another version although it has read the expected files, for example
-   * because of a rollback.
+   * Returns the reason, such as a rollback, why the daemon does not apply the `--for-source` files that it has read.
+   * Returns undefined if there is no such reason, or if that flag is not set.
    */
   overruled({ hold, pins = [], addons = [] }: StatusReport): string | undefined {
     if (this.#directory === undefined) return undefined;

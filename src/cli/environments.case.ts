@@ -54,7 +54,7 @@ export function checkout(files: Files, variables: Readonly<Record<string, string
   };
 }
 
-/** A checkout with an embedded API server. */
+/** A {@link Checkout} whose commands run against an embedded API server. */
 export interface Cluster extends Checkout {
   readonly client: ReturnType<typeof clientOfServer>;
   /** The data of a ConfigMap in `default`. */
@@ -80,7 +80,7 @@ export async function cluster(files: Files, variables: Readonly<Record<string, s
   };
 }
 
-/** The YAML of an override for an add-on's descriptor. */
+/** Returns the YAML of an override that patches the `spec` in an add-on's `keelson.yaml`. */
 export function addonOverride(name: string, spec: object): string {
   return `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec: ${JSON.stringify(spec)}\n`;
 }

@@ -5,8 +5,9 @@ import { launch } from "./startup/launch.ts";
 import { type PackedFiles, unpack } from "./startup/unpack.ts";
 
 /**
- * Unpacks the embedded files, and returns the path of a bundle. This module is the entry point of the single executable
- * (tools/executable), which is Node.js with the program's files embedded as assets. The asset `index.json` lists them.
+ * Unpacks the embedded files, and returns the path of the JavaScript bundle named `bundle`. This module is the entry point
+ * of the single executable that tools/executable builds. That executable is Node.js with Keelson's files embedded as
+ * assets, and the asset `index.json` lists those files.
  */
 function locate(bundle: string): string {
   const index: Pick<PackedFiles, "name" | "sizes"> = JSON.parse(getAsset("index.json", "utf8"));
@@ -21,6 +22,6 @@ function locate(bundle: string): string {
   }
 }
 
-// Record the name that the executable was called by. As a kubectl plugin, it is a link or a copy named kubectl-keelson.
+// Record the name by which the executable was called. If it is installed as a kubectl plugin, that name is kubectl-keelson.
 process.env.KEELSON_PROGRAM ??= basename(process.argv0);
 void launch(locate);

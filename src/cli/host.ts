@@ -21,8 +21,8 @@ export interface Backend {
 }
 
 /**
- * Adds this invocation's flags that select the cluster and the set (such as `--context` and `--set`) to every command that
- * a text suggests.
+ * Adds the current command's flags, such as `--context` and `--set`, to the commands that a message suggests. The suggested
+ * commands then act on the same cluster and the same add-ons.
  */
 export type Suggest = (text: string) => string;
 
@@ -37,7 +37,7 @@ export interface CliHost {
   /** Calls `listener` on SIGHUP. The returned function removes the listener. */
   onRescan(listener: () => void): () => void;
   readonly progress: Progress;
-  /** Prompts for one line. Undefined if the input or the output is not a terminal. */
+  /** Prompts the user and reads one line. This function is undefined if the input or the output is not a terminal. */
   readonly ask?: ((question: string) => Promise<string>) | undefined;
   /** How the program was called: `keelson`, or `kubectl keelson`. */
   readonly programName: string;

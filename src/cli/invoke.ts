@@ -68,8 +68,8 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
 
 /**
  * Separates the ADDON operand from the other operands. A single operand, as in `plan dns`, could be DIR or ADDON. It is
- * taken as ADDON in two cases: a flag already names the directory, or no path `dns` exists and the configured source does
- * exist.
+ * taken as ADDON in two cases: if a flag already names the directory, or if the path `dns` does not exist but the
+ * configured add-on source does.
  */
 function splitAddon({ command, operands, flags, host, backend }: InvokeOptions): {
   readonly operands: readonly string[];

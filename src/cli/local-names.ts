@@ -7,14 +7,14 @@ import { DESCRIPTOR_FILE, ENVIRONMENTS_FOLDER, parseDescriptor } from "../source
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** The folders of `_environments`, and `none`. */
+/** Returns the environment names to complete: the subfolders of `_environments`, plus the word `none`. */
 export function localEnvironments(variables: Variables): readonly string[] {
   return [...directoriesOf(variables).flatMap((root) => foldersIn(join(root, ENVIRONMENTS_FOLDER))), "none"];
 }
 
 /**
- * The names of the packages in the directory's top-level folders. Add-ons that are not packages are omitted: completion
- * gets their names from the cluster.
+ * Returns the add-on names from the `keelson.yaml` files in the directory's top-level folders. Add-ons without that file
+ * are omitted: completion gets their names from the cluster.
  */
 export function localAddons(variables: Variables): readonly string[] {
   const descriptors = directoriesOf(variables).flatMap((root) =>

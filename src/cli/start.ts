@@ -24,7 +24,7 @@ export async function start(): Promise<never> {
   const progress = createProgress(stderr);
   const signals = stopSignals(process);
   const guard = crashGuard({ process, stop: signals.stop, stderr });
-  // Exit if stdout is closed, as in `keelson plan | head`. Only the daemon keeps running.
+  // Exit if stdout is closed, as in `keelson plan | head`, unless this process is the daemon.
   process.stdout.on("error", () => {
     if (!guard.isDaemon) process.exit(BROKEN_PIPE);
   });

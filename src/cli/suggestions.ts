@@ -14,7 +14,7 @@ interface SuggesterOptions {
 
 interface KeptFlag {
   readonly flag: CommandFlag;
-  /** Undefined for a boolean flag. */
+  /** The flag's value, or undefined for a boolean flag. */
   readonly value: string | undefined;
 }
 
@@ -23,8 +23,8 @@ const SET_FLAGS: readonly string[] = ["set", "revision-namespace"];
 /** kubectl flags that are not added to suggested commands, because they are secret or do not select a cluster or user. */
 const DROPPED_FLAGS: readonly string[] = ["token", "request-timeout", "v"];
 /**
- * The suggested kubectl commands to which flags such as `--context` are added. `apply` is excluded, because messages
- * mention `kubectl apply` only to say how an object was created.
+ * If a message suggests one of these kubectl commands, flags such as `--context` are added to it. `apply` is not listed,
+ * because messages mention `kubectl apply` only to say how an object was created.
  */
 const KUBECTL_VERBS =
   "annotate|cordon|create namespace|delete|describe|edit|get|label|logs|patch|rollout|scale|uncordon";
@@ -32,8 +32,8 @@ const KUBECTL_VERBS =
 const QUOTED_INPUT = String.raw`(?:value: |=)"(?:[^"\\\n]|\\.)*"`;
 
 /**
- * Wraps a host so that this invocation's flags, such as `--context` and `--set`, are added to the commands that reports,
- * stderr and logs suggest.
+ * Wraps a host so that the commands suggested in reports, on stderr and in logs include the flags that the user passed,
+ * such as `--context` and `--set`.
  */
 export function withSuggestions(host: CliHost, options: Omit<SuggesterOptions, "host">): CliHost {
   const suggest = suggester({ ...options, host });
@@ -63,9 +63,9 @@ function suggestingLog(log: Logger, suggest: Suggest): Logger {
 }
 
 /**
- * Builds the function that adds flags such as `--context` and `--set` to suggested commands. This happens only when a
- * message is printed: many messages are stored in the cluster, and their author cannot know the reader's flags. The flags
- * go before the operands, because there is no way to tell where the operands end in a sentence.
+ * Builds the function that adds flags such as `--context` and `--set` to suggested commands. The flags are added only when
+ * a message is printed, because many messages are stored in the cluster and read later by users with different flags. The
+ * flags go before the operands, because there is no way to tell where the operands end in a sentence.
  */
 function suggester(options: SuggesterOptions): Suggest {
   const { args, commands, backend, host } = options;
@@ -105,16 +105,16 @@ function sharesNamespace(suggested: Command | undefined, given = ""): boolean {
 }
 
 /**
- * The flags to add to suggested commands. The arguments are parsed without commander, so that the flags are also available
- * for the hint that follows a usage error.
+ * Returns the flags to add to suggested commands. Parses the arguments without the commander library, so that the flags are
+ * known even if commander rejects the command line. The hint after a usage error needs them.
  */
 function keptFlags({ args, commands, backend, host }: SuggesterOptions): readonly KeptFlag[] {
   const command = commands.find(({ name }) => name === args[0]) ?? commands.find(({ name }) => name === "plan");
   const flags = command === undefined ? [] : flagsOf(command, backend);
   const given = flags.flatMap((flag): KeptFlag[] => {
     const setting = Object.values(backend.settings).find((each) => each.flag === `--${flag.name}`);
-    // If an environment variable selects the set, suggest the equivalent flag. The variable may not be set any more when
-    // the user runs the suggested command.
+    // If `--set` or `--revision-namespace` was given through its environment variable, add the flag to suggested commands.
+    // The variable may no longer be defined when the user runs them.
     const value = host.environment[setting?.environment[0] ?? ""]?.trim();
     return SET_FLAGS.includes(flag.name) && value ? [{ flag, value }] : [];
   });

@@ -23,7 +23,7 @@ export interface RunOptions {
   readonly answer?: string;
   readonly programName?: string;
   readonly signal?: AbortSignal;
-  /** Called instead of loading the backend. */
+  /** Called each time the command loads the backend. */
   readonly onLoad?: () => void;
   /** The command's log. Default: none. */
   readonly log?: Logger;
@@ -33,7 +33,7 @@ const unexpected = (): never => {
   throw new KeelsonError("Internal", "not expected to be called");
 };
 
-/** Runs the command line in this process, with the real settings and commands and the operations given. */
+/** Runs the command line in this process. Settings and commands are the real ones; operations come from `options`. */
 export async function runCli(args: readonly string[], options: RunOptions = {}): Promise<Ran> {
   const written = { out: "", err: "" };
   const { isTerminal = false, answer } = options;

@@ -4,7 +4,7 @@ import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { countOf, formatTable } from "../terminal/table.ts";
 
-/** Creates or upgrades a package. */
+/** Creates or upgrades a package, which is an add-on folder that contains a `keelson.yaml`. */
 export const addCommand: Command = {
   kind: "backed",
   name: "add",
@@ -74,8 +74,8 @@ export const addCommand: Command = {
         "InvalidFlag",
         "give FILE (manifests or a chart), --chart, --version, or new values with -f",
       );
-    // Take the environment only from `--environment`, and ignore KEELSON_ENVIRONMENT. That variable describes a cluster, so
-    // it must not decide which file `add` edits.
+    // Take the environment only from `--environment`, and ignore KEELSON_ENVIRONMENT. That variable says which environment
+    // a cluster uses, so it must not decide which environment's override file `add` edits.
     const [environment, second] = (givenFlags.has("--environment") && settings.environment) || [];
     if (second !== undefined)
       throw new KeelsonError("InvalidFlag", "--environment: name the one environment whose override is to change");

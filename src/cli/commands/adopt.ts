@@ -1,7 +1,7 @@
 import { type Command, DIRECTORY_OPERAND, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Takes over a kubectl ApplySet, or allows a package to take over its Helm release. */
+/** Takes over the objects of a kubectl ApplySet, or allows an add-on to take over the Helm release of the same name. */
 export const adoptCommand: Command = {
   kind: "backed",
   name: "adopt",

@@ -1,7 +1,7 @@
 import { ADDON_OPERAND, ADDON_OPTION, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Lists the revisions of the set or of one add-on. */
+/** Lists the revision history of all add-ons, or of one. */
 export const historyCommand: Command = {
   kind: "backed",
   name: "history",

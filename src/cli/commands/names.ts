@@ -35,7 +35,8 @@ export const namesCommand: Command = {
       return EXIT.ok;
     };
     const { localAddons, localEnvironments } = await import("../local-names.ts");
-    // The value is a comma-separated list, so prefix each candidate with the names that are already typed.
+    // `--environment` takes a comma-separated list, so prefix each completion with the names that the user has already
+    // typed.
     if (options.has("environments"))
       return print(localEnvironments(host.environment).map((name) => beginning.replace(/[^,]*$/, "") + name));
     const local = options.has("addons") || options.has("releases") ? localAddons(host.environment) : [];

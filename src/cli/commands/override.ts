@@ -1,7 +1,7 @@
 import { type Command, NAME_OPERAND, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Turns a manual change into an override. */
+/** Prints a manual change to an object as an override: a patch that Keelson merges into the object's manifest. */
 export const overrideCommand: Command = {
   kind: "backed",
   name: "override",

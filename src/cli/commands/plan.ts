@@ -21,7 +21,7 @@ const FORMAT_OPTION: CommandOption = {
   help: "output format; markdown is for a comment on a pull request",
 };
 
-/** Approximate number of bytes by which a suggested command grows when flags such as `--context` and `--set` are added. */
+/** The approximate number of bytes that flags such as `--context` and `--set` add to a command that the plan suggests. */
 const SUGGESTION_BYTES = 200;
 
 /** Previews the changes that one reconciliation pass would make. */
@@ -120,8 +120,8 @@ function limitOf(options: BackedInvocation["options"]): number | undefined {
 }
 
 /**
- * The `keelson plan` command line that prints the same plan as text. It omits flags such as `--context` and `--set`, which
- * are added when the command is printed.
+ * Returns the `keelson plan` command line that prints the same plan in text format. It omits flags such as `--context` and
+ * `--set`, which are added later, when the command line is printed.
  */
 function commandOf({ settings, options }: BackedInvocation, { environment = [] }: PlanReport): string {
   const flags = [
@@ -146,8 +146,8 @@ async function printPlanned(
     const within = (bytes: number): string =>
       reportText(host, report, (plan) => printPlanMarkdown(plan, { ...view, maxBytes: bytes, command }));
     let text = within(maxBytes);
-    // If the text is still over the limit, truncate further. The text grows after truncation, when flags such as
-    // `--context` are added to the commands that it suggests.
+    // The text can still exceed the limit, because flags such as `--context` are added to its suggested commands after it
+    // is truncated. In that case, truncate it further.
     for (let room = maxBytes, round = 0; Buffer.byteLength(text) > maxBytes && round < 3; round += 1) {
       room -= 4 ** round * (Buffer.byteLength(text) - maxBytes + SUGGESTION_BYTES);
       text = within(room);

@@ -8,7 +8,7 @@ import { EXIT } from "../exit-codes.ts";
 import type { Paint } from "../print/report.ts";
 import { isAgreed, isInteractive, YES_OPTION } from "../terminal/ask.ts";
 
-/** Lets the user confirm prunes and changes that Keelson has held for review. */
+/** Lets the user confirm deletions and changes that Keelson has blocked until they are reviewed. */
 export const pruneCommand: Command = {
   kind: "backed",
   name: "prune",

@@ -81,7 +81,7 @@ export const renderCommand: Command = {
   },
 };
 
-/** Prints a package's objects, then its hooks. Undefined if the path is not a package. */
+/** Prints a package's objects, then its hooks. Returns the exit code, or undefined if the path is not a package. */
 async function printPackage(
   path: string,
   { host, options, allOf }: Pick<Invocation, "host" | "options" | "allOf">,

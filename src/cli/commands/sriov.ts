@@ -19,7 +19,10 @@ const CONFIRM_OPTIONS: readonly CommandOption[] = [
   { ...YES_OPTION, help: `confirm: ${YES_OPTION.help}` },
 ];
 
-/** Shows the SR-IOV operator's status and plan, confirms changes that are held for review, and prepares a migration. */
+/**
+ * Shows the SR-IOV operator's status, previews its changes, confirms changes that need the user's approval, and prepares a
+ * migration from the upstream operator.
+ */
 export const sriovCommand: Command = {
   kind: "backed",
   name: "sriov",
@@ -68,8 +71,8 @@ export const sriovCommand: Command = {
 
 async function status({ operations, settings, io, host, options }: BackedInvocation): Promise<number> {
   const found = await operations.sriovStatus(settings, io);
-  // Add flags such as `--context` to the commands that notes and problems suggest. Do this for JSON and YAML output too,
-  // because these texts are generated for this invocation only.
+  // Notes and problems may suggest commands. Add flags such as `--context` to those commands. Do this for JSON and YAML
+  // output too, because the notes and problems are generated for this invocation only.
   const { suggest = (text: string) => text } = host;
   const report = {
     ...found,

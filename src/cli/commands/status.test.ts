@@ -23,7 +23,7 @@ const report: StatusReport = {
 };
 const why = 'Pod dns-x: CreateContainerConfigError: container dns: secret "token" not found';
 
-/** Fake operations for a daemon that reports this status once, and then nothing until the command times out. */
+/** Fake operations for a daemon that reports this status once. No further update arrives, so the command times out. */
 function withStatus(status: StatusReport): Partial<Operations> {
   return {
     status: () => Promise.reject(new KeelsonError("NotFound", "none yet")),

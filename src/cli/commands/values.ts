@@ -12,7 +12,7 @@ import { EXIT } from "../exit-codes.ts";
 import { clusterRows } from "../print/cluster.ts";
 import { formatTable, joinSections } from "../terminal/table.ts";
 
-/** Explains the values of a chart. */
+/** Shows a chart's values, and where each value comes from. */
 export const valuesCommand: Command = {
   kind: "backed",
   name: "values",

@@ -9,9 +9,12 @@ import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
 import { countOf, formatPlace } from "../terminal/table.ts";
 
-/** How long the awaited condition must stay true. A change in the directory takes about this long to appear in the status. */
+/**
+ * How long the awaited condition must stay true. A change in the add-on directory takes about this long to appear in the
+ * status, so a shorter wait could succeed on an outdated status.
+ */
 const STEADY_MS = 2_000;
-/** Polling interval while the daemon does not have the expected files yet, or Pods are not ready. */
+/** How often to check again while the daemon has not yet read the latest manifests, or while Pods are not ready. */
 const COMPARE_AGAIN_MS = 5_000;
 
 /** Waits until add-ons are in sync or ready, for scripts. */
@@ -64,7 +67,8 @@ export const waitCommand: Command = {
     const stableMs = durationMs("--stable", options.get("stable") ?? "0");
     const wait = new Wait(invocation, Math.max(STEADY_MS, stableMs));
     await wait.delivered.lack(undefined);
-    // Check the expected files once before waiting, so that a missing permission is reported now and not after the wait.
+    // Try reading the manifests that the daemon is expected to apply, so that a missing permission is reported now and not
+    // after the wait.
     await wait.delivered.lack(await warnIfNoDaemon(invocation));
     const end = withTimeout(io.signal, timeoutMs + stableMs);
     while (!end.aborted) {
@@ -155,8 +159,8 @@ class Wait {
   }
 
   /**
-   * Runs the checks that need more than the status: the daemon must have the expected files, and any unready Pods must be
-   * on unreachable nodes. Returns a message for the check that fails, if any.
+   * Runs two checks that need more than the status. The daemon must have read the expected manifests, and all unready Pods
+   * must be on unreachable nodes. Returns a message if a check fails, otherwise undefined.
    */
   async #readLack(report: StatusReport | undefined): Promise<string | undefined> {
     const { operations, settings, io } = this.#invocation;
@@ -168,7 +172,7 @@ class Wait {
     return notes === undefined ? notHealthy(report) : undefined;
   }
 
-  /** A value that changes whenever the result of `#readLack` may be outdated. */
+  /** A fingerprint of the parts of the status that `#readLack` depends on. If it changes, `#readLack` must run again. */
   #versionOf(report: StatusReport | undefined): string {
     const unready = this.isReady ? report?.files?.flatMap((file) => file.unready ?? []) : [];
     return JSON.stringify([this.delivered.versionOf(report), unready]);
@@ -224,9 +228,9 @@ async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocati
 }
 
 /**
- * Returns the unready workloads if unreachable nodes could be the only reason that the set is not ready. Otherwise returns
- * undefined. It also returns undefined while automatic rollback considers an upgrade unhealthy, because that upgrade may
- * have taken the nodes down.
+ * Returns the unready workloads, so that the caller can check whether their unready Pods are all on unreachable nodes.
+ * Returns undefined if the add-ons are ready, or if anything other than a workload is unready. Also returns undefined while
+ * automatic rollback considers an upgrade unhealthy, because that upgrade may have taken the nodes down.
  */
 function unreadyWorkloads({
   healthy,
@@ -270,8 +274,8 @@ function whyNotInSync(report: StatusReport): string {
 }
 
 /**
- * Describes an upgrade that is in progress, if any. A package can be rendering or running a hook even though all of its
- * objects are in sync.
+ * Describes an upgrade that is in progress, if any. Keelson may still be rendering an add-on or running one of its hooks,
+ * even though all of the add-on's objects are in sync.
  */
 function upgradeUnderWay({ addons = [] }: StatusReport): string | undefined {
   const addon = addons.find(({ stage }) =>

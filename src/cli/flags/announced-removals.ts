@@ -3,8 +3,8 @@ import type { PlanReport } from "../../operations/index.ts";
 import type { CommandOption } from "../command.ts";
 
 /**
- * `--may-remove`, which lets a CI pipeline fail on unexpected removals. Without it, a wrong path in `flux push` looks like
- * a release that removes most add-ons.
+ * `--may-remove`, which lets a CI pipeline fail if add-ons would be removed unexpectedly. For example, a wrong path in
+ * `flux push` publishes an artifact that lacks most add-ons. Without this flag, that looks like an intended removal.
  */
 export const MAY_REMOVE_OPTION: CommandOption = {
   name: "may-remove",

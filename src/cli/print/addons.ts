@@ -8,7 +8,7 @@ import { append } from "./plan-groups.ts";
 import { createPaint, type Paint } from "./report.ts";
 import { cellOf } from "./state.ts";
 
-/** An add-on in a status. */
+/** One add-on's entry in the status report. */
 export type AddonStatus = Omit<NonNullable<StatusReport["addons"]>[number], "kind" | "path">;
 
 /** The data for the table of add-ons. */
@@ -16,7 +16,7 @@ interface Listing extends Pick<StatusReport, "files"> {
   readonly addons?: readonly AddonStatus[];
 }
 
-/** The add-ons of a status, failures first. */
+/** Returns the add-ons that the status report lists, with failed add-ons first. */
 export function addonsOf(report: Listing): readonly AddonStatus[] {
   const addons = report.addons ?? addonsOfFiles(report);
   return byUrgency([...addons.filter(isSpecial), ...addons.filter((addon) => !isSpecial(addon))]);
@@ -27,7 +27,8 @@ function isSpecial({ stage = "current" }: AddonStatus): boolean {
 }
 
 /**
- * Derives the add-ons from the status's list of files. Needed for a status from an earlier release, which lists no add-ons.
+ * Derives the add-ons from the status's list of files. Needed if an earlier Keelson release wrote the status, because such
+ * a status does not list add-ons.
  */
 function addonsOfFiles({ files = [] }: Pick<StatusReport, "files">): readonly AddonStatus[] {
   return [...filesByAddon(files)].map(([name, own]) => {

@@ -14,7 +14,7 @@ const ORDER: readonly Outcome[] = ["created", "configured", "deleted", "released
 export interface ApplyView {
   /** Print only failed and skipped objects, because the user has just read the plan. */
   readonly isShort: boolean;
-  /** The set's name, for suggested commands. */
+  /** The value of `--set`, for the commands that the output suggests. */
   readonly set?: string;
 }
 
@@ -38,7 +38,8 @@ export function printApply(
   ];
   const sum = `${paint.strong("Done:")} ${formatSummary(report.summary, ORDER)}\n`;
   const hold = printPins(report, paint);
-  // Name the cluster if an environment is set, because the same files are then applied to several clusters.
+  // Print the cluster's name if an environment is set. Environments are used to apply the same files to several clusters,
+  // so the user needs to see which cluster this result is for.
   const cluster = report.environment === undefined ? "" : formatTable(clusterRows(report));
   return [cluster, hold, lines.join(""), ...tails, sum].filter((part) => part !== "").join("\n");
 }

@@ -9,7 +9,7 @@ import type { Paint } from "./report.ts";
 
 const HEADINGS = ["TIME", "ACTION", "RESULT", "OBJECT", "CAUSE"];
 
-/** Lines of the journal, oldest first. */
+/** Prints the entries of the audit journal, oldest first. */
 export function printAudit({ lines, cluster }: AuditReport): string {
   const local = lines.length === 0 ? "" : formatTable([HEADINGS, ...lines.map(cellsOf)]);
   if (cluster === undefined) return local || "No matching entries.\n";

@@ -3,7 +3,10 @@ import { escapeControls } from "../../log/index.ts";
 import type { FieldChange } from "../../operations/index.ts";
 import { formatYaml, type Paint } from "./report.ts";
 
-/** Limits on the line length and line count of one printed field value, which in a ConfigMap can be as large as a megabyte. */
+/**
+ * Limits on the line length and line count of one printed field value. A value in a ConfigMap can be as large as a
+ * megabyte.
+ */
 const MAX_LINE = 300;
 const MAX_LINES = 60;
 const INDENT = "    ";

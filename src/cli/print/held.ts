@@ -54,8 +54,8 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
 }
 
 /**
- * The section title. It says "Not found in" instead of "Removed from" if an object may only seem removed, because the
- * source has an error.
+ * The title of the list of objects that were not pruned. It says "Not found in the source" instead of "Removed from the
+ * source" if an error in the source may be hiding an object's manifest.
  */
 function titleOf({ objects, more = [], waiting = [], findings = [] }: HeldReport): string {
   const mayBeHidden = [...objects, ...more, ...waiting].some((item) =>
@@ -64,7 +64,7 @@ function titleOf({ objects, more = [], waiting = [], findings = [] }: HeldReport
   return `${mayBeHidden ? "Not found in" : "Removed from"} the source, and not deleted:`;
 }
 
-/** Prints the warnings, then each reason once with the affected objects below it. */
+/** Prints the data-loss warnings, then each reason for a held or delayed prune, with the affected objects below it. */
 export function printExplanation({ warnings, reasons }: Explanation, paint: Paint): string {
   const warned = (text: string): string => line(1, `Warning: ${text}`, paint.warned);
   const printed = reasons.map(({ cause, remedy, isWarning, outcomes }) =>
@@ -89,8 +89,8 @@ function titled(title: string, body: string): string {
 }
 
 /**
- * Returns the label for the suggested confirm command, such as "To delete them". The label counts the objects of all
- * reasons together, because one digest confirms them all.
+ * Returns the label for the suggested `keelson prune --confirm` command, such as "To delete them". The objects are listed
+ * under separate reasons, but the label counts them together, because one digest confirms them all.
  */
 function purposeOf(own: HeldReport): string {
   const { objects, more = [], digest, addons = [] } = own;

@@ -80,7 +80,8 @@ function rowsOfAddon({ revisions }: HistoryReport): readonly TableRow[] {
     String(revision),
     formatAge(time, Date.now()),
     version,
-    // Label the failure count with "set": a revision stores only the total of failed objects, not a count for each add-on.
+    // A revision stores only the total number of failures across all add-ons. The prefix "set:" shows that the number is
+    // not for this add-on alone.
     `${outcome ?? "-"}${failed === 0 ? "" : ` (set: ${failed} failed)`}`,
     formatSummary({ added, changed, removed }, []),
     cause,

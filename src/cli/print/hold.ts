@@ -18,8 +18,8 @@ export function describeHold(pin: PinReport, now: number = Date.now()): string {
 }
 
 /**
- * Removes the suffix ", as claimed", which marks a user name as unauthenticated. The JSON output and the journal keep the
- * suffix.
+ * Removes the suffix ", as claimed" from a user name. The suffix means that the name was not authenticated. Only the text
+ * output drops it; the JSON output and the audit journal keep it.
  */
 function nameOf(by: string): string {
   return by.replace(/, as claimed$/, "");
@@ -37,7 +37,7 @@ function resumeCommand({ addon }: PinReport): string {
   return addon === undefined ? "keelson resume" : `keelson resume ${escapeControls(shellQuote(addon))}`;
 }
 
-/** Prints the source changes that will not be applied until the pin is removed. */
+/** Prints the source changes that are not applied while a rollback pins an earlier revision. */
 export function printWaiting(hold: PinReport, paint: Paint, listsObjects: boolean): string {
   const { waiting } = hold;
   if (waiting === undefined) return "";

@@ -7,8 +7,9 @@ import type { Paint } from "./report.ts";
 const MAX_ROWS = 10;
 
 /**
- * Prints the objects that are skipped because they lack the add-on mode label, and the two ways to have them applied. An
- * object whose label is probably mistyped always gets its own row.
+ * Prints the objects that are skipped because they lack the label `addonmanager.kubernetes.io/mode`, and advice on how to
+ * get them applied. An object whose label is probably mistyped always gets its own row, even if the others are only
+ * counted.
  */
 export function printOmitted(omitted: readonly OmittedReport[], paint: Paint, total: number = omitted.length): string {
   if (omitted.length === 0) return "";

@@ -2,7 +2,7 @@ import type { ChartVersion } from "../../render/index.ts";
 import { formatTitledTable } from "../terminal/table.ts";
 import type { Paint } from "./report.ts";
 
-/** The chart and app version of each package that has a chart. */
+/** Prints the chart version and app version of each add-on that uses a Helm chart. */
 export function printCharts(
   packages: readonly { readonly name: string; readonly chart?: ChartVersion }[],
   paint: Paint,

@@ -37,8 +37,8 @@ interface Cut {
 }
 
 /**
- * The ways to shorten a plan, in the order in which they are tried. Each way starts with the add-on that has the longest
- * section.
+ * The ways to shorten a plan, in the order in which they are tried. Each is applied to one add-on's section at a time,
+ * longest section first.
  */
 const CUTS: readonly Cut[] = [
   { name: "the CRD schemas", steps: (steps) => steps.map(withoutSchema) },
@@ -48,8 +48,8 @@ const CUTS: readonly Cut[] = [
 const NAMED_ADDONS = 10;
 
 /**
- * Formats a plan as a pull request comment. The summary and everything that needs attention are never collapsed or
- * shortened, even if they exceed the size limit. The per-object changes go into collapsed sections, which are shortened
+ * Formats a plan as a pull request comment. The summary and the notes (such as warnings and problems) are never collapsed
+ * or shortened, even if they exceed the size limit. The per-object changes go into collapsed sections, which are shortened
  * until the plan fits.
  */
 export function printPlanMarkdown(report: PlanReport, view: MarkdownView = { isWhole: false }): string {

@@ -28,7 +28,7 @@ const VALUE_VERBS = { added: "sets", changed: "changes", removed: "removes" } as
 /**
  * Summarizes the effect of each add-on's changes on the cluster.
  *
- * @param isComplete if true, no list is shortened, because the user may not see the full steps
+ * @param isComplete if true, no list is shortened, because the user may see only this summary and not the full plan
  */
 export function printPlanSummary(groups: readonly PlanGroup[], paint: Paint, isComplete = false): string {
   if (!isComplete && groups.every(({ addon }) => addon === undefined)) return "";
@@ -79,7 +79,10 @@ function printGroup(group: PlanGroup, paint: Paint, isComplete: boolean): string
   ].join("");
 }
 
-/** One line for each object. A long list is truncated or, if `isComplete`, grouped by kind and namespace. */
+/**
+ * Lists objects, one per line. A long list is truncated. If `isComplete` is true, a long list is instead grouped by kind
+ * and namespace, with several names on each line.
+ */
 function listed(objects: readonly ObjectRef[], prefix: string, isComplete: boolean): readonly string[] {
   if (!isComplete || objects.length <= MAX_LINES + 1)
     return firstOf(objects.map((object) => prefix + describeRef(object)));

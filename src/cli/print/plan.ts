@@ -34,7 +34,7 @@ export interface PlanView {
   readonly isSummary?: boolean;
 }
 
-/** Formats a plan as text: a summary for each add-on, the per-object changes, what needs attention, and the totals. */
+/** Formats a plan as text: a summary for each add-on, the per-object changes, notes such as warnings, and the totals. */
 export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { isWhole: false }): string {
   const groups = groupsOf(report);
   return joinSections([
@@ -55,7 +55,8 @@ export function printPlanNotes(report: PlanReport, paint: Paint, isComplete = fa
     printServerWarnings(report, paint, isComplete),
     printWarnings(report, paint),
     printPausedObjects(report, paint),
-    // Print problems first: they often cause a held prune, and the user must read them before confirming the prune.
+    // Print file problems before the held prunes. A problem often causes a held prune, so the user must read it before
+    // confirming the prune.
     printProblems(report.problems, paint),
     printHeld(report.held, paint, report.set) + describeWhen(report),
     printOmitted(report.omitted, paint),
@@ -69,8 +70,9 @@ function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
 }
 
 /**
- * A note that the printed digest cannot be confirmed yet. `keelson prune` checks a digest against the status, which changes
- * only after the daemon or `keelson apply` has read the planned files.
+ * Returns a note that the plan's held prunes and changes cannot be confirmed yet, or "" if there are none. `keelson prune
+ * --confirm` checks its digest against the status. The status has that digest only after the daemon or `keelson apply` has
+ * read the files that this plan is based on.
  */
 function describeWhen({ held: { digest, changes } }: PlanReport): string {
   if (digest === undefined && changes === undefined) return "";
@@ -105,7 +107,8 @@ function printRepeated({ steps, diff }: RepeatedChange, paint: Paint): string {
   const byKind = new Map<string, StepReport[]>();
   for (const step of steps) append(byKind, step.object.kind, step);
   const kinds = [...byKind].map(([kind, { length }]) => `${length} ${kind}`).join(", ");
-  // For a label-only change, wrap the counts by kind at about 70 characters. Otherwise list each object.
+  // If only labels change, print the number of objects of each kind, in lines of about 70 characters. Otherwise list each
+  // object.
   const objects = diff.every(({ path }) => LABEL.test(path))
     ? (kinds.match(/\S.{0,68}(?:,|$)|\S.*?(?:,|$)/g) ?? [])
     : steps.map(({ object, reason }) => `${describeRef(object)}: ${reason}`);

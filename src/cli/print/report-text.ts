@@ -23,9 +23,9 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
 const CONTENT_FIELDS: ReadonlySet<string> = new Set(["after", "before", "manifest", "unready"]);
 
 /**
- * A placeholder that temporarily replaces the "k" of `keelson` and `kubectl` in user-supplied text. This keeps that text
- * from being mistaken for a suggested command and getting flags added. The placeholder is a Unicode noncharacter of the
- * same width as "k".
+ * A placeholder that temporarily replaces the "k" of `keelson` and `kubectl` in user-supplied text. Otherwise
+ * `host.suggest` would mistake such text for a suggested command and add flags to it. The placeholder is a Unicode
+ * noncharacter of the same width as "k".
  */
 const MASK = "\ufdd0";
 
@@ -55,8 +55,9 @@ function prepared<T>(value: T, role: "data" | "message" | "content"): T {
 }
 
 /**
- * Whether a report field may contain user-supplied text. This is true of the reason for a pin or pause, which the user
- * types. It is also true of the reason for a write, which may quote the user's text or drifted values.
+ * Whether the field `key` of the report entry `owner` may contain user-supplied text. The user types the reason for a
+ * rollback or pause. An entry about a write to the cluster may quote that reason, or the values of drifted fields, in its
+ * own `reason` or `message`.
  */
 function quotesUser(key: string, owner: object): boolean {
   if (key === "reason") return "by" in owner || ("action" in owner && owner.action !== "wait");

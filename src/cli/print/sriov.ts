@@ -30,7 +30,7 @@ function count(number: number, noun: string): readonly string[] {
   return number === 0 ? [] : [`${number} ${noun}${number === 1 ? "" : "s"}`];
 }
 
-/** Prints the held changes that `keelson sriov confirm` is about to confirm. */
+/** Prints the pending changes that `keelson sriov confirm` is about to confirm. */
 export function printSriovHeld(changes: readonly SriovObjectChange[], paint: Paint): string {
   return changes.map((change) => `${printChange(change, paint)}\n`).join("");
 }

@@ -22,8 +22,8 @@ const SHORT_LOG_LINES = 3;
 export type NextStep = readonly [purpose: string, command: string];
 
 /**
- * Converts the entries of a status to sentences, with one list for each kind of entry. The lists are ordered so that causes
- * come before their effects.
+ * Describes the status report's problems, rollbacks, unready objects and so on as sentences, in one list for each category.
+ * The lists are ordered so that causes come before their effects.
  */
 export function causesIn(report: StatusReport, now: number): readonly (readonly string[])[] {
   const { problems, objects, files = [], pins = [], dependencies = [], pauses = [] } = report;
@@ -67,8 +67,8 @@ export function describeFailedPods({ failedPods = [] }: AddonStatus, isWhole: bo
 }
 
 /**
- * Describes the prunes and changes that wait for a confirmation. Omits their digests, so that a user cannot confirm a list
- * without having seen all of it.
+ * Describes the prunes and changes that wait for a confirmation. This description may be shortened, so it omits the
+ * digests. That way, a user cannot confirm a list without having seen all of it.
  */
 export function describeHeld(held: HeldReport): readonly string[] {
   const isHeld = (item: HeldItem): boolean => canConfirm(item) && item.leftOver !== true;
@@ -80,8 +80,8 @@ export function describeHeld(held: HeldReport): readonly string[] {
   return [
     ...reasons.map(({ cause, outcomes }) => {
       const all = outcomes.flatMap(({ items }) => items);
-      // Print the outcomes only if the status has `findings`, because a status from an earlier release has no per-object
-      // outcomes.
+      // Earlier Keelson releases did not record what will happen to each object. A status that they wrote has no `findings`
+      // field, so print the outcomes only if that field has entries.
       const short = withOneWait(outcomes);
       const reported = (held.findings?.length ? short : []).map(({ label, items }) =>
         short.length > 1 ? `${label}: ${describeItems(items)}` : label,
@@ -107,12 +107,15 @@ function withOneWait(outcomes: readonly ExplainedOutcome[]): readonly ExplainedO
   return [...outcomes.filter((each) => !waits.includes(each)), merged];
 }
 
-/** Whether any prune or change waits for a confirmation with `keelson prune`, and so keeps the set out of sync. */
+/** Whether the cluster is out of sync because a prune or change waits for a confirmation with `keelson prune`. */
 export function hasHolds({ objects, more = [], changes = [] }: HeldReport): boolean {
   return changes.length > 0 || [...objects, ...more].some((item) => canConfirm(item) && item.leftOver !== true);
 }
 
-/** Returns the add-on's message, unless a problem, dependency or pin in the status already says the same in more detail. */
+/**
+ * Returns the add-on's message, unless the status has a problem, dependency or rollback entry that says the same in more
+ * detail.
+ */
 export function ownMessage({ stage, message }: AddonStatus, own: StatusReport): readonly string[] {
   const { problems, pins = [], dependencies = [] } = own;
   const isRepeated =
@@ -134,8 +137,8 @@ export function nextSteps(addon: AddonStatus, own: StatusReport, directory: stri
   const isRejected = own.objects.some(({ state }) => state === "failed") && (own.held.changes ?? []).length === 0;
   const awaited = new Set([...dependencies, ...own.objects].flatMap(({ after }) => after ?? []));
   awaited.delete(addon.name);
-  // Pass the overrides to the suggested `keelson plan`, which would otherwise propose to revert them. The environment needs
-  // no flag, because the cluster stores it.
+  // Add `--overrides` to the suggested `keelson plan`. Without it, the plan would propose to revert the overrides.
+  // `--environment` is not needed, because the cluster stores its environment.
   const overrides = overridePaths(own).map((path) => ` --overrides ${shellQuote(path)}`);
   const steps: readonly (readonly [boolean, ...NextStep])[] = [
     [

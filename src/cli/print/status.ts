@@ -62,14 +62,15 @@ interface View {
 }
 
 /**
- * Limits for the short status: rows in the table, add-ons whose causes are shown, causes of each kind, lines for each
- * cause, and the line width if the output is not a terminal.
+ * Size limits for the default, shortened status output. `rows` limits the table, and `addons` limits how many add-ons have
+ * their problems explained. `causes` limits the explanations in each category, and `lines` limits the length of one
+ * explanation. `columns` is the line width if the output is not a terminal.
  */
 const SHORT = { rows: 50, addons: 10, causes: 2, lines: 7, columns: 120 } as const;
 
 /**
- * Prints one line for each add-on, failures first. Then prints the causes with suggested commands, and the state of the
- * set and its daemon.
+ * Prints one line for each add-on, failures first. Then explains the problems and suggests commands for them. Ends with the
+ * overall status and the state of the daemon.
  */
 export function printStatus(report: Shown, paint: Paint, options: PrintStatusOptions = {}): string {
   const { now = Date.now(), isWhole = false, directory = "DIR" } = options;
@@ -194,7 +195,10 @@ function printSetCauses(report: StatusReport, names: ReadonlySet<string>, view: 
   return `${view.paint.strong("The set:")}\n${printCauses(causes, { steps, details }, view)}`;
 }
 
-/** Prints the causes and the suggested commands. If a cause was omitted or truncated, also suggests the command `details`. */
+/**
+ * Prints the explanations in `causes`, and the suggested commands in `steps`. If an explanation was omitted or truncated,
+ * also suggests the command in `details`.
+ */
 function printCauses(
   causes: readonly (readonly string[])[],
   { steps, details }: { readonly steps: readonly NextStep[]; readonly details: NextStep },
@@ -228,7 +232,8 @@ function printSet(report: Shown, { paint, now, isWhole }: View): string {
   };
   const note = (label: string, of: ChangeNote | undefined): string[][] =>
     of === undefined ? [] : [[label, `${formatAge(of.at, now)} ago: ${describeRef(of.object)} ${of.text}`]];
-  // Omit the message if an add-on has the same message, as happens in the status of a single add-on.
+  // Show the status's top-level message next to the phase, unless an add-on has the same message. The two are the same when
+  // the status is filtered to one add-on.
   const isOwn = message !== undefined && !report.addons?.some((addon) => addon.message === message);
   return formatTable([
     ["Phase:", { ...stateCell("phase", phase, paint), text: isOwn ? `${phase}: ${message}` : phase }],

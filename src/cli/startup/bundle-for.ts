@@ -6,6 +6,6 @@
 export function bundleFor(args: readonly string[], environment: Readonly<Record<string, string | undefined>>): string {
   if (args[0] === "sriov-webhook") return "operator.cjs";
   if (args[0] !== "run") return "program.cjs";
-  // Use the operator bundle if SR-IOV is mentioned anywhere. A false match is harmless: that bundle only uses more memory.
+  // Use `operator.cjs` if an argument or KEELSON_CONTROLLERS mentions SR-IOV. A false match only costs some memory.
   return /sriov/i.test([...args, environment.KEELSON_CONTROLLERS].join(" ")) ? "operator.cjs" : "daemon.cjs";
 }

@@ -18,7 +18,7 @@ export class CacheFolder {
     this.path = join(own, ...below);
   }
 
-  /** Undefined if there is no home directory. */
+  /** Returns the cache folder `keelson/NAME` without creating it, or undefined if there is no home directory. */
   static of(environment: Readonly<Record<string, string | undefined>>, name: string): CacheFolder | undefined {
     const { XDG_CACHE_HOME = "", HOME = "" } = environment;
     if (isAbsolute(XDG_CACHE_HOME)) return new CacheFolder(XDG_CACHE_HOME, ["keelson", name]);

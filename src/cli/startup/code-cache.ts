@@ -44,7 +44,10 @@ export class CodeCache {
     this.#key = createHash("sha256").update(engine.join("\n")).update(source).digest("hex").slice(0, 16);
   }
 
-  /** Undefined if there is no home directory, KEELSON_CODE_CACHE is `off`, or the command is not a plain word. */
+  /**
+   * Returns the command's cache. Returns undefined if there is no home directory, KEELSON_CODE_CACHE is `off`, or the
+   * command name is not a short word of lowercase letters and hyphens.
+   */
   static of(options: CodeCacheOptions): CodeCache | undefined {
     const { environment, command } = options;
     if (environment.KEELSON_CODE_CACHE === "off" || !/^[a-z][a-z-]{0,31}$/.test(command)) return undefined;

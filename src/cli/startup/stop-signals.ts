@@ -12,7 +12,7 @@ export interface SignalSource {
   exit(code: number): never;
 }
 
-/** Signals of the process, as an AbortSignal and a subscription. */
+/** Exposes the process's signals: SIGTERM and SIGINT through an AbortSignal, and SIGHUP through `onRescan`. */
 export interface StopSignals {
   /** Fires on the first SIGTERM or SIGINT. */
   readonly signal: AbortSignal;
@@ -20,11 +20,14 @@ export interface StopSignals {
   readonly received: StopSignal | undefined;
   /** Starts a graceful shutdown, as a signal would. */
   stop(): void;
-  /** See `CliHost.onRescan`. */
+  /** Calls `listener` on SIGHUP. The returned function removes the listener. */
   onRescan(listener: () => void): () => void;
 }
 
-/** SIGHUPs within this interval trigger only one rescan. During a flood of signals, Node.js handles no I/O in between. */
+/**
+ * SIGHUPs within this interval trigger only one rescan. Node.js handles no I/O while signals keep arriving, so a flood of
+ * SIGHUPs must cause little work.
+ */
 const TOGETHER_MS = 50;
 
 /**

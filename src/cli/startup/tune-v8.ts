@@ -10,7 +10,7 @@ const SMALL = ["--optimize-for-size", "--no-sparkplug"];
 
 /**
  * V8 flags that delay the optimising compilers by raising their thresholds a hundredfold. An optimising compiler stays in
- * memory once it has run, and that cost only pays off for sets with thousands of objects.
+ * memory once it has run, and that cost only pays off if Keelson manages thousands of objects.
  */
 const COMPILE_LATE = [
   "--invocation-count-for-maglev=40000",

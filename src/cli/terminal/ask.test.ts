@@ -14,7 +14,7 @@ const held: HeldReport = {
 const plan = { steps: [{ action: "delete", object, reason: "left", diff: [] }], summary: { delete: 1 }, held };
 const revisions = [{ revision: 7 }, { revision: 9 }] as unknown as readonly RevisionSummary[];
 
-/** Fake operations that record their names. */
+/** Returns fake operations, and the list in which they record each call. */
 function recorder(): { readonly called: string[]; readonly operations: Partial<Operations> } {
   const called: string[] = [];
   const note = (name: string) => {
@@ -71,7 +71,7 @@ describe("a command that changes something", () => {
   it.each([
     ["apply", EXIT.ok, ["apply"]],
     ["rollback 7", EXIT.ok, ["rollback 7"]],
-    // Without `--confirm`, a script has not reviewed the list of deletions, so `prune` confirms nothing.
+    // Without `--confirm DIGEST`, nothing shows that the script has reviewed the deletions, so `prune` confirms nothing.
     ["prune", EXIT.changes, []],
     ["prune --confirm d1", EXIT.ok, ["confirm d1"]],
   ])("does not prompt in a script: %s", async (line, code, expected) => {

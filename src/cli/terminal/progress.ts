@@ -3,7 +3,7 @@ import type { OutputStream } from "./output-stream.ts";
 
 /** Progress lines on stderr. Nothing is shown if stderr is not a terminal. */
 export interface Progress {
-  /** Replaces the lines on screen. Lines that do not fit the terminal are only counted. */
+  /** Replaces the lines on screen. Lines that do not fit the terminal's height are summarised as "… N more". */
   show(...lines: readonly string[]): void;
   /** Erases the lines. Call it before anything else is written. */
   clear(): void;
@@ -12,7 +12,7 @@ export interface Progress {
 const ERASE_LINE = "\r\u001b[K";
 const CURSOR_UP = "\u001b[A";
 
-/** Progress lines on `stream`. */
+/** Creates a {@link Progress} that writes to `stream`. */
 export function createProgress(stream: OutputStream): Progress {
   let height = 0;
   const erased = (): string => ERASE_LINE + `${CURSOR_UP}${ERASE_LINE}`.repeat(Math.max(0, height - 1));

@@ -12,8 +12,8 @@ export interface Wrapping {
   /** Spaces before the first line. The following lines get two more. */
   readonly indent: number;
   /**
-   * Maximum number of lines. A longer text is cut in the middle, because an error message starts with its position and ends
-   * with its cause.
+   * Maximum number of lines. A longer text loses its middle lines, because an error message starts with the error's
+   * location and ends with its cause.
    */
   readonly maxLines?: number | undefined;
 }
