@@ -3,7 +3,8 @@
  *
  * One table (`settings-table.ts`) defines every setting: flag, variable, default, help and type.
  *
- * Invariants: the environment is passed in, never read; an invalid value is an error that names its flag or variable.
+ * Invariants: callers pass in the environment variables, and this folder never reads `process.env`. An invalid value causes
+ * an error that names its flag or variable.
  *
  * This folder only parses settings. The `setup` folder builds clients and sources from them.
  */

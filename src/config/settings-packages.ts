@@ -30,7 +30,10 @@ function parseDirectories(text: string): Parsed<readonly string[]> {
   return paths.includes("") ? malformed("an empty path") : ok(paths);
 }
 
-/** The environments to apply. Undefined means the environment stored in the cluster; an empty list means no environment. */
+/**
+ * The names of the environments to apply. If undefined, the environment stored in the cluster is used. If the list is
+ * empty, no environment is applied.
+ */
 export const ENVIRONMENT: Setting<readonly string[] | undefined> = {
   flag: "--environment",
   value: "ENVIRONMENT",

@@ -37,8 +37,8 @@ const ALL: readonly SettingsCommand[] = [
 const CONTROLLERS: readonly values.ControllerName[] = ["addon", "sriov", "sriov-operator-config"];
 
 /**
- * Every setting, in the order of the documentation. Each row defines the flag, variables, default and help text, the
- * field of `Settings`, and a line of `docs/reference/configuration.md`. Durations are in milliseconds.
+ * Defines every setting's flag, environment variables, default and help text, in the order of the documentation. Each
+ * property becomes a field of `Settings` and a row in `docs/reference/configuration.md`. Durations are in milliseconds.
  */
 export class SettingsTable {
   readonly addonPath: Setting<string> = {
@@ -116,7 +116,7 @@ export class SettingsTable {
     ...SWITCH,
     help: "prune every kind that Keelson applied",
   };
-  /** A prune that would delete more objects than this waits for a confirmation as a whole. Undefined means no limit. */
+  /** A prune of more objects than this deletes nothing until a user confirms it. Undefined means no limit. */
   readonly pruneLimit: Setting<values.PruneLimit | undefined> = {
     flag: "--prune-limit",
     value: "LIMIT",
@@ -151,7 +151,7 @@ export class SettingsTable {
     help: "kubectl's global flags, split as a shell does; each can also be given by itself",
     secret: true,
   };
-  /** KUBECTL_BIN, which is ignored; undefined if it is not set. */
+  /** The value of KUBECTL_BIN, or undefined if it is not set. Keelson never runs this binary. */
   readonly kubectlBin: Setting<string | undefined> = {
     environment: ["KUBECTL_BIN"],
     commands: ["run"],
@@ -206,7 +206,7 @@ export class SettingsTable {
     accepts: "any text",
     help: "a stable name for the directory, for pipelines whose checkout path changes",
   };
-  /** The set's name; "" for the default set. */
+  /** A name that distinguishes several add-on directories in one cluster. The default is "". */
   readonly set: Setting<string> = {
     flag: "--set",
     value: "NAME",

@@ -130,14 +130,17 @@ export function parseNamespace(text: string): Parsed<string> {
   return DNS_LABEL.test(text) ? ok(text) : malformed("not a namespace name");
 }
 
-/** Accepts a set name. It must be a DNS label, because it becomes part of object names and of the field manager's name. */
+/**
+ * Parses the value of `--set`. It must be a DNS label, because it becomes part of object names and of the field manager's
+ * name.
+ */
 export function parseSetName(text: string): Parsed<string> {
   return DNS_LABEL.test(text) ? ok(text) : malformed("not a DNS label");
 }
 
 /**
- * Parses the leader election mode: `lease` or a boolean. kube-addon-manager accepted only `true` and `false`, because it
- * ran the value as a shell command.
+ * Parses the leader election mode: `lease`, or a boolean (true selects `follow`, false selects `always`).
+ * kube-addon-manager accepted only `true` and `false`, because it ran the value as a shell command.
  */
 export function parseLeaderElect(text: string): Parsed<LeaderElectMode> {
   if (text === "") return ok("follow");
