@@ -24,7 +24,10 @@ const controlOf = (entries: Record<string, unknown>) =>
 const pinned = (revision: unknown, at = "2030-01-01T00:00:00Z") =>
   controlOf({ "hold.json": { revision, by: "alice", at, reason: "why" } });
 
-/** A fixture whose engine accepts every input. `stored` maps each stored revision to the names of its ConfigMaps. */
+/**
+ * Builds an `ActiveVersions` with a fake reconciliation engine, which records the desired objects that it is given and
+ * never rejects them. `stored` maps each stored revision number to the names of the ConfigMaps that the revision declares.
+ */
 function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: LagCheckPorts["nodes"]) {
   const [inputs, changes, clock] = [[] as DesiredInput[], [] as string[], new ManualClock()];
   const revisions = Object.entries(stored).map(

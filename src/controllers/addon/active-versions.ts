@@ -37,15 +37,18 @@ export interface ActiveVersionsPorts {
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
-  /** Whether a package has a stored render, and was not uninstalled since. */
+  /** Whether a package's rendered manifests were stored, and the package has not been uninstalled since. */
   readonly isInstalled: (name: string) => boolean;
-  /** See `Facts.isSettled`. */
+  /** Whether the source has stopped changing. See `Facts.isSettled`. */
   readonly isSettled: () => boolean;
   /** Whether the engine's desired set is stored as a revision. Default: true. */
   readonly isRecorded?: () => boolean;
   readonly onPinChange: (change: PinChange) => void;
   readonly onDeclared: () => void;
-  /** Called if a desired set cannot be declared. The daemon retries later; a single pass rethrows the error. */
+  /**
+   * Called if the desired set cannot be loaded into the engine. The daemon retries later; a one-shot command rethrows the
+   * error.
+   */
   readonly onError: (error: unknown) => void;
 }
 
@@ -60,10 +63,10 @@ export class ActiveVersions {
   #stored: readonly ActiveRevision[] | undefined;
   #latest: (Decided & { readonly declared: Promise<void> }) | undefined;
   #enforced: Decided | undefined;
-  /** True if the active revisions were read again after the last decisions were made. */
+  /** True if the active revisions were read again after the add-on versions were last chosen. */
   #isStale = false;
   #cause: string | undefined;
-  /** The objects that the last decisions keep running in the cluster. */
+  /** The objects that run in the cluster with the add-on versions that were chosen last. */
   #running: Objects["running"] = [];
   #moves: { readonly inputs: readonly unknown[]; readonly moves: Moves } | undefined;
 
@@ -71,12 +74,12 @@ export class ActiveVersions {
     this.#ports = ports;
   }
 
-  /** The newest decisions. The engine may not have applied them yet: see {@link enforced}. */
+  /** The latest choice of version for each add-on. The engine may not have applied it yet: see {@link enforced}. */
   get decisions(): Decisions {
     return this.#latest?.decisions ?? new Decisions();
   }
 
-  /** The decisions behind the engine's current desired set. */
+  /** The choice of add-on versions from which the engine's current desired set was built. */
   get enforced(): Decided | undefined {
     return this.#enforced;
   }
@@ -93,17 +96,17 @@ export class ActiveVersions {
   isFollowing(addon: string): boolean {
     const { records, lag } = this.#ports;
     const isKnown = this.#stored !== undefined && lag.isKnown && this.#directory !== undefined;
-    // Return false while the engine still applies a revision to the whole set. A chart rendered now would read its values
-    // from that revision's objects instead of the source's.
+    // Return false while the engine applies a stored revision to the whole set, because the set is pinned or this node's
+    // source is outdated. A chart rendered now would read its values from that revision's objects instead of the source's.
     const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of().stage ?? "");
     return isKnown && !isOverruled && overrule(records.recordOf(addon, true), lag) === undefined;
   }
 
   /** Called with a new state of the source. Resolves when the engine has the resulting desired set. */
   async onDirectory(directory: AddonSnapshot): Promise<void> {
-    // `#cause` names the rollback or resume that the next revision records as its cause. Clear it only once a revision has
-    // recorded it, or if the files have changed. A new pin also calls this method, by changing the package views, and that
-    // call must not clear the cause.
+    // `#cause` describes the last rollback or resume, for the next revision to record. Clear it only once it is recorded or
+    // the files have changed. Clearing it on every call would lose it, because a new pin changes `directory.packages` and
+    // so also triggers this method.
     const isRecorded = this.#enforced?.cause === this.#cause && this.#ports.isRecorded?.() !== false;
     if (isRecorded || directory.filesSequence !== this.#directory?.filesSequence) this.#cause = undefined;
     this.#directory = directory.isBlocked ? undefined : directory;
@@ -134,8 +137,8 @@ export class ActiveVersions {
   }
 
   /**
-   * Chooses the active versions again, and passes them to the engine if anything has changed. Does nothing until the
-   * records are loaded and it is known whether this node is lagging.
+   * Chooses the active versions again, and passes them to the engine if anything has changed. Does nothing until the pins
+   * and active revisions are loaded, and it is known whether this node's source is older than the cluster's.
    */
   async declare(): Promise<void> {
     const { records, lag, guards, evidence, pauses } = this.#ports;
@@ -154,8 +157,9 @@ export class ActiveVersions {
     const cause = setPin === undefined ? this.#cause : describeRollback(setPin);
     const decided = { directory, decisions, moves, cause };
     const input = { ...desiredInput(decided, objects, guards), cause: stage === "lagging" ? reason : cause };
-    // If a package has no active render, keep its previous objects in `#running`. A package declares no objects while its
-    // restored render is being verified, but the objects are still in the cluster.
+    // If a package has no active rendered manifests, keep its previous objects in `#running`. This happens while manifests
+    // restored from storage are being verified: the package is missing from the desired set, but its objects still exist in
+    // the cluster.
     const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
     const stillRunning = objects.running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
     this.#running = stillRunning.length === 0 ? input.declared : [...new Set([...stillRunning, ...input.declared])];
@@ -164,7 +168,7 @@ export class ActiveVersions {
     return this.#latest.declared;
   }
 
-  /** The decisions from which this engine input was built. */
+  /** The choice of add-on versions from which this engine input was built. */
   decidedFor(input: DesiredInput): Decided | undefined {
     return this.#byInput.get(input);
   }
@@ -174,7 +178,7 @@ export class ActiveVersions {
     this.#enforced = this.#byInput.get(input);
   }
 
-  /** Stores the results of the decisions: the active revisions, and automatic pins that begin or end. */
+  /** Stores the active revisions in the cluster, and creates or removes automatic pins as decided. */
   store(term: Term): Promise<void> {
     const { records, names } = this.#ports;
     return this.#writes.run(async () => {
@@ -210,8 +214,8 @@ export class ActiveVersions {
   }
 
   /**
-   * The objects to apply. A lagging node takes them from the newest revision, and omits the add-ons that have changed since
-   * that revision.
+   * Returns the objects to apply. If this node's source is older than the cluster's ("lagging"), they come from the newest
+   * revision instead, without the add-ons that have changed since that revision.
    */
   #objectsOf(directory: AddonSnapshot): Objects {
     const { records, lag, defaultNamespace } = this.#ports;
@@ -239,8 +243,7 @@ export class ActiveVersions {
     // Collect the add-ons that are rolled back individually. Skip a rollback of the whole set, which already covers every
     // object.
     const rolledBack = all.flatMap(([addon, { pin, active }]) => {
-      // If the pin has ended, drop `covers`, the list of objects that it pinned. The revision itself may stay active
-      // longer.
+      // A revision can stay active after its pin has ended. In that case, drop `covers`, the list of pinned objects.
       const version =
         pin === undefined ? { ...active, covers: undefined } : pin.addon === addon ? pin.version : undefined;
       return addon !== "" && version?.kind === "revision" ? [[addon, version] as const] : [];
@@ -255,7 +258,10 @@ export class ActiveVersions {
     return { decisions: new Decisions(decided), moves };
   }
 
-  /** `movesOf` with a cache. Every pass of the loop calls this, usually with the same objects and rollbacks. */
+  /**
+   * Finds the objects that moved into or out of rolled-back add-ons. The last result is cached, because every loop
+   * iteration calls this, usually with the same objects and rollbacks.
+   */
   #movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects: Objects): Moves {
     const rollbacks = [...versions].flatMap(([addon, { revision, covers }]) => [addon, revision, covers]);
     const [inputs, last] = [[objects.source, objects.running, ...rollbacks], this.#moves];
@@ -271,7 +277,8 @@ export class ActiveVersions {
       await engine.declare(input);
     } catch (error) {
       if (isAborted(error)) return;
-      // Forget these decisions, so that the next call declares them again. The error may be a temporary discovery failure.
+      // Forget these decisions, so that the next `declare` call retries them. The error may be a temporary discovery
+      // failure.
       if (this.#latest?.decisions === decisions) this.#latest = undefined;
       onError(error);
       const fields = { error: messageOf(error) };
@@ -279,8 +286,8 @@ export class ActiveVersions {
       return;
     }
     changeLog.clear("declare");
-    // Suspend writes to add-ons whose version is unreadable, and resume the others. Do this only now: writes to an add-on
-    // must not resume before the engine has its readable version.
+    // Suspend writes to add-ons whose version is unreadable, and resume the others. This must come after `engine.declare`,
+    // so that writes to an add-on resume only once the engine has the version to apply.
     if (this.#latest?.decisions === decisions) pauses.suspend("versions", suspendedByUnknownVersions(decisions));
     onDeclared();
   }

@@ -15,7 +15,7 @@ const EVENTS: readonly HookEvent[] = [
   "post-delete",
 ];
 
-/** The details of one add-on, from memory. */
+/** Returns the details of one add-on from in-memory state. */
 export function addonDetails(parts: SetParts, addon: string): AddonDetails {
   const { packages, pipeline } = parts;
   const state = packages.states.find(({ record }) => record.name === addon);

@@ -1,4 +1,4 @@
-// Details of one add-on for users: its chart's values, and the changes in its pending version. Read from memory.
+// Shows users an add-on's chart values and the changes in its pending version. Both come from in-memory state.
 
 import { isKeelsonError } from "../../errors/index.ts";
 import { addonOf, type ManifestObject, namespaceOf, treeOf } from "../../manifest/index.ts";
@@ -9,9 +9,10 @@ import type { SetParts } from "./parts.ts";
 import type { PendingChange } from "./status/addon-details.ts";
 
 /**
- * The values of the source's version; undefined if the add-on is not a valid package with a chart.
+ * Returns the chart values of the add-on's version in the source, or undefined if it is not a valid package with a chart.
  *
- * @param canReadFiles true if the user can read the files anyway. Values are then shown even if the files are not rendered yet.
+ * @param canReadFiles true if the user has access to the source files. Values are then shown even before the files are
+ *   rendered. If false, they are masked until then.
  */
 export function valuesOfAddon(
   { packages, pipeline }: SetParts,
@@ -21,7 +22,8 @@ export function valuesOfAddon(
   const state = packages.states.find(({ record }) => record.name === addon);
   const [found, render] = [state?.situation.found, state && latestOf(state.record)];
   if (found?.kind !== "valid" || found.descriptor.spec.chart === undefined) return undefined;
-  // Also take objects from the package's view. A plan does not store its render, so the record lacks those objects.
+  // Also take the package's objects from the pipeline. `keelson plan` does not store the manifests that it renders, so they
+  // are missing from `state.record`.
   const previewed = pipeline.current?.packages.find(({ name }) => name === addon)?.objects ?? [];
   const rendered = [...previewed, ...(render?.objects ?? []), ...(render?.hooks ?? [])];
   try {
@@ -43,7 +45,7 @@ export function pendingChanges({ packages, pipeline, engine }: SetParts, addon: 
     new Map(manifests.filter((each) => addonOf(each) === addon).map((each) => [refKey(refOf(each)), each]));
   const declared = byKey(pipeline.current?.addons.input.declared.map(({ manifest }) => manifest) ?? []);
   const active = byKey([...engine.desired.objects.values()].map(({ manifest }) => manifest));
-  // Add the package's Namespace separately, because it is not part of the render.
+  // Add the package's Namespace separately, because it is not among the rendered manifests.
   const namespaces = [...declared.values()].filter(
     ({ kind, name }) => kind === "Namespace" && name === next?.namespace,
   );

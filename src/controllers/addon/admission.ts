@@ -21,7 +21,10 @@ const RETRY_MS = 10_000;
 /** Admission controls are applied in this namespace. A manifest that names another namespace is reported as an error. */
 const NAMESPACE = "default";
 
-/** Admission controls have their own field manager. Prune never treats its objects as ours, so they are never deleted. */
+/**
+ * Admission controls use their own field manager. Prune ignores that manager's objects, so admission controls are never
+ * deleted.
+ */
 const IDENTITY: SetIdentity = {
   manager: "keelson-admission",
   selectors: [],

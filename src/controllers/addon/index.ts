@@ -1,17 +1,21 @@
 /**
  * # controllers/addon: the life cycle of add-ons
  *
- * `loop.ts` is the one loop of the daemon (`reconciler.ts`), `apply` and `plan`. A folder imports only earlier ones:
+ * The daemon (`reconciler.ts`), `apply` and `plan` share the reconcile loop in `loop.ts`. Each folder in this list imports
+ * only from the folders before it:
  *
- * - `state`: reads and writes the state in the cluster
- * - `overrides`, `candidates`: files, overrides and renders become one candidate per add-on
- * - `versions`: the record of each add-on, and `decide`, which chooses its active version
+ * - `state`: reads and writes the state that is stored in the cluster
+ * - `overrides`, `candidates`: combine files, overrides and rendered packages into one candidate version of each add-on
+ * - `versions`: the stored record of each add-on, and `decide`, which chooses the add-on's active version
  * - `health`: readiness, dependencies and automatic rollback
- * - `install`: renders, hooks and take-overs
- * - `revisions`, `status`, `control`: history, reports, and users' pauses and confirmations
+ * - `install`: renders packages, runs Helm hooks, and adopts existing objects and Helm releases
+ * - `revisions`, `status`, `control`: history, status reports, and users' pauses and confirmations
  *
- * Invariants: nothing is written without a claim on the set; a version is stored as active before it is applied; no log line,
- * Event or status contains a value of a Secret.
+ * Invariants:
+ *
+ * - An instance writes nothing until it has claimed ownership of the add-on set.
+ * - A version is stored as active before it is applied.
+ * - No log line, Event or status contains a value of a Secret.
  *
  * This module does not parse files, choose credentials or serve HTTP.
  */

@@ -24,7 +24,7 @@ export function changeEntry(change: Change, revision: number | undefined): Entry
   };
 }
 
-/** A write of an admission control. */
+/** A write of an object from `--admission-controls-path`. */
 export type AdmissionStep = Extract<Step, { readonly kind: "create" | "ensure" }>;
 
 /** The result of writing an admission control. */

@@ -79,7 +79,7 @@ export function pinsOf({ records, versions, pipeline }: SetParts): Pick<StatusRe
   return { ...(hold && { hold }), ...(pins.length > 0 && { pins }) };
 }
 
-/** The errors that belong to no file. */
+/** The errors that are not caused by a particular file. */
 export function errorsOf({ records, versions, applySet, names, pipeline }: SetParts): readonly string[] {
   const decided = [...versions.decisions.all.values()].flatMap(({ stage, reason }) =>
     stage === "control-error" ? (reason ?? []) : [],

@@ -50,7 +50,7 @@ export interface LoopOptions extends SetOptions, Pick<EngineOptions, "admit"> {
   readonly leader?: LeaderReport | undefined;
   /** The status ConfigMap at the start. */
   readonly stored: OwnConfigMap | undefined;
-  /** The state and revisions of an older release, if they are not imported yet. */
+  /** The state and revisions that an older Keelson release stored, if they are not imported yet. */
   readonly former?: { readonly state: SavedState | undefined; readonly store: RevisionStore } | undefined;
 }
 
@@ -64,8 +64,8 @@ const RENDER_WITHIN_MS = 4_000;
 const STORE_WITHIN_MS = 5_000;
 
 /**
- * The life cycle of a set's add-ons. The daemon runs it indefinitely, `apply` until it is idle, and `plan` only starts
- * it.
+ * Manages the life cycle of a set's add-ons. The daemon runs this loop indefinitely, `keelson apply` runs it until it is
+ * idle, and `keelson plan` only starts it.
  */
 export class AddonLoop {
   readonly parts: SetParts;
@@ -114,7 +114,7 @@ export class AddonLoop {
     this.#writer = options.prune.isPartial === true ? undefined : this.#buildWriter();
   }
 
-  /** Continues from the state in the cluster. Called at startup, and again when a daemon's term begins. */
+  /** Restores the state that is stored in the cluster. Called at startup, and again when a daemon becomes the leader. */
   async restore(stored: OwnConfigMap | undefined, control: Control): Promise<void> {
     this.#memory.restore(stored?.data[STATUS_KEY]);
     this.parts.unrecorded.restore(unrecordedOf(stored));
@@ -149,7 +149,7 @@ export class AddonLoop {
     await this.parts.pipeline.update();
     if (isNewImport) {
       const suspended = await suspendedByImport(control, this.#options.former?.store ?? store, this.#signal);
-      // Wait for the engine first: the suspension must not end before the new active version has taken effect.
+      // Wait for the engine first: writes must stay suspended until the new active version has taken effect.
       await engine.whenIdle();
       if (isSamePin(control.suspended, this.#imported)) pauses.suspend("import", suspended);
     }
@@ -157,8 +157,8 @@ export class AddonLoop {
   }
 
   /**
-   * Ends the preview, which checked a saved plan against the state after all hooks and dependency waits. Stores the
-   * previewed renders, and enforces dependencies again.
+   * Ends preview mode, stores the previewed renders, and enforces dependencies again. In preview mode, a saved plan is
+   * checked as if all hooks had run and all dependencies were ready.
    */
   async endPreview(term: Term): Promise<void> {
     const { dependencies, packages, pipeline, versions, records, engine } = this.parts;
@@ -174,7 +174,7 @@ export class AddonLoop {
     if (dependencies.isUsed || !packages.isEmpty) await engine.sync(term.signal);
   }
 
-  /** Runs the pending renders, so that a single pass does not revert drift to versions that it is about to replace. */
+  /** Runs the pending renders now, so that a one-off run does not apply the old versions first and then replace them. */
   async renderNow(term: Term): Promise<void> {
     const { packages, pipeline, engine } = this.parts;
     const verified = packages.advance(term, ["verify"]);
@@ -228,7 +228,7 @@ export class AddonLoop {
     }
   }
 
-  /** Makes the last writes of a term: the newest revision, which the next leader relies on, and the status. */
+  /** At the end of a leadership term, writes the status and the newest revision. The next leader relies on that revision. */
   async end(term: Term): Promise<void> {
     const failing =
       (what: string) =>
@@ -265,8 +265,8 @@ export class AddonLoop {
   }
 
   /**
-   * Writes the status soon after a user's change, because `keelson wait` trusts a status that stays the same for two
-   * seconds.
+   * Writes the status soon after a user's change. `keelson wait` assumes that a status is up to date once it has not
+   * changed for two seconds.
    */
   #reportNewInput(): void {
     const { versions, records } = this.parts;
@@ -288,7 +288,7 @@ export class AddonLoop {
     this.#ports.journal?.append(artifact === undefined ? entry : { ...entry, artifact });
   }
 
-  /** Carries out pending confirmations, then returns the status of the set and of each add-on. */
+  /** Acts on a user's pending prune confirmation, then returns the status of the add-on set and of each add-on. */
   status(options?: Pick<StatusInput, "isUrgentOnly" | "isComplete">): StatusReport {
     this.parts.confirmations.follow();
     const engine = this.parts.engine.status();
@@ -334,7 +334,7 @@ export class AddonLoop {
     await this.#storeVersions(term);
   }
 
-  /** Stores the versions with a timeout, so that a hanging webhook cannot block the rollback that removes it. */
+  /** Stores the active versions with a timeout, so that a hanging webhook cannot block the rollback that removes it. */
   async #storeVersions({ client, signal }: Term): Promise<void> {
     if (this.parts.versions.isDue && this.#options.prune.isPartial !== true)
       await this.parts.versions.store({ client, signal: withTimeout(signal, STORE_WITHIN_MS) });

@@ -77,7 +77,7 @@ export class LostState {
 
   /**
    * Resolves to whether the control ConfigMap was deleted together with its namespace. If so, schedules its restoration,
-   * because no user intended to end its pins and pauses.
+   * because deleting the namespace is not a request to end the pins and pauses in that ConfigMap.
    */
   async keepsControl(control: OwnConfigMap): Promise<boolean> {
     const term = this.#leading?.term;
@@ -112,8 +112,8 @@ export class LostState {
   }
 
   /**
-   * If the revisions were lost too, stores the active versions as a new revision and returns its number. Numbering starts
-   * over.
+   * If the revision history was deleted from the cluster, stores the active versions as a new revision and returns its
+   * number. Numbering starts over.
    */
   async #renumbered({ newest }: Loss, { signal }: Term): Promise<number | undefined> {
     const { store, revisions, engine, healthy } = this.#loop.parts;
@@ -133,7 +133,7 @@ export class LostState {
     if (stored.length > 0) await writeActiveRevisions(term, names, stored);
     // Until a new revision is stored, keep the active versions in memory: their objects are needed to create it.
     const active = renumbered === NO_REVISION ? undefined : stored;
-    // Read the control ConfigMap again, because users may have changed its entries since they were restored.
+    // If the control ConfigMap was already restored, read it again, because users may have changed its entries since.
     const control =
       loss.control ??
       (loss.awaitsRevision ? await readOwn(term.client, names.controlConfigMap, term.signal) : undefined);

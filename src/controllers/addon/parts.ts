@@ -1,4 +1,4 @@
-// Constructs and connects the components of one set. Nothing here makes a request.
+// Constructs and connects the components that manage one set of add-ons. Nothing here makes a request.
 import { resolve } from "node:path";
 import { withTimeout } from "../../async/index.ts";
 import {
@@ -41,7 +41,7 @@ import { AddonRecords, type RecordsPorts } from "./versions/records.ts";
 
 const NOTE_WITHIN_MS = 2_000;
 
-/** Constructs the components that manage one set, and gives access to them. */
+/** Constructs the components that manage one set of add-ons, and gives access to them. */
 export class SetParts {
   readonly names: SetNames;
   readonly store: RevisionStore;
@@ -49,7 +49,7 @@ export class SetParts {
   /** Undefined if the set is not an ApplySet. */
   readonly applySet: ApplySetKeeper | undefined;
   readonly identity: ReturnType<typeof addonIdentity>;
-  /** The last healthy version of each add-on. Part of the saved state; retention keeps these revisions. */
+  /** The last healthy version of each add-on. It survives a restart, and its revision is never deleted as too old. */
   readonly healthy: Map<string, HealthyVersion>;
   readonly evidence: DirectoryEvidence;
   readonly engine: Engine;
@@ -172,12 +172,12 @@ export class SetParts {
     return isSettled({ ...this.#ports, ...this });
   }
 
-  /** Records this node's directory digest, because the next leader may have an older directory. Never rejects. */
+  /** Records this node's directory digest, so the next leader can tell if its own directory is older. Never rejects. */
   noteDirectory(signal: AbortSignal): Promise<void> {
     return this.#note(this.versions.enforced, this.engine.desired, signal);
   }
 
-  /** Stores the state that the next leader needs if this process ends while it applies a desired set. */
+  /** Stores the state that the next leader needs if this process exits while it is applying `desired`. */
   async #announce(desired: DesiredSet, decided: Decided | undefined): Promise<void> {
     const { signal } = this.#context;
     if (this.revisions === undefined || decided === undefined) return;
@@ -195,7 +195,7 @@ export class SetParts {
   async #note(decided: Decided | undefined, resolved: DesiredSet, signal: AbortSignal): Promise<void> {
     const { directory, decisions } = decided ?? {};
     if (directory === undefined || decisions === undefined) return;
-    // Also record the directory while a pin of the whole set keeps it from being applied, because the node may go down.
+    // Record the directory's digest even while all add-ons are rolled back: this node may go down in the meantime.
     const { version, stage } = decisions.of();
     if (version.kind !== "source" && (stage !== "pinned" || this.lag.lag !== undefined)) return;
     const desired = decisions.some(({ version }) => version.kind === "revision") ? undefined : resolved;
@@ -236,7 +236,7 @@ export class SetParts {
     const [{ client, clock, watchdog }, { prune, intervalMs }, context] = [this.#ports, this.#options, this.#context];
     const options: EngineOptions = {
       ...context.engine,
-      // Disable the engine's own settle time, because `DirectoryEvidence` already enforces it.
+      // Disable the engine's own wait for the files to stop changing, because `DirectoryEvidence` already waits.
       prune: { ...prune, settleMs: 0, order: this.#order },
       source: this.evidence,
       inventory: this.evidence.inventory,
@@ -249,8 +249,7 @@ export class SetParts {
         await this.applySet?.declaring(desired);
         const before = this.versions.enforced;
         if (input !== undefined) this.versions.onEnforced(input);
-        // Resume reverting drift only now that the engine has the new objects. Earlier, it would have restored the old
-        // ones.
+        // Resume reverting drift only after the engine has the new objects, so that it does not restore the old ones.
         this.pauses.suspend("hooks", suspendedByHooks(before, this.versions.enforced));
       },
       isSearching: true,
@@ -279,7 +278,7 @@ export class SetParts {
         isFollowing: prune.isPartial !== true && this.versions.isFollowing(name),
       }),
       overridden: (objects) => this.pipeline.overridden(objects),
-      // Only the daemon checks the settle time: a single pass has already waited for its files to be written.
+      // Only the daemon checks here that the files have stopped changing. `apply` and `plan` have already waited.
       isRemoved: (name) =>
         this.evidence.isRemoved(name) &&
         (this.#context.mode !== "daemon" || this.evidence.settlesAt() <= this.#ports.clock.monotonic()) &&
@@ -361,8 +360,8 @@ export class SetParts {
         // In a plan, no prune waits for an upgrade: a plan shows the final result after all waits.
         waitOf: (addon) => (this.dependencies.isIgnored ? undefined : this.rollback.waitOf(addon)),
       },
-      // Applying a single file never counts as settled, because it may be only part of a change. Only the daemon checks the
-      // settle time: a single pass has already waited for its files to be written.
+      // The files count as settled once they have stopped changing; `apply` and `plan` have already waited for that. If
+      // only one file is applied, it never counts as settled, because it may be only part of a change.
       isSettled: () =>
         this.#options.prune.isPartial !== true && (mode !== "daemon" || this.evidence.settlesAt() <= clock.monotonic()),
       isRecorded: () => this.revisions === undefined || this.revisions.revisionOf(this.engine.desired) !== undefined,

@@ -46,7 +46,7 @@ export interface AddonPorts {
   readonly log: Logger;
   readonly recorder: EventRecorder;
   readonly source: Source;
-  /** The admission controls' directory. */
+  /** The directory of admission-control manifests, such as LimitRanges, which are applied before the add-ons. */
   readonly admission: Pick<Source, "load">;
   readonly elector: LeaderElector;
   /** Whether the API server responded to the last request. Without this, only failing writes reveal an outage. */
@@ -63,14 +63,14 @@ export interface AddonPorts {
 /** The controller's settings. */
 export interface AddonOptions extends SetOptions {
   readonly intervalMs: number;
-  /** How this instance is elected, for the status. */
+  /** The leader election settings to report in the status. */
   readonly leader?: LeaderReport;
 }
 
 const ACCOUNTS = { ...CONFIG_MAPS, kind: "ServiceAccount", resource: "serviceaccounts" };
 const DEFAULT_ACCOUNT = { namespace: "kube-system", name: "default" };
 
-/** The add-on daemon. Connects the loop to the source's watch and to leader election. */
+/** The add-on daemon. Connects the reconcile loop to leader election and to the watch on the manifest source. */
 export class AddonController {
   readonly #ports: Omit<AddonPorts, "client"> & { readonly client: KubeReader };
   readonly #clients: TermClients;
@@ -82,7 +82,7 @@ export class AddonController {
   /** The control ConfigMap as it was last seen. */
   #control: OwnConfigMap | undefined;
 
-  /** This instance's claim on the set, during a term in which it may write. */
+  /** Marks this instance as the only one that manages the add-ons. Set only during a leadership term. */
   #claim: SetClaim | undefined;
   /** Whether this instance is the active leader, and therefore responds to other instances' liveness checks. */
   #isLeading = false;
@@ -240,9 +240,9 @@ export class AddonController {
     if (this.#running === undefined) return;
     const { loop, lost } = this.#running;
     this.#clients.begin(term);
-    // `writing` aborts if another instance takes over the set, which ends this term like a loss of leadership. Keep it
-    // linked to `term.signal` after this function returns: in a graceful stop, that signal fires only later, and must still
-    // stop the writers that were started here.
+    // `writing` aborts if another instance takes over the add-ons. That ends this term like a loss of leadership. Keep
+    // `writing` linked to `term.signal` after this function returns: in a graceful shutdown, `term.signal` aborts later,
+    // and must still stop the writers that were started here.
     const { controller: writing } = linkedController(term.signal);
     const ours = { ...term, signal: writing.signal, stopping: AbortSignal.any([term.stopping, writing.signal]) };
     try {
@@ -255,7 +255,7 @@ export class AddonController {
       if (!term.stopping.aborted) throw writing.signal.aborted ? writing.signal.reason : error;
     } finally {
       this.#isLeading = false;
-      // After losing the set, do not overwrite the status that the new owner writes.
+      // If another instance has taken over, do not overwrite the status that it writes.
       if (isKeelsonError(writing.signal.reason, "NotLeader", "AnotherInstance")) this.#claim = undefined;
     }
   }
@@ -291,7 +291,10 @@ export class AddonController {
     return claim;
   }
 
-  /** Prepares for the first write of a term. Another instance may have been the leader since this one started. */
+  /**
+   * Prepares for the first write of a leadership term. Reloads the stored state, because another leader may have changed it
+   * since this process started.
+   */
   async #prepare(loop: AddonLoop, term: ManagedTerm): Promise<void> {
     const { engine, rollback, evidence, lag, versions, dependencies, read } = loop.parts;
     const signal = term.stopping;

@@ -32,7 +32,7 @@ export function snapshotOf(
   };
 }
 
-/** The pipeline's result for these plain files. */
+/** The `AddonSnapshot` of a directory that contains these manifest files and no packages. */
 export function directoryOf(
   files: Readonly<Record<string, string>>,
   parts: Partial<AddonSnapshot> = {},
@@ -134,7 +134,7 @@ export function desiredSet(objects: readonly DesiredObject[]): DesiredSet {
   };
 }
 
-/** The live record of an object with this identity, in sync and ready. */
+/** The cached summary of a live object with this identity. The object is in sync and ready. */
 export function live(ref: Partial<ObjectRef>, options: Partial<LiveRecord> = {}): LiveRecord {
   const full: ObjectRef = { group: "", kind: "ConfigMap", namespace: "default", name: "a", ...ref };
   return { ...kept(full.name).live, key: refKey(full), ref: full, ...options };

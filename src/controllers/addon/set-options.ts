@@ -1,4 +1,4 @@
-// The options that a command passes to a set's loop, and that the loop passes to its parts.
+// The options that a command passes to the reconcile loop, and that the loop passes to its components.
 import type { Clock, Watchdog } from "../../async/index.ts";
 import type { EngineListener, EngineOptions, PrunePolicy } from "../../engine/index.ts";
 import type { Journal } from "../../history/index.ts";
@@ -11,7 +11,7 @@ import type { AddonSnapshot } from "./candidates/pipeline.ts";
 import type { Entry } from "./journal-entries.ts";
 import type { SavedState } from "./state/saved-state.ts";
 
-/** The settings of a set. */
+/** The settings for managing one set of add-ons. */
 export interface SetOptions {
   /** The directory, for messages. */
   readonly path: string;
@@ -24,8 +24,8 @@ export interface SetOptions {
   /** The node whose local directory is the source; omitted for a ConfigMap or a checkout. */
   readonly node?: string | undefined;
   /**
-   * True if all nodes pull the same remote source. Their directories are then not compared with each other, although each
-   * node's copy is only as new as its last poll.
+   * True if all nodes pull the same remote source. Keelson then does not compare the nodes' copies, even though each copy
+   * is only as new as that node's last poll.
    */
   readonly isRemote?: boolean;
   /** Unique to this process. */
@@ -40,19 +40,19 @@ export interface SetOptions {
   readonly render?: RenderSettings;
   /** The longest delay between retries of an API request; default: a minute. */
   readonly intervalMs?: number;
-  /** True if leader election is off. Another running daemon is then detected by a challenge: see `state/guard.ts`. */
+  /** True if leader election is off. Other running daemons are then detected by a liveness check: see `state/guard.ts`. */
   readonly isUnelected: boolean;
-  /** Whether the add-ons wait until every admission-control file has succeeded. */
+  /** Whether the add-ons wait until every admission-control manifest has been applied successfully. */
   readonly admissionWait: boolean;
   /** The namespace for revisions, and how many are kept. No revisions are stored if this is omitted or `limit` is 0. */
   readonly revisions?: { readonly namespace: string; readonly limit: number };
-  /** `--rollback-after`. Default 0: only add-ons with the annotation are rolled back. */
+  /** `--rollback-after`. Default 0: only add-ons annotated with `keelson.dev/rollback-after` are rolled back automatically. */
   readonly rollbackAfterMs?: number;
-  /** The name and version of this program, if the set is an ApplySet too. */
+  /** The name and version of this program, for the ApplySet's tooling annotation. Omitted if no ApplySet is used. */
   readonly tooling?: string | undefined;
 }
 
-/** A set's external dependencies. */
+/** The external dependencies for managing one set of add-ons. */
 export interface SetPorts {
   /** The daemon's client is fenced: it writes only during a leadership term. */
   readonly client: KubeClient;
@@ -69,16 +69,17 @@ export interface SetPorts {
 }
 
 /**
- * The command that runs the loop: the daemon indefinitely, `apply` until it is idle, and `plan` once without writes.
+ * The command that runs the reconcile loop. The daemon runs it indefinitely, `apply` runs it until no work is left, and
+ * `plan` runs it once without writing.
  */
 export type LoopMode = "daemon" | "apply" | "apply --wait" | "plan";
 
-/** The callbacks and state that the loop passes to its parts. */
+/** The callbacks and state that the reconcile loop passes to its components. */
 export interface PartsContext {
   readonly mode: LoopMode;
   readonly state: SavedState | undefined;
   readonly engine: Pick<EngineOptions, "admit" | "selfCheckMs"> & { readonly listener: EngineListener };
-  /** Appends to the journal during a term. */
+  /** Appends an entry to the audit journal during a leadership term. */
   readonly note: (entry: Entry) => void;
   /** The current leadership term; undefined unless this process is the leader. */
   readonly term: () => Term | undefined;

@@ -1,4 +1,5 @@
-// Decides when `keelson apply` has finished: when the loop has no work left, or all remaining waits need outside action.
+// Decides when `keelson apply` has finished: when the reconcile loop has no work left, or the remaining work is waiting for
+// an action outside Keelson.
 import { type Clock, formatDuration } from "../../async/index.ts";
 import type { DesiredSet } from "../../engine/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
@@ -14,7 +15,7 @@ export interface IdleOptions {
   /** The time limit for each hook, for each dependency, and for the final wait for readiness. */
   readonly limitMs: number;
   readonly awaitsReadiness: boolean;
-  /** Whether a chart is rendered again for APIs that this pass has added. */
+  /** Whether to render charts again if this run has added APIs to the cluster, for example by applying CRDs. */
   readonly followsApis: boolean;
   /** How many objects have been applied or deleted, excluding reverted drift. */
   readonly applied: () => number;
@@ -43,7 +44,8 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
       await engine.pass();
     }
     await engine.whenIdle();
-    // Check the confirmations now, because some holds appear only after the applies were attempted.
+    // Process the user's confirmation now, because some changes and deletions are found to need one only after an attempt
+    // to apply.
     confirmations.follow();
     await parts.pipeline.update();
     await engine.whenIdle();
@@ -93,7 +95,7 @@ function isWorthWaiting(parts: SetParts, { changeLog, limitMs, awaitsReadiness }
   return unreadyAddons(parts).some(({ isTemporary }) => isTemporary);
 }
 
-/** Whether an object waits for a CRD of the same set. */
+/** Whether a desired object is waiting for a CRD that is also among the desired objects. */
 function awaitsOwnCrd({ objects }: DesiredSet): boolean {
   const all = [...objects.values()];
   const groups = new Set(all.filter(({ resource }) => resource === undefined).map(({ ref }) => ref.group));
