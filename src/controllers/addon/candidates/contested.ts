@@ -39,8 +39,8 @@ function scaledMessage(manifest: ManifestObject, scaled: ReadonlyMap<string, str
 }
 
 /**
- * Advice for a field manager conflict with a known controller, which will always set the field again. Undefined for any
- * other manager, which may be a user.
+ * Returns advice if `manager` is a known controller that will keep setting this field, such as an autoscaler. Returns
+ * undefined for any other field manager, which may be a user.
  */
 export function adviceForKnownManager(path: string, manager: string, subresource = ""): string | undefined {
   // The `scale` subresource alone does not prove that an autoscaler wrote the field, because `kubectl scale` uses it too.

@@ -6,7 +6,7 @@ import { snapshotOf } from "../samples.case.ts";
 import { DirectoryEvidence } from "./directory-evidence.ts";
 import { desiredAddons } from "./labels.ts";
 
-/** A fixture whose directory changes are reported one at a time. */
+/** Creates a `DirectoryEvidence` with a manual clock. `change(file)` reports a change to one file. */
 function fixture() {
   const clock = new ManualClock();
   let scans = 0;

@@ -39,14 +39,17 @@ export class DirectoryEvidence implements RemovalSource {
   readonly inventory: Inventory = new Inventory();
   readonly #ports: EvidencePorts;
   readonly #memory: SourceMemory;
-  /** The facts of the active snapshot and of newer ones, by sequence number. */
+  /** The errors and other facts of the active source snapshot and of each newer one, by snapshot sequence number. */
   readonly #facts: Map<number, SourceFacts> = new Map();
   #snapshot: ManifestSnapshot | undefined;
-  /** When a source error last went away without a file change, in monotonic milliseconds. Prunes then wait again. */
+  /**
+   * When a source error last went away without a file change, in monotonic milliseconds. Prunes wait `pruneSettleMs` after
+   * this time, as they do after a file change.
+   */
   #endedAt = Number.NEGATIVE_INFINITY;
   /** The time at which the current burst of changes began. A burst is a series of changes less than `pruneSettleMs` apart. */
   #changingSince = Number.NEGATIVE_INFINITY;
-  /** See `SourceFacts.change`. */
+  /** Counts the changes to the source. A burst of file edits counts as one change: see `SourceFacts.change`. */
   #change = 0;
   /** Why all deletions are suspended, if they are. */
   #suspended: string | undefined;
@@ -97,8 +100,8 @@ export class DirectoryEvidence implements RemovalSource {
   }
 
   /**
-   * Looks up in the newest revision which file declared each of these objects. A failed read is ignored, because prune is
-   * only more cautious about an object whose file is unknown.
+   * Looks up in the newest revision which file declared each of these objects. It is safe to ignore a failed read: if an
+   * object's file is unknown, prune applies stricter checks to the object.
    */
   async recall(keys: readonly string[], signal: AbortSignal): Promise<void> {
     const members = await this.#ports.newestMembers?.(signal).catch((error: unknown): undefined => {
@@ -129,12 +132,12 @@ export class DirectoryEvidence implements RemovalSource {
     return this.#changingSince;
   }
 
-  /** See `SourceMemory.invalidFiles`. */
+  /** Files that are unreadable, empty or partly invalid, and so may declare unknown objects. */
   get invalidFiles(): ReadonlySet<string> {
     return this.#memory.invalidFiles;
   }
 
-  /** See `SourceMemory.wasElsewhere`. */
+  /** Whether the object was declared only before the set was switched to the current source. */
   wasElsewhere(ref: ObjectRef): boolean {
     return this.#memory.wasElsewhere(ref);
   }
@@ -153,18 +156,18 @@ export class DirectoryEvidence implements RemovalSource {
   changingFile(): ChangingFile | undefined {
     const now = this.#ports.clock.monotonic();
     const last = this.#snapshot?.lastChange;
-    // Check only the last file change. `#endedAt` also delays prunes, but not because of a file that we could report.
+    // Ignore `#endedAt` here. It also delays prunes, but it is not caused by a file, so there is no file to report.
     if (last === undefined || last.at + this.#ports.pruneSettleMs <= now) return undefined;
     if (now - this.#changingSince < REPORT_CHANGING_AFTER_MS) return undefined;
     return { file: last.file, minutes: Math.floor((now - this.#changingSince) / 60_000) };
   }
 
-  /** See `SourceMemory.remember`. */
+  /** Continues from the {@link state} that another process has stored. */
   remember(state: SourceState): void {
     this.#memory.remember(state);
   }
 
-  /** See `SourceMemory.state`. */
+  /** Returns the state that must survive a restart. See `SourceMemory.state`. */
   state(undesired: Iterable<string>): SourceState {
     return this.#memory.state(undesired);
   }

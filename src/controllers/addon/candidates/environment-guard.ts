@@ -11,7 +11,10 @@ export interface EnvironmentPorts {
   readonly given: Environment | undefined;
   readonly source: Pick<Source, "select">;
   readonly write: (environment: Environment, signal: AbortSignal) => Promise<void>;
-  /** True for a plan. A plan accepts a conflicting `--environment`, shows what it would change, and reports the conflict. */
+  /**
+   * True for `keelson plan`, which accepts an `--environment` that differs from the cluster's. It shows what would change,
+   * and reports the conflict.
+   */
   readonly isPreview: boolean;
 }
 
@@ -27,7 +30,10 @@ export class EnvironmentGuard {
   readonly #ports: EnvironmentPorts;
   #status: OwnConfigMap | undefined;
   #stored: Environment | undefined;
-  /** The last admitted files and their environment. The environment is stored again if the control ConfigMap is deleted. */
+  /**
+   * The last accepted files and their environment. If the control ConfigMap is deleted, this environment is written to it
+   * again.
+   */
   #last: { readonly files: ManifestSnapshot; readonly environment: Environment | undefined } | undefined;
   #storeError: string | undefined;
 
@@ -36,8 +42,8 @@ export class EnvironmentGuard {
   }
 
   /**
-   * The cluster's stored environment, or else the environment of the last admitted files. In a plan, the selected
-   * environment.
+   * The environment stored in the cluster, or else the environment of the last accepted files. In a plan, `--environment`
+   * takes precedence over both.
    */
   get active(): Environment {
     return (this.#ports.isPreview ? this.#selected : (this.#stored ?? this.#last?.environment)) ?? [];
@@ -57,7 +63,7 @@ export class EnvironmentGuard {
     return this.#storeError;
   }
 
-  /** Restores the state from the status ConfigMap, at startup and when a term begins. */
+  /** Restores the state from the status ConfigMap, at startup and when this instance becomes the leader. */
   restore(status: OwnConfigMap | undefined): void {
     this.#status = status;
   }

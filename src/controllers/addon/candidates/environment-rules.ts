@@ -28,8 +28,8 @@ const USAGE = v.pipe(
 );
 
 /**
- * Whether a set is in use. True if it has add-ons, if its daemon runs a Keelson release without environment support, or if
- * its status is unreadable.
+ * Whether an add-on set is in use. True if it has add-ons, if its status is unreadable, or if its daemon runs a Keelson
+ * release that does not support `--environment`.
  */
 export function isInUse(status: OwnConfigMap | undefined): boolean {
   if (packageFoldersOf(status).size > 0) return true;

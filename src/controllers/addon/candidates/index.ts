@@ -1,8 +1,9 @@
 /**
  * # candidates: the source's version of each add-on
  *
- * Turns files, overrides and renders into one candidate per add-on (`pipeline.ts`), and reads the mode labels. It also
- * collects the evidence from which prune decides whether a missing object was really removed (`directory-evidence.ts`).
+ * Builds one candidate version of each add-on from its files, overrides and rendered charts (`pipeline.ts`), and reads
+ * the mode labels. It also collects the evidence from which prune decides whether a missing object was really removed
+ * (`directory-evidence.ts`).
  *
  * Within `controllers/addon`, it may import only `state` and `overrides`.
  */

@@ -80,8 +80,8 @@ export interface DesiredAddons {
 }
 
 /**
- * Reads the labels of every object in a snapshot. `applySet` is the ApplySet's id, if members are labelled with it.
- * Pure.
+ * Uses each object's labels to decide whether and how to apply it. `applySet` is the id of the ApplySet, if Keelson labels
+ * its objects as members of one. Pure.
  */
 export function desiredAddons(snapshot: ManifestSnapshot, applySet?: string): DesiredAddons {
   const declared: Declared[] = [];

@@ -2,38 +2,48 @@ import type { Digest, ObjectRef } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import type { PackageContent } from "../../../source/index.ts";
 
-/** One package of the source, with the objects of its active render. */
+/** One package of the source, with the rendered objects of its active version. */
 export interface PackageView extends PackageContent {
   /** The package's name. If the name cannot be read, the package's folder with a trailing slash. */
   readonly name: string;
-  /** The input digest of the package's files. */
+  /** A digest of the inputs for rendering the package's current files. */
   readonly input: Digest;
   /**
-   * A digest of the files alone, which is the same on every node. Set in two cases: if `input` also covers values from the
-   * cluster, or if a render or hook has failed, because such a failure must not change the directory's digest.
+   * A digest of the files alone, which is the same on every node. If set, it is used instead of `input` to compute the
+   * directory's digest. It is set if `input` includes values from the cluster. It is also set if rendering or a hook has
+   * failed, so that the failure does not change the directory's digest.
    */
   readonly filesInput?: Digest;
   /** Alternative digests of the same files, which other Keelson releases may have stored. */
   readonly aliases?: readonly Digest[];
-  /** The input digest of the active render. Undefined if there is no active render, so the package's objects are unknown. */
+  /**
+   * A digest of the inputs from which the active version was rendered. Undefined if no rendered version is active, in which
+   * case the package's objects are unknown.
+   */
   readonly rendered: Digest | undefined;
-  /** The id of the active render. Set only for a chart. */
+  /** Identifies the rendered manifests of the active version. Set only for a chart. */
   readonly renderId?: Digest | undefined;
-  /** See `RenderDetails.succeededJobs`. */
+  /** The Jobs that were already deleted when Keelson took over the Helm release. They do not run again. */
   readonly succeededJobs?: readonly string[] | undefined;
-  /** The `inputKey` of the active render and of the current files. Automatic rollback stores them to reject an input. */
+  /**
+   * Input digests (see `inputKey`): `rendered` for the active version, and `files` for the current files. An automatic
+   * rollback stores one of them, so that the failed version is not installed again.
+   */
   readonly keys?: { readonly rendered: Digest | undefined; readonly files: Digest };
   /**
-   * - `current`: the active render matches the package's files.
-   * - `rendering`: the files have changed, and a new render follows shortly.
+   * - `current`: the active version was rendered from the package's current files.
+   * - `rendering`: the files have changed, and will be rendered shortly.
    * - `progressing`: the package waits for something that can take long: a hook, or the reason in `waitsFor`.
-   * - `failed`: the last good render stays active.
+   * - `failed`: the last good version stays active.
    * - `unmanaged`: the package's objects are orphaned.
    */
   readonly state: "current" | "rendering" | "progressing" | "failed" | "unmanaged";
   /** The error message, or a description of what the package is waiting for. */
   readonly message?: string | undefined;
-  /** The pending version adds objects, or its objects are not known yet. Objects may have moved in from another add-on. */
+  /**
+   * True if the pending version adds objects, or if its objects are not known yet. An object that disappeared from another
+   * add-on may then have moved to this package.
+   */
   readonly isGrowing?: boolean;
   /**
    * Why the package's files are not rendered yet. `rejected` means that this version was rolled back before, and waits
@@ -42,7 +52,10 @@ export interface PackageView extends PackageContent {
   readonly waitsFor?: "rejected" | "dependency" | "pause" | "orphaning" | undefined;
   /** True if the package is a chart that a user has paused. */
   readonly isPaused?: boolean;
-  /** True if the files match the render that a rollback restored. That render is about to become the active render. */
+  /**
+   * True if the files match the rendered version that a rollback restored. That version is about to become the package's
+   * active version.
+   */
   readonly isReturning?: boolean | undefined;
   /** True if the package was uninstalled, so any remaining objects are leftovers. */
   readonly isUninstalled?: boolean | undefined;
@@ -50,12 +63,12 @@ export interface PackageView extends PackageContent {
   readonly isTakingOver?: boolean | undefined;
   /** Identifies the hook run that starts once this view's objects are applied. */
   readonly stage?: string | undefined;
-  /** The object of the hook that has started. */
+  /** The Kubernetes object, such as a Job, of the Helm hook that has started. */
   readonly hook?: ObjectRef | undefined;
-  /** Drift is not reverted until this time, because a pre hook is running. Milliseconds since the epoch. */
+  /** Drift is not reverted until this time, because a `pre-*` Helm hook is running. Milliseconds since the epoch. */
   readonly yieldsUntil?: number | undefined;
   readonly chart?: ChartVersion | undefined;
-  /** The chart of the render that waits for its pre hooks, or of files that are not rendered yet. */
+  /** The chart version that is not active yet, because it waits for its `pre-*` hooks or has not been rendered. */
   readonly nextChart?: ChartVersion | undefined;
   /** The earliest expiry time of the package's certificates, in milliseconds since the epoch. */
   readonly expiresAt?: number | undefined;

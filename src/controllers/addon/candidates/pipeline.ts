@@ -16,7 +16,7 @@ import type { PackageView } from "./package-view.ts";
 import type { UpgradeRules } from "./rules.ts";
 import { upgradeRules, withRuleProblems } from "./rules.ts";
 
-/** The packages of a source, with their stored renders. */
+/** The packages of a source, with their stored rendered manifests. */
 type Renders = Omit<OverrideStagePorts["packages"], "views"> & {
   readonly views: readonly PackageView[];
   reset(folders: PackageFolders): void;
@@ -29,8 +29,8 @@ export interface PipelinePorts {
   readonly overrides: Omit<OverrideStagePorts, "packages">;
   readonly environment: EnvironmentPorts;
   /**
-   * True for a single pass. It compares an environment's overrides with the digest in the status, so that it need not read
-   * the copy that is stored in the cluster.
+   * True for a one-shot command. It avoids reading the copy of the overrides that is stored in the cluster. Instead, it
+   * compares the environment's overrides with the digest in the status ConfigMap.
    */
   readonly isSinglePass: boolean;
   readonly evidence: Pick<DirectoryEvidence, "seen">;
@@ -43,14 +43,17 @@ export interface PipelinePorts {
 
 /** The desired state of a directory at one moment. Immutable. */
 export interface AddonSnapshot {
-  /** The directory's files, with each package's files replaced by that package's active render. */
+  /** The directory's files. A package's files are replaced by the rendered manifests of its active version. */
   readonly snapshot: ManifestSnapshot;
   /** Changes when the files change, but not when a render or hook finishes. */
   readonly filesSequence?: number;
   readonly addons: DesiredAddons;
   readonly packages: readonly PackageView[];
   readonly rules: UpgradeRules;
-  /** The overrides have an error and no last good version, so this snapshot must not be passed to the engine. */
+  /**
+   * True if the overrides have an error and there is no last good version. The snapshot must then not be passed to the
+   * engine.
+   */
   readonly isBlocked: boolean;
   /** The add-ons that use the last good version of an override, because the override's file has an error. */
   readonly staleOverrides: ReadonlySet<string>;
@@ -58,8 +61,8 @@ export interface AddonSnapshot {
   /** The directories of overrides that take effect, environments included. */
   readonly overrideRoots?: readonly string[] | undefined;
   /**
-   * For each package, a digest of its input and overrides, which can be computed without rendering. A package with invalid
-   * files or a failed hook gets the digest of its active render instead.
+   * For each package, a digest of its input and overrides, which can be computed without rendering. If a package has
+   * invalid files or a failed hook, the input of its active version is used instead.
    */
   readonly packageInputs: Readonly<Record<string, Digest>>;
   /** Alternative digests for `packageInputs`, which other Keelson releases may have stored. */
@@ -68,7 +71,8 @@ export interface AddonSnapshot {
 
 /** Whether an add-on has an error in its files, or cannot be read at all. */
 export function hasInvalidFiles(addon: string, { snapshot, packages }: AddonSnapshot): boolean {
-  // The last comparison adds a slash: an unlistable folder is reported as `dns`, but its add-on is named `dns/`.
+  // The last comparison handles a folder that cannot be listed. The error then has the path `dns`, while the add-on is
+  // named `dns/`.
   return (
     snapshot.state.kind === "missing" ||
     packages.some(({ name, state }) => name === addon && state === "failed") ||
@@ -132,8 +136,8 @@ export class Pipeline {
   /** Called with the directory's files. Resolves when the engine has their objects. */
   take(files: ManifestSnapshot, signal: AbortSignal): Promise<void> {
     return this.#run(async () => {
-      // Ignore a snapshot unless it is newer. Both the watch and the scan before a deletion deliver snapshots, in any
-      // order.
+      // Ignore a snapshot that is not newer than the last one. Snapshots can arrive out of order, because they come both
+      // from the file watch and from the rescan that precedes a deletion.
       if (this.#offered === undefined || files.sequence > this.#offered.sequence) await this.#take(files, signal);
     });
   }
@@ -150,7 +154,7 @@ export class Pipeline {
     return this.#environment.store(signal);
   }
 
-  /** Continues from the environment, renders and overrides that are stored in the cluster. */
+  /** Restores the environment, rendered manifests and overrides that are stored in the cluster. */
   restore(status: OwnConfigMap | undefined, environment: string | undefined, signal: AbortSignal): Promise<void> {
     return this.#run(async (packages) => {
       this.#environment.restore(status);
@@ -174,12 +178,12 @@ export class Pipeline {
     await overrides.save(signal, isLost);
     if ((overrides.storeError === undefined) === (before === undefined)) return;
     this.#isStale = true;
-    // Do not await the update. The engine calls this method while it takes a new desired set, so waiting for the next
-    // desired set would deadlock.
+    // Do not await the update. The engine calls this method while it loads a desired set, and `update` waits for the engine
+    // to load the next one, so awaiting it would deadlock.
     this.update().catch(() => {});
   }
 
-  /** The active overrides of a package's descriptor. */
+  /** The active overrides that change a package's descriptor (`keelson.yaml`). */
   overridesOf(addon: string): ReturnType<OverrideStage["overridesOf"]> {
     return this.#overrides?.overridesOf(addon) ?? [];
   }
@@ -206,8 +210,8 @@ export class Pipeline {
   }
 
   /**
-   * Passes the current state of the packages to the engine. If `signal` is set, first retries loading the stored renders
-   * that could not be read.
+   * Passes the current state of the packages to the engine. If `signal` is set, first retries loading any stored rendered
+   * manifests that could not be read.
    */
   update(signal?: AbortSignal): Promise<void> {
     return this.#run(async (packages) => signal && packages.load(signal));
@@ -257,8 +261,8 @@ export class Pipeline {
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");
     const addons = { ...labelled, input: { ...labelled.input, isEmptyMeant } };
     evidence.seen(snapshot, { ...addons, packages, written: files.objects });
-    // Add errors in the `after` and `rollback-after` annotations only after `evidence.seen`. Such an error cannot make an
-    // object look removed, so it must not block prunes.
+    // Parse the `keelson.dev/after` and `keelson.dev/rollback-after` annotations only once `evidence.seen` has run, so that
+    // their errors do not block prunes. Such an error cannot make an object look removed.
     const rules = upgradeRules(snapshot, packages, this.#ports);
     this.#current = {
       snapshot: withRuleProblems(snapshot, rules),

@@ -16,7 +16,7 @@ export interface Dependency {
   readonly origin: Origin;
   /** The add-ons to wait for. A name that matches no add-on is kept as written. */
   readonly after: readonly string[];
-  /** Set if the wait can never end, with the reason. */
+  /** Why the wait can never end; undefined if it can end. */
   readonly error: string | undefined;
 }
 
@@ -28,17 +28,17 @@ export interface UpgradeRules {
   readonly problems: readonly Problem[];
 }
 
-/** The parts of a package that the rules need. */
+/** The fields of a package that are needed to parse its dependency and rollback annotations. */
 export interface RuledPackage extends Pick<PackageContent, "folder" | "annotations"> {
   readonly name: string;
 }
 
 type Annotated = Pick<Dependency, "addon" | "manifest" | "origin"> & { readonly value: string };
 
-/** The rules of a directory that uses neither annotation. */
+/** The result for a directory that uses neither `keelson.dev/after` nor `keelson.dev/rollback-after`. */
 export const NO_RULES: UpgradeRules = { dependencies: [], rollbackAfter: new Map(), problems: [] };
 
-/** Parses the rules of a snapshot. The snapshot's packages must already be rendered. */
+/** Parses the dependency and rollback annotations in a snapshot. The snapshot's packages must already be rendered. */
 export function upgradeRules(
   snapshot: ManifestSnapshot,
   packages: readonly RuledPackage[],
@@ -70,7 +70,7 @@ export function upgradeRules(
   return { dependencies, rollbackAfter, problems };
 }
 
-/** Returns the snapshot with the errors in its rules appended to `problems`. */
+/** Returns the snapshot with the errors in its dependency and rollback annotations appended to `problems`. */
 export function withRuleProblems(snapshot: ManifestSnapshot, { problems }: UpgradeRules): ManifestSnapshot {
   return problems.length === 0 ? snapshot : { ...snapshot, problems: [...snapshot.problems, ...problems] };
 }

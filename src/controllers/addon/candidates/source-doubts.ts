@@ -4,7 +4,9 @@ import type { ObjectRef } from "../../../object/index.ts";
 import { SAME_SOURCE } from "../state/saved-state.ts";
 import { type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";
 
-/** Maps each condition of the source, such as an unreadable file, to the number of the desired set in which it began. */
+/**
+ * Maps each problem in the source, such as an unreadable file, to the sequence number of the desired set in which it began.
+ */
 export type Since = ReadonlyMap<string, number>;
 
 /** The files and the desired set in which an object was last declared. */
@@ -21,7 +23,7 @@ interface Seen {
   readonly facts: SourceFacts;
   /** The sequence number of `desired`. */
   readonly set: number;
-  /** The conditions that the source had in the previous desired set. */
+  /** The source's problems as of the previous desired set, and when each began. */
   readonly before: Since;
   /** Folders that have ever been mount points. */
   readonly mounts: ReadonlySet<string>;
@@ -49,12 +51,12 @@ interface Doubt {
 }
 
 /**
- * Records a condition, and returns the number of the desired set in which it began. By default, an ongoing condition keeps
- * its number.
+ * Records a problem in the source, and returns the sequence number of the desired set in which it began. If `began` is
+ * omitted, an ongoing problem keeps its earlier number.
  */
 type Note = (what: string, began?: number) => number;
 
-/** Computes the doubts from a source's current and previous state. Pure. */
+/** Compares a source's current and previous state to find reasons why objects may be missing by accident. Pure. */
 export function doubtsOf(seen: Seen): Doubts {
   const since = new Map<string, number>();
   const note: Note = (what, began = seen.before.get(what) ?? seen.set) => {
@@ -68,7 +70,8 @@ export function doubtsOf(seen: Seen): Doubts {
   const byFile = new Map(unreadable.map((doubt) => [doubt.file, doubt]));
   const at = doubtsByPlace(seen, note);
   const byName = unresolvedByName(seen, note);
-  // Allows a fast path in `doubtOf`: usually no condition began after the object was last declared.
+  // Find when the source's newest problem began. Most objects were still declared at that time, so no problem can explain
+  // their absence and `doubtOf` can return at once.
   const latest = [...since.values()].reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
   return {
     since,
@@ -98,8 +101,8 @@ function firstAfter(
 }
 
 /**
- * The doubts that only a user's confirmation can clear, because the current files do not show what the source contained
- * before.
+ * The reasons not to prune that last until a user confirms the deletion: the source was empty, or was switched. The current
+ * files cannot resolve these, because they do not show what the source contained before.
  */
 function lastingDoubts({ desired, facts, set, before, source }: Seen, note: Note): readonly Doubt[] {
   const doubts = [
@@ -128,8 +131,8 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
 }
 
 /**
- * Returns a lookup of the doubts that concern an object's former files: a file is empty, or its folder is unmounted. If the
- * object's files are unknown, all such doubts apply.
+ * Returns a function that finds reasons not to prune an object, given the files that last declared it: a file is empty, or
+ * its folder is unmounted. If those files are unknown, any empty file or unmounted folder is such a reason.
  */
 function doubtsByPlace(
   { facts, mounts }: Seen,
@@ -186,9 +189,9 @@ function unresolvedByName({ facts, desired }: Seen, note: Note): ReadonlyMap<str
 }
 
 /**
- * Whether an unresolved document with the object's name may be the object's manifest, with a typo. It always may if kind
- * and namespace match too. If the document appeared after the object was last declared, less is enough: the same kind (in
- * any group, version or namespace), or being in a file that may have declared the object.
+ * Whether a YAML document that cannot be applied could be the object's manifest with a typo. The names are known to match.
+ * True if the kind and namespace match too. If the document appeared after the object was last declared, less is required:
+ * either it has the same kind (in any group, version or namespace), or it is in a file that may have declared the object.
  */
 function mayMean(document: Named, ref: ObjectRef, { files, set }: LastDeclared): boolean {
   const isKind = document.kind === ref.kind;

@@ -35,8 +35,8 @@ export interface SourceFacts {
   /** The packages whose objects were rendered from an older version of their files. Default: none. */
   readonly outdated?: readonly string[];
   /**
-   * Groups snapshots into one change, such as copying several files: they all have the same number. If omitted, the
-   * snapshot is a separate change.
+   * Identifies the change that this snapshot belongs to. All snapshots taken during one change, such as copying several
+   * files, have the same number. If omitted, the snapshot is a separate change.
    */
   readonly change?: number;
 }
@@ -54,7 +54,7 @@ export interface SourceParts extends Pick<DesiredAddons, "omitted"> {
   readonly written?: readonly ManifestObject[];
 }
 
-/** Collects the facts of a snapshot. Pure. */
+/** Collects the errors and other details of a snapshot that may explain why an object is missing from it. Pure. */
 export function factsOf(
   snapshot: ManifestSnapshot,
   { omitted, packages = [], written = [] }: SourceParts,
@@ -83,8 +83,8 @@ export function factsOf(
 }
 
 /**
- * The readable documents of a failed package that are not in its last good render. They protect objects from pruning,
- * because a manifest may have been moved into the package at any time since the failure.
+ * Returns the readable manifests of a failed package that its last successfully rendered version lacks. The objects that
+ * they name are not pruned, because a user may have moved those manifests into the package since the failure.
  */
 function waitingIn({ name: addon, folder, objects }: PackageView, written: readonly ManifestObject[]): Unresolved[] {
   const rendered = new Set(objects.map(({ kind, name }) => `${kind} ${name}`));
@@ -108,7 +108,10 @@ export function unservedIn({ objects }: DesiredSet): readonly Unresolved[] {
     });
 }
 
-/** The name of a source in the saved state. With a different default namespace, it counts as a different source. */
+/**
+ * Builds the name under which a source is saved in the state. The name includes the default namespace, so changing that
+ * namespace counts as switching to another source.
+ */
 export function sourceNameOf(source: string, defaultNamespace: string): string {
   return `${source} (${defaultNamespace})`;
 }

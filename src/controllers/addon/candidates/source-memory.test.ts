@@ -64,7 +64,7 @@ const DNS = "Deployment.apps/default/dns";
 const whole = { "dns.yaml": manifest("Deployment", "dns"), "other.yaml": manifest("ConfigMap", "other") };
 const rest = { "other.yaml": manifest("ConfigMap", "other") };
 
-/** A `Story` whose directory initially declares all objects. */
+/** Returns a simulated directory that initially declares all objects. */
 async function begun(): Promise<Story> {
   const story = new Story();
   await story.declare(whole);

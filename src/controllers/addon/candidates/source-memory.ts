@@ -6,15 +6,17 @@ import { type Doubts, doubtsOf, type LastDeclared, type Since } from "./source-d
 import type { SourceFacts } from "./source-facts.ts";
 
 /**
- * Tracks when each object was last declared, in which files, and when each error in the source began. Desired sets are
- * numbered in sequence, and these numbers serve as the time. An error may explain why an object is missing if it began
- * after the object was last declared, or in the same change. An older error cannot, because the object was still declared
- * while that error existed.
+ * Tracks when each object was last declared, in which files, and when each error in the source began. Time is measured as
+ * the sequence number of the desired set. An error may explain a missing object only if it began after the object was last
+ * declared, or in the same change. An older error is no explanation, because the object was still declared while that error
+ * existed.
  */
 export class SourceMemory {
   #set = 0;
   #known = -1;
-  /** The lowest desired set number that the restored state records for any object of this source. */
+  /**
+   * The earliest "last declared" time of any object of this source in the restored state, as a desired set sequence number.
+   */
   #oldest = -1;
   #isSuspended = false;
   #since: Since = new Map();
@@ -24,7 +26,10 @@ export class SourceMemory {
   #doubts: Doubts | undefined;
   /** The number of the last desired set before the newest change of the source. */
   #beforeChange = 0;
-  /** See `SourceState.behind`. */
+  /**
+   * For each add-on whose applied objects are older than its files, the last desired set in which it was up to date. See
+   * `SourceState.behind`.
+   */
   #behind: ReadonlyMap<string, number> = new Map();
   #last: { readonly desired: DesiredSet; readonly facts: SourceFacts } | undefined;
 
@@ -34,14 +39,14 @@ export class SourceMemory {
   }
 
   /**
-   * Records the desired set that takes effect, and its source's facts. Returns true if a condition that hid objects has
-   * ended.
+   * Records the desired set that takes effect, and the state of its source. Returns true if a problem that could hide
+   * objects, such as an unreadable file, has ended.
    */
   advance(desired: DesiredSet, facts: SourceFacts): boolean {
     if (facts.change === undefined || facts.change !== this.#last?.facts.change) this.#beforeChange = this.#set;
     this.#noteLeft(desired.objects);
-    // Update the list of add-ons whose objects are older than their files. A lagging node keeps the stored entries, because
-    // its own files do not show which packages are outdated.
+    // Update the list of add-ons whose objects are older than their files. If this node's source is outdated
+    // (`#isSuspended`), keep the stored entries, because its own files do not show which packages are behind.
     const behind = [...restoredIn(desired), ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
     this.#behind = new Map(behind.map((addon) => [addon, this.#behind.get(addon) ?? this.#beforeChange]));
     for (const [name, file] of this.#last?.facts.packages ?? [])
@@ -51,7 +56,8 @@ export class SourceMemory {
     const next = this.#set + 1;
     this.#doubts = doubtsOf({ desired, facts, set: next, before, mounts: this.#mounts, source });
     this.#since = this.#doubts.since;
-    // Advance the counter only if a new condition began, so that a restart with the same source stores the same state.
+    // Advance the counter only if the source has a new problem, so that a restart with the same source stores the same
+    // state.
     if ([...this.#since.values()].includes(next)) this.#set = next;
     // Raise `#beforeChange` to the last desired set in which the source was empty or was switched. Neither event explains
     // the absence of an object that was declared later, even within the same change.
@@ -74,36 +80,40 @@ export class SourceMemory {
   }
 
   /**
-   * Call with true while this leader is lagging. A lagging leader applies a revision, which may include objects that are
-   * missing on other nodes because of a source error. Applying those objects erases the record of when they were last
-   * declared. To be safe, objects without a record then get the oldest known desired set number.
+   * Call with true while this leader's source is older than the cluster's. Such a leader applies a stored revision. The
+   * revision may include objects that are missing from other nodes' sources because of an error. Applying those objects
+   * erases the record of when they were last declared. To protect them, any object without that record is treated as last
+   * declared at the oldest known time, so that any later error blocks its deletion.
    */
   suspend(isSuspended: boolean): void {
     this.#isSuspended = isSuspended;
     if (isSuspended) this.#known = this.#oldest;
   }
 
-  /** See `RemovalEvidence.protectedBy`. */
+  /**
+   * Describes a YAML document that cannot be applied but may declare the object, if there is one. See
+   * `RemovalEvidence.protectedBy`.
+   */
   protectedBy(ref: ObjectRef): string | undefined {
     return this.#doubts?.protectedBy(ref, this.#lastDeclared(refKey(ref)));
   }
 
-  /** See `RemovalEvidence.doubtOf`. */
+  /** Why the object may be missing by accident; undefined if there is no such reason. See `RemovalEvidence.doubtOf`. */
   doubtOf(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined {
     return this.#doubts?.doubtOf(this.#lastDeclared(refKey(ref)), ignored);
   }
 
-  /** See `RemovalEvidence.lastingDoubtOf`. */
+  /** Like {@link doubtOf}, but considers only the reasons that last until a user confirms the deletion. */
   lastingDoubtOf(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined {
     return this.#doubts?.lastingDoubtOf(this.#lastDeclared(refKey(ref)), ignored);
   }
 
-  /** Records that a user has confirmed a removal, so that the current doubts no longer apply to it. */
+  /** Records that a user has confirmed a removal, so that the source's current problems no longer block it. */
   settle(ref: ObjectRef): void {
     this.#inventory.setOrigin(refKey(ref), { files: [], set: this.#set });
   }
 
-  /** See `RemovalEvidence.fileOf`. */
+  /** The file that last declared the object, if that is known. */
   fileOf(ref: ObjectRef): string | undefined {
     return this.#lastDeclared(refKey(ref)).files[0];
   }
@@ -120,7 +130,7 @@ export class SourceMemory {
     return new Set([...unreadable.values(), ...blank, ...unresolved.map(({ file }) => file)]);
   }
 
-  /** Whether the previous source declared the object, and the current one never did. */
+  /** Whether the object was declared only before the set was switched to the current source. */
   wasElsewhere(ref: ObjectRef): boolean {
     return (this.#since.get("other source") ?? -1) > this.#lastDeclared(refKey(ref)).set;
   }
@@ -155,8 +165,8 @@ export class SourceMemory {
     this.#set = set;
     this.#beforeChange = set;
     this.#behind = new Map(Object.entries(behind));
-    // Compute `#oldest` without the objects of a previous source. No revision contains them, so a lagging leader never
-    // erases their records.
+    // Compute `#oldest` without the objects of a previous source. It is only a fallback for objects whose "last declared"
+    // time was erased by applying a revision (see `suspend`), and no revision contains a previous source's objects.
     const ofThisSource = left.filter(([, last]) => last >= (since["other source"] ?? -1));
     this.#oldest = ofThisSource.reduce((oldest, [, last]) => Math.min(oldest, last), known);
     this.#known = this.#isSuspended ? this.#oldest : known;
@@ -190,8 +200,8 @@ export class SourceMemory {
   }
 
   /**
-   * The number of the last desired set in which the source is known to have declared the add-on's objects. For a pinned
-   * add-on, the result is never later than the last desired set in which `file` was valid, because earlier Keelson releases
+   * The sequence number of the last desired set in which the source is known to have declared the add-on's objects. For a
+   * pinned add-on, the result is capped at the last desired set in which `file` was valid, because earlier Keelson releases
    * did not store when a pin began.
    */
   #lastSetOf(addon: string, file: string): number {
