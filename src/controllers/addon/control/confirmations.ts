@@ -7,7 +7,7 @@ import { confirmedBy, digestsIn, reasonsShownBy } from "../status/held.ts";
 /** The dependencies of {@link Confirmations}. */
 export interface ConfirmationsPorts {
   readonly engine: Pick<Engine, "status" | "confirm">;
-  /** Returns the confirmation digest for removing all overrides, if that removal is held. */
+  /** If the removal of all overrides is waiting for a user's confirmation, returns the digest that confirms it. */
   readonly heldOverrides?: () => string | undefined;
   readonly removeOverrides?: () => void;
   /** Called when the deletion of a package's objects is confirmed. */
@@ -19,7 +19,7 @@ export interface ConfirmationsPorts {
   readonly onConfirmed: (confirmation: Authored, objects: number | "change") => void;
 }
 
-/** Carries out users' confirmations of held prunes. */
+/** Lets blocked ("held") prunes proceed once a user confirms them. */
 export class Confirmations {
   readonly #ports: ConfirmationsPorts;
   #control: Control | undefined;
@@ -42,8 +42,8 @@ export class Confirmations {
   }
 
   /**
-   * Carries out the confirmation in the control ConfigMap. A confirmation covers only the exact list of objects that its
-   * digest identifies, and overrides only the reasons that the user saw when confirming.
+   * Carries out the confirmation in the control ConfigMap. A confirmation applies only to the exact list of objects that
+   * its digest identifies. If a prune is also held for a reason that the user did not see when confirming, it stays held.
    */
   follow(): void {
     const { engine, clock, log, changeLog, onConfirmed } = this.#ports;

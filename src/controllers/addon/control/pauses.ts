@@ -38,7 +38,7 @@ export class Pauses {
     this.#ports = ports;
   }
 
-  /** The active pauses, each with its target's current name. */
+  /** The active pauses. If a paused file or folder was renamed, the pause has the new name. */
   get current(): readonly Pause[] {
     const { engine } = this.#ports;
     return [...this.#pauses.values()].map((pause) =>
@@ -82,8 +82,9 @@ export class Pauses {
       engine.setPauses(pausedUntil(stated, ...suspensions));
       return;
     }
-    // Look up the current names of renamed targets inside the callback, once per desired set. The engine runs the callback
-    // while switching to a new desired set, so a pause applies before the first write under the new name.
+    // A paused file or folder may be renamed, so look up its current name inside the callback, once per desired set. The
+    // engine runs the callback while switching to a new desired set, so the pause applies before the first write under the
+    // new name.
     let last: { readonly desired: DesiredSet; readonly until: PausedUntil | undefined } | undefined;
     engine.setPauses((...object) => {
       const { desired } = engine;

@@ -8,16 +8,16 @@ type Objects = Iterable<{ readonly key: string; readonly manifest: ManifestObjec
 const MAX_OBJECTS = 500;
 
 /**
- * The keys of the objects that a folder or file declares outside packages. Undefined for a package, because moving a
- * package does not change its name.
+ * Returns the keys of the objects that a paused folder or file declares. They identify it after a rename. Returns undefined
+ * for a package, because moving a package does not change its name.
  */
 export function objectsOfTarget(target: PauseTarget, objects: Objects): readonly string[] | undefined {
   return keysByName(target, objects).get(targetId(target))?.slice(0, MAX_OBJECTS);
 }
 
 /**
- * The current target of a pause. If the original target no longer declares anything, returns the folder or file that
- * consists mostly of the paused objects.
+ * Returns the current target of a pause. If the paused folder or file no longer declares anything, it may have been
+ * renamed. Another folder or file then becomes the target if more than half of its objects were recorded in the pause.
  */
 export function currentTarget({ target, objects: paused }: Pause, objects: Objects): PauseTarget {
   if (paused === undefined) return target;

@@ -45,9 +45,9 @@ export function suspendedByUnknownVersions(decisions: Decisions): PausedUntil | 
 }
 
 /**
- * Suspends reverting drift while a package's pre hooks run, unless a user has pinned the package. The package's `crds/`
- * folder and Namespace are still applied, because the hooks need them. CRDs outside `crds/` are suspended too, because the
- * hooks may upgrade them.
+ * Stops reverting drift in a package while its `pre-*` Helm hooks run, unless a user has pinned the package. The package's
+ * Namespace and `crds/` folder are still applied, because the hooks need them. CRDs outside `crds/` are not applied,
+ * because the hooks may upgrade them.
  */
 export function suspendedByHooks(...all: readonly (Decided | undefined)[]): PausedUntil | undefined {
   const ends = new Map<string | undefined, number>();
