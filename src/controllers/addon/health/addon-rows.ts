@@ -20,13 +20,13 @@ export type DesiredRow = ObjectRow & { readonly desired: DesiredObject };
 /** Why an add-on is not in sync and ready. */
 export interface Unready {
   readonly reason: string;
-  /** The cause can end without any action of the engine or a user. */
+  /** True if the cause can go away without any action by the engine or a user. */
   readonly isTemporary: boolean;
   /** The object that the reason names. */
   readonly ref?: ObjectRef;
 }
 
-/** The rows of the desired objects, by add-on. */
+/** Groups the engine's state of each desired object by add-on. */
 export function rowsByAddon(engine: Pick<Engine, "objects">): ReadonlyMap<string, readonly DesiredRow[]> {
   const groups = new Map<string, DesiredRow[]>();
   for (const row of engine.objects) {
@@ -59,8 +59,8 @@ export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
 }
 
 /**
- * The add-ons whose health cannot be judged, because only a part of their objects is desired. These are packages before
- * their installation, add-ons that were removed during a pause, and the {@link partlyHiddenAddons}.
+ * The add-ons whose health cannot be judged, because some of their objects are missing from the desired set. These are
+ * packages that are not installed yet, add-ons that were removed during a pause, and the {@link partlyHiddenAddons}.
  */
 export function incompleteAddons(
   engine: Pick<Engine, "plan">,
@@ -68,7 +68,7 @@ export function incompleteAddons(
 ): Pick<ReadonlySet<string>, "has"> {
   const { snapshot, packages } = directory;
   const hidden = partlyHiddenAddons(engine, directory);
-  // Listing the add-ons iterates over all objects, and most health checks never ask.
+  // List the add-ons lazily. That iterates over all objects, and most health checks do not need the list.
   let declared: ReadonlySet<string> | undefined;
   const isDeclared = (addon: string): boolean => {
     declared ??= addonsOfSnapshot(snapshot, packages);
@@ -104,8 +104,8 @@ export function partlyHiddenAddons(
       hidden ??= new Set(
         engine.plan().kept.flatMap((each) => (each.isHidden && each.live.hasApplyEntry ? [each.addon] : [])),
       );
-      // If the add-on of a hidden object is unknown, assume that it is this add-on. It is unknown for an object outside a
-      // package whose file became invalid while no daemon was running.
+      // If it is unknown which add-on a missing object belongs to, assume that it belongs to this one. That happens if the
+      // object is not in a package and its file became invalid while no daemon was running.
       return hidden.has(addon) || hidden.has(undefined);
     },
   };
@@ -121,17 +121,17 @@ export function isSettled({ engine, pipeline, evidence, clock }: Omit<SetView, "
   return isSynced && isReachable && isNewest && evidence.settlesAt() <= clock.monotonic();
 }
 
-/** The parts of a set that dependencies and automatic rollback read. */
+/** The components of an add-on set that the dependency checks and automatic rollback read. */
 export interface SetView {
   readonly engine: Engine;
   readonly pipeline: Pick<Pipeline, "current" | "update">;
-  /** The decisions behind the engine's desired set. */
+  /** The choice of add-on versions from which the engine's desired set was built. */
   readonly enforced: () => Decided | undefined;
   readonly evidence: Pick<DirectoryEvidence, "settlesAt">;
   readonly clock: Clock;
 }
 
-/** Whether a row belongs to a desired object. */
+/** Whether the object is in the desired set. */
 export function isDesired(row: ObjectRow): row is DesiredRow {
   return row.desired !== undefined;
 }

@@ -27,9 +27,9 @@ export interface AutomaticRollbackPorts
   readonly log: Logger;
   /** The number of the revision that records a desired set; undefined until that revision is stored. */
   readonly revisionOf: (desired: DesiredSet) => number | undefined;
-  /** Set if this process must not roll anything back, with the reason. */
+  /** Why this process must not roll anything back; undefined if it may. */
   readonly refusal?: string | undefined;
-  /** The last healthy version of each add-on. Part of the saved state; retention keeps these revisions. */
+  /** The last healthy version of each add-on. Part of the saved state. Their revisions are exempt from cleanup. */
   readonly healthy: Map<string, HealthyVersion>;
   /** Whether the API server responded to the last request. */
   readonly isAnswering: () => boolean;
@@ -49,15 +49,15 @@ interface Upgrade {
   readonly rows: readonly DesiredRow[];
 }
 
-/** During an unhealthy upgrade, nodes are polled at this fraction of the time limit, and at least every `CHECK_MS`. */
+/** During an unhealthy upgrade, nodes are polled at this fraction of the rollback time limit, capped at `CHECK_MS`. */
 const CHECK_SHARE = 0.2;
 const CHECK_MS = 15_000;
 const MAX_CAUSE = 600;
 
 /**
  * Pins an add-on to its last healthy revision if an upgrade stays unhealthy, or enters a crash loop soon after becoming
- * healthy. The healthy versions are stored, but the timers are not: a new leader cannot know whether there was an outage,
- * so it restarts every timer.
+ * healthy. The healthy versions are stored, but the rollback timers are not. A new leader restarts every timer, because it
+ * cannot know whether a cluster outage caused the unhealthy time so far.
  */
 export class AutomaticRollback {
   readonly facts: UpgradeFacts;
@@ -68,7 +68,7 @@ export class AutomaticRollback {
   readonly #outages: OutageCheck;
   #reports: readonly UpgradeReport[] = [];
   #warnings: readonly (readonly [addon: string, message: string])[] = [];
-  /** The healthy versions in the saved state, which the next leader would use. Retention keeps their revisions. */
+  /** The healthy versions in the saved state, which the next leader would use. Their revisions are exempt from cleanup. */
   #stored: ReadonlyMap<string, HealthyVersion>;
 
   constructor(ports: AutomaticRollbackPorts) {
@@ -103,7 +103,7 @@ export class AutomaticRollback {
     return [...this.#stored.keys()].some((addon) => this.#isUnstored(addon));
   }
 
-  /** The revisions that this process or a successor may roll back to. */
+  /** The revisions that this process or the next leader may roll back to. */
   get revisions(): readonly number[] {
     return [...this.#ports.healthy.values(), ...this.#stored.values()].flatMap(({ revision, previous }) =>
       previous === undefined ? [revision] : [revision, previous.revision],
@@ -144,8 +144,8 @@ export class AutomaticRollback {
   }
 
   /**
-   * Delays pruning the objects that an upgrade removed until the upgrade is stored as healthy. If `of` is undefined, checks
-   * every add-on that is not a package.
+   * Returns a reason to delay pruning the objects that an upgrade removed, until the upgrade is stored as healthy. `of`
+   * names the objects' add-on. If `of` is undefined, all add-ons except packages are checked.
    */
   waitOf(of: string | undefined): RemovalWait | undefined {
     const { pipeline, healthy } = this.#ports;
@@ -270,15 +270,15 @@ export class AutomaticRollback {
         previous: this.#previousOf(addon, rows, timer),
         ...this.facts.keyOf(addon),
       });
-    // If the healthy version itself has stayed unhealthy past the limit, forget it: it is no longer a rollback target.
+    // Forget the last healthy version if it has itself been unhealthy past the time limit, so no rollback uses it.
     else if (healthy?.version === version && timer.isExpired(limit, now)) all.delete(addon);
     else if (healthy !== undefined || unready === undefined) this.#timers.set(addon, timer);
     return healthy !== undefined && this.facts.isUpgraded(addon) ? { addon, timer, healthy, unready, rows } : undefined;
   }
 
   /**
-   * Updates and returns an add-on's healthy version: sets `leftAt` if an upgrade has replaced it, and drops `previous` once
-   * that has expired.
+   * Updates and returns the record of an add-on's last healthy version. Sets `leftAt` if an upgrade has replaced that
+   * version, and drops the `previous` field once it has expired.
    */
   #dated(addon: string): HealthyVersion | undefined {
     const { healthy, clock } = this.#ports;
@@ -294,7 +294,7 @@ export class AutomaticRollback {
     return dated;
   }
 
-  /** The version to roll back to if an upgrade has just become healthy, but its changed Pods crash later. */
+  /** For an upgrade that has just become healthy: the version to roll back to in case the upgraded Pods crash later. */
   #previousOf(addon: string, rows: readonly DesiredRow[], timer: HealthTimer): HealthyVersion["previous"] {
     const { healthy, clock } = this.#ports;
     const [before, remainingMs] = [healthy.get(addon), timer.appliedAt + this.facts.limitOf(addon) - clock.monotonic()];
@@ -331,7 +331,7 @@ export class AutomaticRollback {
     return engine.health.isReachable && isAnswering() ? this.#outages.current : "the API server does not respond";
   }
 
-  /** Checks the cluster for an outage while a timer runs. */
+  /** Checks the cluster for an outage while an unhealthy upgrade is counting down to a rollback. */
   async #checkCluster(term: Term): Promise<void> {
     const running = this.#reports.filter(
       ({ reason, suspended }) =>
@@ -349,8 +349,8 @@ export class AutomaticRollback {
     const isDue = (): boolean => {
       const isSuspended = this.#suspensionOf(addon, rows) !== undefined;
       if (isSuspended) timer.restart(clock.monotonic());
-      // Do not roll back until the saved state is up to date. If it still listed the crashed version as healthy, a new
-      // leader would remove the pin.
+      // Do not roll back until the saved state is up to date. If the saved state still listed the crashed version as
+      // healthy, a new leader would undo the rollback by removing its pin.
       return !isSuspended && !this.#isUnstored(addon) && timer.isExpired(limit, clock.monotonic());
     };
     if (!isDue()) return;

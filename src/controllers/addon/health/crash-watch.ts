@@ -18,8 +18,8 @@ export interface CrashWatchPorts extends Pick<SetView, "pipeline" | "clock"> {
 }
 
 /**
- * Unready Pods are polled at the fraction `share` of the rollback time limit, and at least every `maxMs`. Polling is needed
- * because a Pod's state can change while its workload's status does not.
+ * The polling interval for unready Pods is the fraction `share` of the rollback time limit, but at most `maxMs`. Polling is
+ * needed because a Pod's state can change while its workload's status does not.
  */
 const READ = { share: 0.1, maxMs: 5_000 } as const;
 const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
@@ -80,7 +80,8 @@ export class CrashWatch {
       await pods.read(suspects, maxAgeMs);
       for (const row of suspects) {
         const facts = pods.last(row);
-        // Extend the outage by the stabilization time, because a Service needs a moment to route to the recovered Pods.
+        // Crashes within the stabilization time after an outage are also blamed on the outage, because a Service needs a
+        // moment to route to the recovered Pods.
         const pod = facts && crashingPod(facts, outageAt && outageAt + stableMsOf(limitMs));
         if (pod === undefined) continue;
         found.set(addon, `${describeRef(row.desired.ref)}: Pod ${pod.name}: CrashLoopBackOff: ${pod.crash?.message}`);
@@ -94,7 +95,10 @@ export class CrashWatch {
     return new Map([...healthy].filter(([, { previous }]) => previous !== undefined && clock.now() < previous.until));
   }
 
-  /** When the last outage ended; undefined if there was none since the upgrade. An outage lasts until its end is observed. */
+  /**
+   * When the last outage ended; undefined if there was none since the upgrade. An outage counts as ongoing until this
+   * method is called with `isOut` false.
+   */
   #lastOutage(addon: string, isOut: boolean, upgradedAt: number): number | undefined {
     if (isOut || this.#outages.get(addon)?.isOver === false)
       this.#outages.set(addon, { at: this.#ports.clock.now(), isOver: !isOut });

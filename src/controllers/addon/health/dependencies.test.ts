@@ -9,12 +9,12 @@ import { Dependencies, type DependenciesPorts } from "./dependencies.ts";
 
 interface Row {
   readonly name: string;
-  /** The engine's row for the only object in `a.yaml`, which is the dependency. */
+  /** The engine's state of the only object in `a.yaml`. That file is the add-on being waited for. */
   readonly row?: object;
   readonly decision?: Partial<Decision>;
   readonly files?: Record<string, string>;
   readonly isChanging?: true;
-  /** The lost nodes that are the only reason why the object is not ready. */
+  /** If set, the object is unready only because these nodes are lost. */
   readonly lostNodes?: readonly string[];
   readonly after?: string;
   readonly error?: string;

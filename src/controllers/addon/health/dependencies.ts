@@ -37,7 +37,7 @@ export interface DependencyReport {
   readonly since: string;
 }
 
-/** A package or object whose new version is still waiting. */
+/** A package or object whose new version is waiting for other add-ons. */
 interface Waiter {
   readonly id: string;
   readonly dependency: Dependency;
@@ -57,11 +57,11 @@ const UNSETTLED: Unready = { reason: "the directory has only just changed", isTe
 export class Dependencies {
   readonly #ports: DependenciesPorts;
   readonly #gate: ObjectGate;
-  /** For each package, the input digest that it is allowed to render. */
+  /** For each package whose dependencies were met, the input digest of the version that may now be rendered. */
   readonly #released: Map<string, Digest> = new Map();
   #since: ReadonlyMap<string, number> = new Map();
   #waits: readonly Wait[] = [];
-  /** If true, nothing waits. Set for a plan, which shows the final result after all waits. */
+  /** If true, dependencies delay nothing. Set while a plan is computed, because a plan shows the final result. */
   isIgnored = false;
 
   constructor(ports: DependenciesPorts, state: DependenciesState | undefined) {
@@ -101,7 +101,10 @@ export class Dependencies {
     return this.isUsed ? { order: this.#ports.memory.state, since: [...this.#since] } : undefined;
   }
 
-  /** Call before the first write of a term. Continues from the state that the previous leader stored and applied. */
+  /**
+   * Call after becoming the leader, before the first write. Continues from the state that the previous leader stored and
+   * applied.
+   */
   async lead(state: DependenciesState | undefined): Promise<void> {
     this.#restore(state);
     if (!this.isUsed) return;
@@ -111,14 +114,20 @@ export class Dependencies {
     await this.#ports.engine.redeclare();
   }
 
-  /** See `EngineOptions.gate`. */
+  /**
+   * Moves the objects that wait for a dependency into the desired set's `delayed` field, and returns the new set.
+   * Implements `EngineOptions.gate`.
+   */
   async filter(desired: DesiredSet, signal: AbortSignal): Promise<DesiredSet> {
     const { engine, pipeline, memory } = this.#ports;
     if (pipeline.current !== undefined) memory.take(pipeline.current, desired);
     return this.isIgnored ? desired : this.#gate.filter(desired, engine.desired, signal);
   }
 
-  /** The dependencies that a package must wait for before it renders these files, as written in its descriptor. */
+  /**
+   * Returns the value of the package's `keelson.dev/after` annotation if this version must still wait before it is
+   * rendered.
+   */
   awaitedBy({ name, input, annotations }: ValidPackage): string | undefined {
     return this.isIgnored || this.#released.get(name) === input ? undefined : annotations?.[AFTER_ANNOTATION]?.value;
   }
@@ -172,8 +181,8 @@ export class Dependencies {
     const delayed = new Map(
       [...(this.#ports.engine.desired.delayed?.values() ?? [])].map((object) => [object.digest, object]),
     );
-    // Revoke the permission to render an input that is no longer in the source. If a package is removed and later added
-    // back, it must wait for its dependencies again.
+    // Revoke the permission to render a package version that is no longer in the source. If a package is removed and later
+    // added back, it must wait for its dependencies again.
     for (const [name, input] of this.#released)
       if (!packages.some((each) => each.input === input)) this.#released.delete(name);
     return rules.dependencies.flatMap((dependency): readonly Waiter[] => {
@@ -206,7 +215,7 @@ export class Dependencies {
     if (!equalJson(before, this.reports)) onChange();
   }
 
-  /** See `DependencyMemory.take`. */
+  /** Maps the key of each removed object that still exists in the cluster to its add-on, for `DependencyMemory.take`. */
   #remaining(): ReadonlyMap<string, string | undefined> {
     const { engine, memory } = this.#ports;
     const remaining = new Map<string, string | undefined>();
@@ -222,8 +231,8 @@ function describeError(view: AddonSnapshot["packages"][number] | undefined): str
 }
 
 /**
- * Returns a lookup of why an add-on is not in sync and ready. Pending prunes are ignored, because they may be waiting for
- * the dependent add-on.
+ * Returns a function that explains why an add-on is not in sync and ready. It ignores the add-on's pending prunes to avoid
+ * a deadlock: those prunes may be waiting for another add-on that depends on this one.
  */
 function readinessOfAddons(
   { engine, pods }: Pick<DependenciesPorts, "engine" | "pods">,

@@ -15,7 +15,7 @@ export class DependencyMemory implements RemovalOrder {
   #addons: ReadonlyMap<string, OrderedAddon> = new Map();
   /** The add-ons of the directory. */
   #present: ReadonlySet<string> = new Set();
-  /** The dependencies that the directory declares, or may declare in a file that is invalid. */
+  /** The dependencies that the directory declares. An add-on with an invalid file keeps its last known dependencies. */
   #declared: ReadonlyMap<string, readonly string[]> = new Map();
 
   constructor(inventory: Pick<Inventory, "addonOf" | "setAddon">) {
@@ -36,8 +36,8 @@ export class DependencyMemory implements RemovalOrder {
   }
 
   /**
-   * Updates the memory from a directory's dependencies and objects. `remaining` maps the key of each removed object that
-   * still exists to its add-on. Pass undefined if those objects are not known yet; nothing is forgotten then.
+   * Records a directory's dependencies and objects. `remaining` maps the key of each removed object that still exists in
+   * the cluster to its add-on. Omit it if those objects are not known yet; all existing records are then kept.
    */
   take(directory: AddonSnapshot, desired: DesiredSet, remaining?: ReadonlyMap<string, string | undefined>): void {
     const { snapshot, packages, rules } = directory;
@@ -85,7 +85,10 @@ export class DependencyMemory implements RemovalOrder {
     return !this.#present.has(addon) && leadsTo(dependent, addon) && !leadsTo(addon, dependent);
   }
 
-  /** The dependencies that a directory declares. A short name, such as `dns`, can also match a just removed add-on. */
+  /**
+   * The dependencies that a directory declares. A short name, such as `dns`, can also match an add-on that was just
+   * removed.
+   */
   #declaredBy(directory: AddonSnapshot): ReadonlyMap<string, readonly string[]> {
     const known = new Set([...this.#present, ...this.#addons.keys()]);
     const edges = new Map<string, readonly string[]>();

@@ -28,7 +28,7 @@ export interface HookAttempt extends Pick<Failure, "addon" | "id"> {
   readonly object: KubeObject;
 }
 
-/** Records the container exits of a hook's Pods while it runs. */
+/** Records the container exits of a hook's Pods while the hook runs. */
 export interface ExitWatch {
   /** Ends the watch, and resolves to the last recorded exit. If the hook has failed, reads the Pods once more first. */
   end(hasFailed: boolean): Promise<PodFailure | undefined>;
@@ -70,7 +70,8 @@ export class FailureKeeper {
       if (pin === undefined || !isNew) return;
       const workloads = rows.filter(({ desired }) => workloadResource(desired.ref) !== undefined);
       const unready = workloads.filter(({ live }) => live !== undefined && live.readiness !== "Current");
-      // If all workloads look ready during an automatic rollback, check them all: a crash-looping Pod is ready at times.
+      // If all workloads look ready during an automatic rollback, check them all, because a crash-looping Pod can be ready
+      // between crashes.
       const suspects = unready.length === 0 && pin.rejected !== undefined ? workloads : unready;
       const found = await Promise.all(suspects.slice(0, LIMIT.workloads).map((row) => failingPodOf(row, soon)));
       const failing = found.flatMap((each) => each.slice(0, 1));

@@ -32,8 +32,8 @@ function remedyFor(ref: ObjectRef, { code }: KeelsonError): string | undefined {
 }
 
 /**
- * Removes the object's name and the verb from an error message. The client and the API server both add them, but the user
- * already knows them.
+ * Removes the object's name and the request verb from an error message. The client and the API server add these details,
+ * but the user already knows them.
  */
 function withoutSubject(ref: ObjectRef, message: string): string {
   const subject = `${describeRef(ref)}: `;

@@ -17,11 +17,14 @@ export function stableMsOf(limitMs: number): number {
 export class HealthTimer {
   readonly version: Digest;
   /**
-   * Describes the crash loop that made this version unhealthy. Once it is set, the version stays unhealthy and the
-   * timer is expired.
+   * Describes the crash loop that made this version unhealthy. If set, the version stays unhealthy and the timer counts as
+   * expired.
    */
   readonly crash: string | undefined;
-  /** The best progress of each object so far, so that a Pod that crashes and restarts does not count as progress. */
+  /**
+   * The furthest rollout progress that each object has reached. Only exceeding it counts as progress, so a Pod that crashes
+   * and becomes ready again does not restart the timer.
+   */
   readonly #furthest: Map<string, number> = new Map();
   #progressAt: number;
   #appliedAt: number;

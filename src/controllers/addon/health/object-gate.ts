@@ -11,7 +11,7 @@ import { AFTER_ANNOTATION, APPLIED_ANNOTATION } from "../../../object/index.ts";
 /** The dependencies of an {@link ObjectGate}. */
 export interface ObjectGatePorts {
   readonly client: KubeReader;
-  /** Undefined if no revisions are kept. */
+  /** The stored revisions; undefined if no revisions are kept. */
   readonly store: Pick<RevisionStore, "list" | "load"> | undefined;
 }
 
@@ -19,7 +19,7 @@ export interface ObjectGatePorts {
 type FindStored = (key: string, digest: Digest | undefined) => Promise<Declared | undefined>;
 
 const PARALLEL_READS = 8;
-/** Timeout for reading the applied versions, because the rest of the set waits for these reads. */
+/** Timeout for looking up which object versions are applied. The rest of the desired set waits for these lookups. */
 const READS_WITHIN_MS = 10_000;
 
 /**
@@ -50,7 +50,7 @@ export class ObjectGate {
     this.#isPreviousApplied = false;
   }
 
-  /** Calls `declare`. Until it resolves, the object versions with these digests pass the gate. */
+  /** Calls `declare`. Until it resolves, {@link filter} does not delay the object versions with these digests. */
   async release(digests: readonly Digest[], declare: () => Promise<void>): Promise<void> {
     this.#released = new Set(digests);
     try {
@@ -60,7 +60,10 @@ export class ObjectGate {
     }
   }
 
-  /** See `EngineOptions.gate`. */
+  /**
+   * Moves each object that waits for a dependency into the desired set's `delayed` field, and returns the new set. If a
+   * version of the object is already applied, that version stays in the set. See `EngineOptions.gate`.
+   */
   async filter(desired: DesiredSet, previous: DesiredSet, signal: AbortSignal): Promise<DesiredSet> {
     const applied = await this.#appliedVersions(gatedIn(desired), previous, signal);
     const waiting = [...applied].filter(([{ digest }, version]) => version?.manifest.digest !== digest);
@@ -74,7 +77,7 @@ export class ObjectGate {
       ...desired,
       delayed,
       objects: new Map([...[...desired.objects].filter(([key]) => !delayed.has(key)), ...kept.objects]),
-      // Do not report an unserved kind for a delayed object: the dependency may install its CRD.
+      // Do not report an unknown kind for an object that waits for a dependency: the dependency may install its CRD.
       remarks: desired.remarks.filter(({ code, key }) => code !== "NoMatch" || !delayed.has(key)),
     };
   }
@@ -141,8 +144,8 @@ export class ObjectGate {
 }
 
 /**
- * The objects that may have to wait for a dependency. Only objects from the source wait. Objects from a revision do not,
- * whether the revision is active because of a rollback or because this node is lagging.
+ * The objects that may have to wait for a dependency. Only objects from the source wait. Objects from a revision never do,
+ * whether that revision is active because of a rollback or because this node's source is outdated.
  */
 function gatedIn({ objects, isHeld, snapshot, policies }: DesiredSet): readonly DesiredObject[] {
   if (isHeld || snapshot === undefined) return [];

@@ -9,7 +9,10 @@ export interface OutageCheckPorts {
   readonly log: Logger;
   /** Called when a check finds an outage. */
   readonly onOutage: () => void;
-  /** Called by a check that follows an outage. `until` is the latest monotonic time at which the outage may have ended. */
+  /**
+   * Called if the previous check found an outage. `until` is the monotonic time of the current check: the outage may have
+   * lasted until then.
+   */
   readonly onLasted: (until: number) => void;
 }
 

@@ -36,7 +36,10 @@ interface Reading {
 
 const WITHIN_MS = 10_000;
 const PARALLEL_READS = 4;
-/** The minimum delay before a workload is read again: `factor` times the last read's duration, from `minMs` to `maxMs`. */
+/**
+ * The minimum delay before a workload is read again: `factor` times the last read's duration, clamped between `minMs` and
+ * `maxMs`.
+ */
 const PAUSE = { minMs: 500, factor: 10, maxMs: 15_000 } as const;
 const AFTER_ERROR_MS = { forbidden: 60_000, other: 5_000 } as const;
 /** Up to this many nodes are read one by one. Above that, listing all nodes is cheaper. */
@@ -138,8 +141,8 @@ async function readWorkloadPods(
 }
 
 /**
- * Reads the nodes on which unready or terminating Pods run. Above `NODES_BY_NAME`, lists all nodes instead. Yields nothing
- * if reading nodes is forbidden, so that no node counts as lost.
+ * Reads the nodes on which unready or terminating Pods run. If there are more than `NODES_BY_NAME`, lists all nodes
+ * instead. Yields nothing if reading nodes is forbidden, so that no node counts as unreachable.
  */
 async function* nodesOf(client: KubeClient, pods: readonly PodFacts[], signal: AbortSignal): AsyncIterable<KubeObject> {
   const suspects = pods.filter(({ isReady, deletedAt, node }) => node !== "" && (!isReady || deletedAt !== undefined));

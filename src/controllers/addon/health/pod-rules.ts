@@ -1,4 +1,4 @@
-// Decides from an unready workload's Pods whether its version is at fault. Pure.
+// Inspects an unready workload's Pods to decide whether its version caused the problem. Pure.
 import type { PodFacts, WorkloadFacts } from "../../../readiness/index.ts";
 
 /** A workload, and the nodes of its unready Pods. */
@@ -12,16 +12,16 @@ export interface WorkloadPods extends WorkloadFacts {
 export type RolloutBlocker =
   /**
    * The rollout waits for an unready Pod of another revision. `isPassing` is true if the wait will be short: all such Pods
-   * are terminating, and none is overdue.
+   * are terminating, and none is long past its grace period.
    */
   | { readonly kind: "other-revision"; readonly pod: PodFacts; readonly isPassing: boolean }
-  /** Pods on lost nodes count as unavailable, so the controller replaces no further Pod. */
+  /** Pods on unreachable nodes count as unavailable, so the controller stops replacing Pods. */
   | { readonly kind: "lost-nodes"; readonly nodes: readonly string[] };
 
 /** Which revisions of a StatefulSet are known to be healthy or failed. No revision is in both lists. */
 export interface RevisionHealth {
   readonly healthy: readonly string[];
-  /** Revisions that were rejected, or that have been observed since their creation and never became healthy. */
+  /** Revisions that were rolled back, or that have been observed since their creation and never became healthy. */
   readonly failed: readonly string[];
 }
 
@@ -31,8 +31,8 @@ const OVERDUE_MS = 30_000;
 const FIRST_POD_MS = 30_000;
 
 /**
- * Returns the lost nodes if they are the only reason why the workload is not ready, and otherwise an empty list. Nodes that
- * were lost after the time `lostBy` do not count.
+ * Returns the unreachable nodes if they are the only reason why the workload is not ready, and otherwise an empty list.
+ * Nodes that became unreachable after the time `lostBy` do not count.
  */
 export function ignoredNodes(workload: WorkloadPods, lostBy: number): readonly string[] {
   const { living, nodes } = withoutLost(workload, lostBy);
@@ -43,8 +43,8 @@ export function ignoredNodes(workload: WorkloadPods, lostBy: number): readonly s
 }
 
 /**
- * Why a rollout is blocked through no fault of the new version. Undefined if a Pod of the new revision is unready, or if no
- * cause is found.
+ * Why a rollout is blocked, if the new version is not the cause. Undefined if a Pod of the new revision is unready, or if
+ * no cause is found.
  */
 export function rolloutBlockerOf(workload: WorkloadPods, lostBy: number, now: number): RolloutBlocker | undefined {
   // Old Pods never block a Deployment: it starts its new Pods regardless.
@@ -77,8 +77,8 @@ export function crashingPod(workload: WorkloadPods, outageAt: number | undefined
 }
 
 /**
- * The Pod that blocks a StatefulSet's rollout and that Kubernetes never replaces: the first unready Pod, if its revision is
- * outdated. Undefined while a Pod is terminating, or an updated Pod is not ready.
+ * Finds the Pod that blocks a StatefulSet's rollout and that Kubernetes will never replace. That is the first unready Pod,
+ * if its revision is outdated. Returns undefined while any Pod is terminating or an updated Pod is not ready.
  */
 export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
   if (workload.kind !== "StatefulSet" || workload.updateRevision === "") return undefined;
@@ -99,13 +99,14 @@ export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
 export function hasFailedRevision(workload: WorkloadFacts, pod: PodFacts, known: RevisionHealth | undefined): boolean {
   if (known?.healthy.includes(pod.revision)) return false;
   if (known?.failed.includes(pod.revision)) return true;
-  // We have no record of this revision, so use `currentRevision`: a revision becomes current only when all its Pods are
-  // ready. The first revision is current from the start, so it counts as failed if this initial Pod was never ready.
+  // Without a record of this revision, assume that it failed unless it is `currentRevision`, because a revision becomes
+  // current only when all its Pods are ready. The exception is a StatefulSet's first revision, which is current from the
+  // start. It counts as failed if the Pod was created with the StatefulSet and was never ready.
   const isFirst = pod.wasNeverReady && pod.createdAt - workload.createdAt <= FIRST_POD_MS;
   return pod.revision !== workload.currentRevision || isFirst;
 }
 
-/** Separates the Pods on lost nodes from the rest. Returns the remaining Pods and the names of those nodes. */
+/** Filters out the Pods on unreachable nodes. Returns the remaining Pods and the names of those nodes. */
 function withoutLost(
   { kind, pods, lost }: WorkloadPods,
   lostBy: number,

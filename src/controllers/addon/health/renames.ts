@@ -18,7 +18,7 @@ export interface RenamesPorts {
 
 const MAX_FORMER_NAMES = 5;
 
-/** Passes the healthy version of a removed add-on to the new add-on that replaces it. */
+/** When an add-on is renamed, transfers the record of its last healthy version to the new name. */
 export class Renames {
   readonly #ports: RenamesPorts;
   readonly #versionOf: (addon: string) => Digest | undefined;
@@ -54,7 +54,8 @@ export class Renames {
     if (this.#read === desired) return;
     const rows = rowsByAddon(engine);
     for (const [name, version] of [...healthy].filter(([addon]) => !rows.has(addon))) {
-      // Include add-ons with an older healthy version: a rollback may have run them under their former name since.
+      // Find the add-ons that could be this one under a new name. Include those that already have an older healthy version:
+      // the same rename may have happened before and been undone by a rollback.
       const added = [...rows].filter(
         ([addon, own]) => (healthy.get(addon)?.revision ?? 0) < version.revision && own.every(isPlain),
       );

@@ -56,8 +56,8 @@ export class RevisionMemory {
     if (this.#isWatching && isNew && !hasFailed()) this.#mark(row, revision, "failed");
     if (live?.readiness !== "Current") return;
     const since = ready?.revision === revision ? ready.since : clock.monotonic();
-    // Require `stableMs` of readiness only for a revision that has been observed since its creation. Mark any other
-    // revision healthy at once, because it is unknown how long it has been ready.
+    // A revision that has been observed since its creation starts out as failed, and becomes healthy after being ready for
+    // `stableMs`. Any other ready revision is marked healthy at once, because it is unknown how long it has been ready.
     if (!hasFailed() || clock.monotonic() - since >= stableMs) this.#mark(row, revision, "healthy");
     else this.#ready.set(key, { revision, since });
   }

@@ -8,7 +8,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { readUnreadyCause } from "./unready-cause.ts";
 import { NODES } from "./workload-pods.ts";
 
-/** The page size is small, because the first page usually has a ready node. */
+/** The page size for listing nodes. It is small, because one ready node is enough and the first page usually has one. */
 const NODES_PER_PAGE = 10;
 const WITHIN_MS = 10_000;
 

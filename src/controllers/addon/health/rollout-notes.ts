@@ -5,8 +5,8 @@ import { hasUnreadyPods, type PodReader } from "./pod-reader.ts";
 import { type RolloutBlocker, rolloutBlockerOf } from "./pod-rules.ts";
 
 /**
- * An external cause that keeps a version unhealthy. `isPassing` marks a brief cause that occurs in every rollout and is not
- * reported.
+ * A reason why an upgrade is unhealthy that is not caused by the new version. `isPassing` is true for a brief delay that
+ * occurs in every rollout and is not reported.
  */
 export interface OtherCause {
   readonly reason: string;
@@ -16,10 +16,10 @@ export interface OtherCause {
 const SHOWN_NODES = 3;
 
 /**
- * Finds an external cause that keeps a version unhealthy. A workload that waits for a Pod of another version is always such
- * a cause, because the add-on's other workloads may be unready as a result. A workload that waits for lost nodes still
- * serves requests, so it is the cause only if the rest of the add-on is healthy. `isOnlyUnready` returns whether the add-on
- * is healthy apart from the rows passed to it.
+ * Finds a reason why an upgrade is unhealthy that is not caused by the new version. A rollout that waits for a Pod of
+ * another version is always such a reason, because it may also make the add-on's other workloads unready. A rollout that
+ * waits for unreachable nodes is one only if the rest of the add-on is healthy, because that workload still serves
+ * requests. `isOnlyUnready(rows)` returns whether the add-on is healthy apart from the given objects.
  */
 export function otherCauseOf(
   rows: readonly DesiredRow[],
@@ -58,7 +58,8 @@ export function otherCauseOf(
 }
 
 /**
- * A warning for each workload that counts as ready only by ignoring lost nodes, or whose Pods Keelson is forbidden to read.
+ * Returns a warning for each workload that counts as ready only because unreachable nodes are ignored, and for each
+ * workload whose Pods Keelson has no permission to read.
  */
 export function podWarnings(rows: readonly DesiredRow[], pods: PodReader, lostBy: number): readonly string[] {
   return rows.flatMap((row) => {

@@ -68,17 +68,17 @@ export class StuckPods {
     return this.#memory.state;
   }
 
-  /** Restores the stored state when a term begins. */
+  /** Restores the stored state when this instance becomes the leader. */
   restore(state: readonly StatefulSetState[] | undefined): void {
     this.#memory.restore(state);
   }
 
-  /** Marks these workloads' present templates as rejected, because they are about to be rolled back. */
+  /** Marks these workloads' current Pod templates as failed, because they are about to be rolled back. */
   reject(rows: readonly DesiredRow[]): void {
     for (const row of rows) if (row.live?.applied === row.desired.digest) this.#memory.reject(row);
   }
 
-  /** Notes which revisions are healthy, and deletes at most one Pod of each StatefulSet. */
+  /** Records which StatefulSet revisions are healthy, and deletes at most one stuck Pod of each StatefulSet. */
   async update(term: Term): Promise<void> {
     const { engine, clock, pods, stableMsOf, onChange } = this.#ports;
     if (!engine.health.isSynced || (!this.isUsed && this.state === undefined)) return;

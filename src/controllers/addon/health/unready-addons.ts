@@ -19,8 +19,8 @@ export function readLostNodes({ engine, pods }: Parts): Promise<void> {
 }
 
 /**
- * Why each unready add-on is not ready. Pods on lost nodes are ignored, unless automatic rollback reports the add-on as
- * unhealthy.
+ * Why each unready add-on is not ready. Pods on unreachable nodes are ignored, unless automatic rollback reports the add-on
+ * as unhealthy.
  */
 export function unreadyAddons({ engine, pods, rollback }: Parts): readonly Unready[] {
   const unhealthy = new Set(rollback.reports.flatMap(({ addon, reason }) => (reason === undefined ? [] : addon)));

@@ -15,7 +15,7 @@ export interface UpgradeFactsPorts extends SetView {
   readonly pods: PodReader;
   readonly records: Pick<AddonRecords, "control">;
   readonly healthy: ReadonlyMap<string, HealthyVersion>;
-  /** `--rollback-after`. If 0, automatic rollback applies only to add-ons with the annotation. */
+  /** The value of `--rollback-after`. If 0, only add-ons with `keelson.dev/rollback-after` are rolled back automatically. */
   readonly defaultMs: number;
 }
 
@@ -38,8 +38,9 @@ export class UpgradeFacts {
       defaultMs,
     } = this.#ports;
     const written = current?.rules.rollbackAfter.get(addon);
-    // The annotation may only seem to be missing, because its file is invalid or a pinned add-on's folder was renamed. In
-    // those cases, use the limit that was stored with the healthy version.
+    // The `keelson.dev/rollback-after` annotation may exist without being found: the add-on may have an invalid file, or
+    // its folder may have been renamed while it is pinned. In those cases, use the limit stored with the last healthy
+    // version.
     const isUnknown =
       written === undefined && current !== undefined && (this.isPinned(addon) || hasInvalidFiles(addon, current));
     return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
@@ -64,8 +65,8 @@ export class UpgradeFacts {
   }
 
   /**
-   * The key that identifies the add-on's active input. If the add-on runs a stored revision, the key is taken from `same`,
-   * the healthy version that matches that revision.
+   * The digest of the input from which the add-on's active version was rendered. If the add-on runs a stored revision, the
+   * digest is taken from `same`, the healthy version that matches that revision.
    */
   keyOf(addon: string, same?: HealthyVersion): Pick<HealthyVersion, "key"> {
     const { directory, decisions } = this.#ports.enforced() ?? {};
@@ -74,7 +75,10 @@ export class UpgradeFacts {
     return key === undefined ? {} : { key };
   }
 
-  /** Why an add-on's upgrade is unfinished although its objects are ready: a post hook or a delayed object remains. */
+  /**
+   * Why an add-on's upgrade is unfinished although its objects are ready: a `post-*` Helm hook has not finished, or an
+   * object still waits for a dependency.
+   */
   unfinishedIn(addon: string): Unready | undefined {
     const { engine, enforced } = this.#ports;
     const { stage, message } = enforced()?.directory.packages.find(({ name }) => name === addon) ?? {};
@@ -95,15 +99,16 @@ export class UpgradeFacts {
   }
 
   /**
-   * Nodes that were lost before this time, the start of the upgrade, are ignored. A node that is lost later counts against
-   * the upgrade, because a broken network plugin can take nodes down.
+   * Returns the time at which the upgrade began, or infinity if there is no upgrade. Health checks ignore nodes that became
+   * unreachable before this time. A node that fails later counts against the upgrade, because a broken network plugin can
+   * take nodes down.
    */
   lostBy(addon: string): number {
     const { healthy, clock } = this.#ports;
     return this.isUpgraded(addon) ? (healthy.get(addon)?.leftAt ?? clock.now()) : Number.POSITIVE_INFINITY;
   }
 
-  /** Why the add-on is not healthy, ignoring lost nodes and the workloads in `except`. */
+  /** Why the add-on is not healthy, ignoring unreachable nodes and the workloads in `except`. */
   unreadyIn(addon: string, rows: readonly DesiredRow[], except: readonly DesiredRow[] = []): Unready | undefined {
     const lostBy = this.lostBy(addon);
     return unreadyIn(rows, (row) => except.includes(row) || this.#ports.pods.ignoredNodes(row, lostBy).length > 0);

@@ -27,7 +27,7 @@ const WORKLOADS: ReadonlyMap<string, ApiResource> = new Map(
   ].map((resource) => [groupKindKey(resource), resource]),
 );
 
-/** Only the first page of each list is read. */
+/** The page size for list requests that read only the first page. */
 const MAX_OBJECTS = 100;
 
 /** The resource of a kind that runs Pods, including Pod itself; undefined for other kinds. */
@@ -44,7 +44,7 @@ export async function podsOf(
   return workload.kind === "Pod" ? [workload] : selected(client, PODS, { workload, signal });
 }
 
-/** All objects of a kind that a workload controls, each reduced by `project`. */
+/** Lists all objects of one resource that a workload controls, and maps each object with the `project` function. */
 export async function allControlledBy<T>(
   client: KubeClient,
   {
