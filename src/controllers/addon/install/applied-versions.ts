@@ -27,8 +27,8 @@ import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
 
 /**
  * Checks a package record that was restored from a backup. Returns true if the live objects come from a version that the
- * record does not contain, so that applying the record would downgrade them. Missing objects are ignored, because the
- * backup may be restoring the passwords into an empty cluster.
+ * record does not contain, so that applying the record would downgrade them. Missing objects are ignored, because the user
+ * may have restored the record into an empty cluster to keep the package's generated passwords.
  */
 export async function isContradicted(
   { name, active, next }: PackageRecord,
@@ -55,8 +55,8 @@ export async function isContradicted(
 export type RevisionReader = Pick<RevisionStore, "list" | "members">;
 
 /**
- * The digests of a package's objects in recent revisions. These older versions may still have been live when the backup was
- * taken, if a pause or an error blocked their update.
+ * The digests of a package's objects in recent revisions. If a pause or an error blocked an update, these older versions
+ * may still have been live when the package's record was backed up.
  */
 async function notYetReplaced(
   { name, id }: { readonly name: string; readonly id: string },
@@ -66,7 +66,8 @@ async function notYetReplaced(
   const digests = new Set<string>();
   try {
     const all = await store.list(signal);
-    // Ignore the revisions after the restored render's last one. They exist if only the render was restored.
+    // Ignore the revisions after the last one that used the render `id`. Such revisions exist if the package's record was
+    // restored from a backup but the revision history was not.
     const last = all.findLastIndex(({ renders }) => renders?.[name] === id);
     for (const { revision, failed, unapplied } of all.slice(0, last < 0 ? undefined : last + 1).toReversed()) {
       for (const entry of (await store.members(revision, signal)).values())
@@ -82,9 +83,9 @@ async function notYetReplaced(
 }
 
 /**
- * Whether the earlier render is still running, because the active render has not replaced its objects. That happens if the
- * API server rejected the new objects or the leader stopped, and always if the active render has another namespace or
- * `mode: EnsureExists`.
+ * Whether the cluster still runs the objects from a package's earlier render instead of those from its active render. That
+ * can happen if the API server rejected the new objects, or if the leader stopped. It also happens if the active render has
+ * another namespace or `mode: EnsureExists`, because such a render never replaces the earlier objects.
  */
 export async function stillRuns(earlier: Render, active: Render, context: DryRunContext): Promise<boolean> {
   const own = context.overridden(earlier.objects.map((each) => inMode(each, "Reconcile")));
@@ -106,8 +107,8 @@ export async function stillRuns(earlier: Render, active: Render, context: DryRun
 }
 
 /**
- * Copies the data of the live Secrets into a render's Secret hooks. An upgrade may have generated other data without
- * applying it.
+ * Copies the data of the live Secrets into a render's Secret hooks. The render's data may differ, because an upgrade may
+ * have generated new data without applying it.
  */
 export async function withLiveHookSecrets(render: Render, term: Term): Promise<Render> {
   const hooks = await mapInParallel(render.hooks, async (hook) => {

@@ -5,12 +5,15 @@ import { contentDigest } from "../../../manifest/index.ts";
 import { equalJson, fieldOf, type GroupVersionKind, groupVersionKindOf, parseJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 
-/** How often the API server's version is polled. No watch event reports a Kubernetes upgrade that adds or removes no API. */
+/**
+ * How often the API server's version is polled. Polling is needed because a Kubernetes upgrade causes a watch event only if
+ * it adds or removes an API.
+ */
 const VERSION_EVERY_MS = 10 * 60_000;
 
 /**
- * Whether a chart must be rendered again: the minor version changed, an API was added or removed, or discovery is
- * complete now.
+ * Whether a chart must be rendered again. True if the Kubernetes minor version changed, an API was added or removed, or
+ * discovery was incomplete at render time and is complete now.
  */
 export function isOutdated(rendered: Capabilities | undefined, current: Capabilities | undefined): boolean {
   if (rendered === undefined || current === undefined) return false;
@@ -51,8 +54,8 @@ export class CapabilityReader {
   }
 
   /**
-   * The capabilities, if they did not change during or after the last {@link poll}. Otherwise undefined, because CRDs
-   * arrive in bursts and more may follow.
+   * The capabilities, or undefined if they changed during or after the last {@link poll}. CRDs arrive in bursts, so one
+   * change is likely to be followed by more.
    */
   get settled(): Capabilities | undefined {
     return equalJson(this.#polled, this.#last?.value) ? this.#polled : undefined;

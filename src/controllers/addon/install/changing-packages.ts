@@ -3,7 +3,7 @@ import type { RenderDetails } from "../../../history/index.ts";
 import { type FoundPackage, isInFolder } from "../../../source/index.ts";
 
 interface Seen {
-  /** Changes when any of the package's files changes. */
+  /** A digest that changes when any of the package's files changes. */
   readonly content: string;
   readonly files: number;
   /** The monotonic time at which the package will have been unchanged for `settleMs`. */
@@ -28,7 +28,7 @@ export class ChangingPackages {
     [this.#clock, this.#settleMs] = [clock, settleMs];
   }
 
-  /** Milliseconds until the next package has settled; undefined if all have. */
+  /** Milliseconds until the next package has been unchanged for `settleMs`; undefined if all packages already have. */
   get settlesInMs(): number | undefined {
     const now = this.#clock.monotonic();
     const times = [...(this.#seen?.values() ?? [])].map(({ settlesAt }) => settlesAt - now).filter((ms) => ms > 0);
@@ -46,7 +46,10 @@ export class ChangingPackages {
     return this.#seen?.get(name)?.isArriving === true;
   }
 
-  /** Whether a package's files may still be incomplete. Files that match `render` are complete as soon as they are read. */
+  /**
+   * Whether a package's files may still be incomplete. If `render` was made from the same files, they do not have to stay
+   * unchanged for `settleMs` first.
+   */
   isBeingWritten(found: FoundPackage, render: RenderDetails | undefined): boolean {
     if (this.#hasUnsettledFiles(found)) return true;
     const seen = this.#seen?.get(found.name ?? "");

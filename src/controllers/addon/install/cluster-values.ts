@@ -12,7 +12,7 @@ import { identified } from "./record-sync.ts";
 export interface ClusterValuesPorts {
   readonly client: KubeReader;
   readonly clock: Clock;
-  /** A single pass reads each object once, so it needs no permission to watch. */
+  /** Whether Keelson reconciles once and exits. If so, each object is read once, which needs no permission to watch. */
   readonly isSinglePass: boolean;
   readonly live: Pick<LiveObjects, "desired">;
   readonly onChange: () => void;
@@ -27,7 +27,7 @@ interface Followed {
 
 interface Resolved {
   readonly last: unknown;
-  /** The digests of the `valuesFrom` objects that the set itself declares. */
+  /** The digests of the `valuesFrom` objects that have a manifest in this add-on set. */
   readonly declared: string;
   readonly result: FoundPackage;
 }
@@ -80,8 +80,8 @@ export class ClusterValues {
   }
 
   /**
-   * Returns the data of a referenced object. If the set declares the object, uses the data that will be applied,
-   * because the live object may have drifted, or may still contain the values of a rollback that is no longer active.
+   * Returns the data of a referenced object. If this add-on set has a manifest for the object, uses the data that will be
+   * applied. The live object may have drifted, or may still contain the values of a rollback that is no longer active.
    */
   #objectOf(reference: ValuesReference): ValuesObject {
     const live = this.#followed.get(keyOf(reference))?.object ?? NOT_READ;

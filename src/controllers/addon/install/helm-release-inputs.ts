@@ -1,5 +1,5 @@
-// Compares a package's chart and values with those of a Helm revision. Comparing outputs would not work, because they
-// also depend on `IsUpgrade`, `lookup` and the time. Pure.
+// Compares a package's chart and values with those of a Helm revision. Comparing the rendered manifests would not work,
+// because they also depend on `IsUpgrade`, `lookup` and the time. Does no I/O.
 
 import { readDocuments } from "../../../manifest/index.ts";
 import { equalJson, fieldOf, formatPath, isJsonObject, type JsonObject, stringifyJson } from "../../../object/index.ts";
@@ -64,8 +64,8 @@ function changedFiles({ chart }: HelmRevision, files: Files): readonly string[] 
 }
 
 /**
- * The subcharts that differ. A release stores only its chart's declared and locked dependencies, and lists each enabled
- * subchart under its alias.
+ * The names of the subcharts that differ. Compares only names and versions, because a release stores only the dependency
+ * lists from Chart.yaml and Chart.lock. The release lists each enabled subchart under its alias.
  */
 function changedSubcharts({ chart }: HelmRevision, files: Files): readonly string[] {
   const listedIn = (...paths: readonly string[]): readonly unknown[] =>

@@ -140,7 +140,7 @@ export async function readRelease(of: ReleaseName, term: Term): Promise<HelmRele
 }
 
 /**
- * Takes ownership of a take-over's objects, and moves the release's Secrets to backups that Helm does not list.
+ * Takes ownership of a Helm release's objects, and moves the release's Secrets to backups that Helm does not list.
  * Idempotent.
  */
 export async function takeRelease(

@@ -18,9 +18,9 @@ import { type HookOutcome, hasSucceeded, type Place, untilOutcome } from "./hook
 
 /** Identifies the attempt that created a hook object, so that a new leader can resume that attempt. */
 const ATTEMPT_ANNOTATION = HOOK_ATTEMPT_ANNOTATION;
-/** Prevents a Job's TTL from deleting it before its result is stored. */
+/** Keeps a Job with `ttlSecondsAfterFinished` from being deleted before the hook's result is stored. */
 const FINALIZER = "keelson.dev/hook-result";
-/** No set uses this field manager, so hook objects are neither reconciled nor pruned. */
+/** The field manager of hook objects. No add-on set uses it, so hook objects are neither reconciled nor pruned. */
 const FIELD_MANAGER = HOOK_MANAGER;
 const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
 /**
@@ -42,7 +42,10 @@ export interface HookContext extends HookWriter {
   /** The release namespace. */
   readonly namespace: string;
   readonly run: HookRun;
-  /** Whether the run is no longer wanted. If so, no hook starts, and a started hook is deleted unless its Pod is running. */
+  /**
+   * Whether this run of the hooks is no longer needed. If so, no further hook starts, and a hook that has started is
+   * deleted unless its Pod is running.
+   */
   readonly isSuperseded: () => boolean;
 }
 
@@ -54,10 +57,10 @@ interface Found extends Place {
 }
 
 /**
- * Creates the object of the run's current hook, and waits until its state changes. If this attempt has already created the
+ * Creates a hook's object, and waits until the hook ends or its Pod changes state. If this attempt has already created the
  * object, only waits.
  *
- * @param earlier the hooks of the run that have succeeded
+ * @param earlier the preceding hooks, which have succeeded
  */
 export async function runHook(
   hook: ManifestObject,
@@ -66,7 +69,7 @@ export async function runHook(
 ): Promise<HookOutcome> {
   const { run, isSuperseded } = context;
   const found = await find(hook, context).catch((error: unknown) => {
-    // If the run is no longer wanted, ignore an error in reading the hook's object: the new inputs may fix that error.
+    // If the hooks no longer need to run, ignore this read error. The package's new inputs may fix its cause.
     if (isSuperseded() && isKeelsonError(error, "NoMatch", "Forbidden", "BadRequest")) return undefined;
     throw error;
   });
@@ -117,7 +120,10 @@ export async function releaseHooks(hooks: readonly ManifestObject[], context: Ho
   for (const hook of hooks.filter(expires)) await release(await find(hook, context), context);
 }
 
-/** When a package is removed or unmanaged: lets its hook Jobs expire, and deletes the hook objects that `isDeleted` selects. */
+/**
+ * Cleans up after a package is removed or becomes unmanaged. Deletes the hook objects that `isDeleted` selects, and removes
+ * the finalizer from the remaining Jobs so that their TTL can delete them.
+ */
 export async function leaveHooks(
   refs: readonly HookRef[],
   isDeleted: (ref: HookRef) => Promise<boolean>,
@@ -216,7 +222,7 @@ async function find(hook: ManifestObject, { client, clock, signal, namespace }: 
   return { resource, target, live: await client.get(resource, target, { signal }).catch(unlessGone) };
 }
 
-/** Turns the error for an absent object into undefined. */
+/** A `catch` handler that returns undefined if the object does not exist, and rethrows other errors. */
 export function unlessGone(error: unknown): undefined {
   if (!isKeelsonError(error, "NotFound", "NamespaceNotFound")) throw error;
 }
@@ -281,7 +287,10 @@ async function release({ resource, target, live }: Found, { client, signal }: Te
     .catch(unlessGone);
 }
 
-/** Makes Helm the manager of a hook object's fields. Helm does not force conflicts for hooks, so its next upgrade would fail. */
+/**
+ * Makes Helm the manager of a hook object's fields. Otherwise the next `helm upgrade` would fail, because Helm does not
+ * force conflicts for hooks.
+ */
 async function handOverToHelm({ resource, target, live }: Found, { client, signal }: Term): Promise<void> {
   const entries = live?.metadata.managedFields ?? [];
   const at = entries.findIndex(({ manager, operation }) => manager === FIELD_MANAGER && operation === "Apply");

@@ -51,7 +51,7 @@ interface HookStep extends HookPorts, Term {
   readonly save: (record: PackageRecord | undefined) => Promise<void>;
 }
 
-/** Starts the current hook of a run, waits for its state to change, or ends the run. */
+/** Advances a sequence of hooks by one step: starts the current hook, waits for its state to change, or ends the sequence. */
 export async function advanceHooks(record: PackageRecord, run: HookRun, step: HookStep): Promise<void> {
   const { clock, log, situation, save } = step;
   const render = latestOf(record);
@@ -64,7 +64,8 @@ export async function advanceHooks(record: PackageRecord, run: HookRun, step: Ho
     namespace: render?.namespace ?? "",
     isSuperseded: () => isSuperseded(record, situation()),
   };
-  // Store the run's start time before creating the hook. That suspends reverting drift before the hook runs.
+  // Store `startedAt` before creating the hook's object. Keelson then stops reverting drift, which would otherwise undo the
+  // hook's changes.
   if (hook !== undefined && run.startedAt === undefined && !context.isSuperseded())
     return save(withStart(record, run, clock.now()));
   const attempt = { addon: record.name, hook: describeHook(record, run), id: `${run.id} ${run.done} ${run.failures}` };
@@ -90,8 +91,9 @@ export async function advanceHooks(record: PackageRecord, run: HookRun, step: Ho
 }
 
 /**
- * Deletes the record of a removed or `Unmanaged` package. For a removed package, also deletes the hook objects. If
- * generated passwords for the package's volumes still exist, the record is kept with its render and marked as uninstalled.
+ * Deletes the record of a removed or `Unmanaged` package. For a removed package, also deletes the hook objects. As an
+ * exception, if a removed package's volumes may still need its generated passwords, keeps the record and its render, and
+ * marks the record as uninstalled.
  */
 export async function forget(record: PackageRecord, step: HookStep): Promise<void> {
   const { situation, live, isSharedHook, save } = step;
@@ -117,8 +119,8 @@ export async function forget(record: PackageRecord, step: HookStep): Promise<voi
 }
 
 /**
- * Whether the package has moved to another set, in which case this set orphans its objects. Checks only a sample of the
- * objects.
+ * Whether the package has moved to another add-on set, in which case this set orphans the package's objects. Checks only a
+ * sample of the objects.
  */
 async function runsInAnotherSet(render: Render | undefined, step: HookStep): Promise<boolean> {
   const objects = (render?.objects ?? []).filter((object) => !holdsData(groupVersionKindOf(object)));

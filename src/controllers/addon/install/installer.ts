@@ -28,7 +28,7 @@ import { type AliasedPackage, detailsOf, keepingAlias, needsMasking, synced } fr
 import { isRemoval, latestOf, newRun, withRender } from "./records.ts";
 import type { TakeOverContext } from "./take-over.ts";
 
-/** How long a `keelson adopt` request stays valid. The same as for a prune confirmation. */
+/** How long a `keelson adopt` request stays valid. A prune confirmation is valid for the same time. */
 const ADOPTION_VALID_MS = 3_600_000;
 
 /** The dependencies of an {@link Installer}. */
@@ -37,7 +37,7 @@ export interface InstallerPorts extends HookPorts {
   readonly isSinglePass: boolean;
   readonly overridden: TakeOverContext["overridden"];
   readonly store: Pick<RenderStore, "open" | "asEarlier">;
-  /** Undefined if no revisions are kept. */
+  /** Reads the stored revisions. Undefined if no revisions are kept. */
   readonly revisions: RevisionReader | undefined;
   readonly programs: () => Promise<ProgramRenders>;
   /** Stores a record, or deletes the package's record. */
@@ -53,7 +53,7 @@ type ForInputs<T> = T & { readonly inputs: string };
 export class Installer {
   readonly #ports: InstallerPorts;
   #record: PackageRecord;
-  /** The record that a plan has rendered, and that is not stored yet. */
+  /** The record as rendered for `keelson plan`. It is not stored yet. */
   #preview: ForInputs<{ readonly record: PackageRecord }> | undefined;
   #failure:
     | ForInputs<{
@@ -119,7 +119,7 @@ export class Installer {
     this.#isPlanned = true;
     try {
       if (this.#record.isRestored === true) this.#record = await this.#verified(term);
-      // Render nothing if the upgrade is blocked, unless only by a pause: a plan also shows changes that a pause delays.
+      // Render nothing if the upgrade is blocked. A pause is the exception, because a plan also shows paused changes.
       if ((obstacleOf(this.#record, situation) ?? "pause") !== "pause") return;
       if (needsRender(this.#record, situation))
         this.#preview = { inputs, record: await this.#render(found, term, true) };
@@ -130,7 +130,7 @@ export class Installer {
     }
   }
 
-  /** Whether the chart may check `.Capabilities` for one of these API groups, and so needs a new render if it appears. */
+  /** Whether the chart may check `.Capabilities` for one of these API groups. If so, a new group needs a new render. */
   async mayAskFor(groups: readonly string[], signal: AbortSignal): Promise<boolean> {
     const { found, isFollowing } = this.#ports.situation();
     if (found?.kind !== "valid" || !isFollowing || latestOf(this.previewed)?.capabilities === undefined) return false;
@@ -165,8 +165,8 @@ export class Installer {
   }
 
   /**
-   * Whether to abort a running step. A hook may never end and a template may loop, and neither must delay the next
-   * change.
+   * Whether to abort a running step. A hook may never end and a template may loop forever, so the next change must not have
+   * to wait for them.
    */
   #isUnwanted(step: PackageStep): boolean {
     const situation = this.#ports.situation();
@@ -229,8 +229,8 @@ export class Installer {
   }
 
   /**
-   * Checks a restored record against the live objects. If they come from another version, the record is discarded, and a
-   * take-over compares the files with the cluster.
+   * Checks a record that was restored from a backup against the live objects. If those objects come from another version,
+   * discards the record. The objects must then be adopted again, which compares the package's files with the cluster.
    */
   async #verified(term: Term): Promise<PackageRecord> {
     const { situation, overridden, revisions, clock } = this.#ports;
@@ -264,14 +264,14 @@ export class Installer {
         ? continuingWith(record, kept, randomUUID())
         : undefined;
     const render = kept ?? (await (await programs()).fromRevision(running, found, context));
-    // If the package was uninstalled, run its install hooks again: the rollback restored its objects, but not what those
-    // hooks had set up.
+    // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
+    // restored the package's objects, but not what those hooks had set up.
     return render && (record.isInstalled ? continuingWith : withRender)(record, render, randomUUID());
   }
 
   /**
-   * Reinstalls a package whose volumes and passwords remain from an uninstall. If the input is unchanged, the render is
-   * reused.
+   * Reinstalls a package whose volumes and generated passwords were kept when it was uninstalled. If its files and values
+   * are unchanged, reuses the stored render.
    */
   async #reinstalled(found: AliasedPackage, term: Term, isPlan: boolean): Promise<PackageRecord> {
     const { programs, overridden, situation } = this.#ports;

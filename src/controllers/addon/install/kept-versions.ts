@@ -1,9 +1,9 @@
 // Keeps earlier versions in a package's record. If the files are reverted to such a version, its render and hook progress
-// are reused. Pure.
+// are reused. Does no I/O.
 import { type EarlierRender, type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
 import { isRemoval, newRun } from "./records.ts";
 
-/** A record keeps five versions that were applied, including the active one. */
+/** A record keeps up to five applied versions: the active one and four earlier ones. */
 const MAX_EARLIER = 4;
 const MAX_ATTEMPTS = 5;
 
@@ -15,7 +15,10 @@ export interface HistoryContext {
   readonly now: number;
 }
 
-/** Updates the history in a chart's `changed` record: adds the replaced render and any abandoned upgrade of `before`. */
+/**
+ * Returns the `changed` record with an updated history. Adds the active render of `before` if it was replaced, and the
+ * pending upgrade of `before` if it was abandoned.
+ */
 export function withHistory(changed: PackageRecord, before: PackageRecord, context: HistoryContext): PackageRecord {
   const identified = (render: Render | undefined): Render | undefined =>
     render?.chart === undefined || render.id !== undefined ? render : { ...render, id: renderId(render) };
@@ -60,15 +63,18 @@ export function withInterrupted(record: PackageRecord, run: HookRun): PackageRec
   return { ...record, run: undefined, [slot]: record[slot] && { ...record[slot], progress } };
 }
 
-/** Resumes the pre hooks of the pending render when the files match it again. Undefined if no hook progress is stored. */
+/**
+ * Resumes the `pre-*` hooks of the pending render when the package's files match that render again. Returns undefined if no
+ * hook progress is stored.
+ */
 export function continuingNext(record: PackageRecord): PackageRecord | undefined {
   const { next } = record;
   return next?.progress && { ...record, next: { ...next, progress: undefined }, run: next.progress };
 }
 
 /**
- * The new record after the files were reverted to a render that was applied before. This is not an upgrade, but the
- * render's unfinished post hooks still run.
+ * The new record after a package's files were reverted to a version that was applied before. This is not an upgrade, but
+ * that version's unfinished `post-*` hooks still run.
  */
 export function continuingWith(record: PackageRecord, render: Render, runId: string): PackageRecord {
   // Earlier Keelson releases stored no hook progress, so fall back to `owesHooks`.

@@ -27,15 +27,15 @@ export interface LiveObjects {
   /** The desired version of an object, unless a pause keeps it from being applied. */
   desired(key: string): DesiredObject | undefined;
   /**
-   * Whether a run's hooks can start, because the objects that they need are applied. Those objects need not be ready: some
-   * become ready only after the hooks have run.
+   * Whether the hooks in `run` can start, because the objects that they need are applied. Those objects need not be ready:
+   * some become ready only after the hooks have run.
    */
   isReadyFor(name: string, run: HookRun): boolean;
   /** Whether a user has confirmed the removal of a package that has delete hooks. */
   isRemovalConfirmed(name: string): boolean;
   /**
-   * Whether the package's only remaining objects are those that are never deleted: leftovers, protected objects and
-   * EnsureExists objects.
+   * Whether the uninstall is complete. Only objects that are never deleted automatically may remain: objects that stay
+   * until a user confirms their deletion (`isLeftOver`), objects with pruning disabled, and EnsureExists objects.
    */
   isUninstalled(name: string): boolean;
   /**
@@ -45,7 +45,7 @@ export interface LiveObjects {
   isDeleted(name: string): boolean;
 }
 
-/** See `PackageView.stage`. */
+/** Returns a string that identifies a hook run and shows whether it has started. Used for `PackageView.stage`. */
 export function stageOf({ id, event, startedAt }: HookRun): string {
   return `${event} ${id}${startedAt === undefined ? "" : " started"}`;
 }
@@ -111,8 +111,8 @@ function isDone({ key, desired, live, decision, failure }: ObjectRow, { event }:
   if (desired === undefined || decision.kind === "converged" || live?.applied === desired.digest) return true;
   // A custom resource whose kind is not served does not block the hooks.
   if (engine.desired.remarks.some((remark) => remark.key === key && remark.code === "NoMatch")) return true;
-  // Do not make pre hooks wait for a failed, blocked or paused object, except one from `crds/`. An error in the previous
-  // render must not block the upgrade that fixes it.
+  // Do not make `pre-*` hooks wait for a failed, blocked or paused object, except one from `crds/`. An error in the
+  // previous render must not block the upgrade that fixes it.
   const isStuck = failure !== undefined || decision.kind === "blocked" || decision.kind === "paused";
   return isStuck && event.startsWith("pre-") && !isFromCrds(desired.manifest);
 }

@@ -20,7 +20,10 @@ export class NewWebhooks {
   readonly #clock: Clock;
   /** The withheld webhook configurations, by package name. */
   readonly #withheld: Map<string, ReadonlySet<string>> = new Map();
-  /** When (monotonic) any package last finished a render or a hook. Renders are queued, so progress in any package counts. */
+  /**
+   * The monotonic time at which any package last finished a render or a hook. Renders share a queue, so a package that
+   * waits for its turn is not stuck while other packages make progress.
+   */
   #progressAt = 0;
 
   constructor(clock: Clock) {

@@ -14,7 +14,7 @@ export interface Situation {
   /** Undefined if the package was removed. */
   readonly found: FoundPackage | undefined;
   readonly isBeingWritten: boolean;
-  /** See `ChangingPackages.isArriving`. */
+  /** True if the package was just added to the source, and its files are still being written. */
   readonly isArriving?: boolean;
   /**
    * True if the package was really removed: it is missing from the source, the files have stopped changing, no source error
@@ -23,13 +23,19 @@ export interface Situation {
   readonly isRemoved?: boolean;
   /** The dependencies that have to be ready before new files are rendered. */
   readonly awaited?: string | undefined;
-  /** True if the package is not pinned, and this node does not lag behind the cluster. */
+  /** True if the package tracks the source: it is not pinned, and this node's files do not lag behind the cluster. */
   readonly isFollowing: boolean;
-  /** The revision that is active instead of the package's render. Set from a rollback until the source's version is ready. */
+  /**
+   * After a rollback, the revision that is active instead of the package's render. It stays set until the version from the
+   * source is ready.
+   */
   readonly running?: Revision | undefined;
   /** True if a user chose the `running` revision. */
   readonly isReviewed?: boolean;
-  /** The inputs that were rolled back automatically, and that no user has resumed since. */
+  /**
+   * The input digests of the versions that were rolled back automatically, and that no user has allowed again with `keelson
+   * resume`.
+   */
   readonly barred: readonly Digest[];
   readonly isPaused: boolean;
   /** True if the status ConfigMap lists the package with its current folder. */
@@ -66,7 +72,8 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
   if (found === undefined) return removalStep(record, situation, live);
   if (record.isRestored === true) return { kind: "verify" };
   if (record.isMigrating === true) return situation.isPaused ? undefined : { kind: "migrate" };
-  // Also choose the hook step if the run is no longer wanted. The step then waits for any running hook, and ends the run.
+  // Choose the hook step even if the remaining hooks are no longer needed. That step then waits for any running hook, and
+  // skips the rest.
   if (run !== undefined && (isSuperseded(record, situation) || isDue(record, situation, live)))
     return { kind: "hook", run };
   return found.kind === "valid" ? renderStep(record, found, situation) : undefined;
@@ -82,8 +89,8 @@ function pinnedStep(record: PackageRecord, situation: Situation): PackageStep | 
 }
 
 /**
- * Stores the new folder of a moved package that cannot be rendered now. If its descriptor becomes unreadable, only the stored
- * folder identifies the package.
+ * Returns a step that stores the new folder of a package that was moved but cannot be rendered now. If the package's
+ * `keelson.yaml` later becomes unreadable, only the stored folder identifies the package.
  */
 export function folderStep(record: PackageRecord, { found, isListed }: Situation): PackageStep | undefined {
   const isMoved = !isListed && record.isMigrating !== true && latestOf(record) !== undefined;
@@ -102,8 +109,8 @@ function renderStep(record: PackageRecord, found: AliasedPackage, situation: Sit
 }
 
 /**
- * Whether the record lacks a change of the files that needs no render, such as a moved folder. Such a change is stored even
- * while the package is pinned or a hook runs.
+ * Whether the record must be updated for a change that needs no render, such as a moved folder. Such a change is stored
+ * even while the package is pinned or a hook runs.
  */
 export function needsSync(
   record: PackageRecord,
@@ -163,8 +170,8 @@ export function returnsToChosen(record: PackageRecord, situation: Situation): bo
 }
 
 /**
- * Whether a revision's version of a chart was rendered from these files. Revisions from earlier Keelson releases have no
- * `inputs`, so the digest in `source` is compared instead.
+ * Whether the chart in a revision was rendered from the same files as `found`. Revisions stored by earlier Keelson releases
+ * have no `inputs`, so the digest in `source` is compared instead.
  */
 export function hasInput({ inputs, source }: Revision, found: AliasedPackage): boolean {
   const key = inputs?.[found.name];
@@ -192,7 +199,7 @@ export function obstacleOf(
   return isPaused && found.descriptor.spec.chart !== undefined && (!isKnown || isRefresh) ? "pause" : undefined;
 }
 
-/** Whether the remaining hooks of the record's run are no longer wanted. */
+/** Whether the hooks that remain in `record.run` no longer need to run. */
 export function isSuperseded(record: PackageRecord, situation: Situation): boolean {
   if (isRemoval(record.run)) return situation.found !== undefined;
   return !situation.isBeingWritten && needsRender(record, situation);
@@ -222,8 +229,8 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
 }
 
 /**
- * Whether a password of an uninstalled package still exists. Secrets that hooks created are not watched, so they are
- * assumed to exist as long as the package has PersistentVolumeClaims.
+ * Whether to keep an uninstalled package's render, which is the case while one of its generated passwords still exists.
+ * Secrets that hooks created are not watched, so they are assumed to exist while the package has PersistentVolumeClaims.
  */
 export function keepsRender(record: PackageRecord, live: LiveObjects): boolean {
   const passwords = [...passwordsOf(record)];

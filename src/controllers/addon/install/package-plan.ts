@@ -6,7 +6,7 @@ import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueL
 import { identityOf, type PackageState } from "./package-view.ts";
 import { hooksOf, isSkipped, latestOf, postEventOf } from "./records.ts";
 
-/** What a pass would do for a chart, apart from writing its objects. */
+/** The steps that reconciling a chart would run, apart from applying its objects. */
 export interface PackagePlan {
   readonly name: string;
   /** `migrate` takes over an installed chart: either its Helm release, or its objects if there is no release. */

@@ -41,7 +41,7 @@ export function packageSteps(
       return CHECK_MS;
     }
     if (packages.isEmpty) return undefined;
-    // Check the steps last, because a package may have settled since `advance`.
+    // Check for pending steps last, because a package's files may have stopped changing since `advance` ran.
     if (packages.isLoaded && packages.states.every(isIdle) && packages.steps.length === 0) return IDLE_MS;
     return Math.max(1, Math.min(checkAt - clock.monotonic(), packages.settlesInMs ?? CHECK_MS));
   };

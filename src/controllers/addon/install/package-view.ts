@@ -50,9 +50,9 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
   const { record, situation } = state;
   const { name } = record;
   const { folder, input } = found;
-  // Declare no objects while a take-over is in progress, or while a restored record is being verified.
+  // The view contains no objects while a take-over is in progress, or while a restored record is being verified.
   const isTakingOver = record.isMigrating === true || record.isRestored === true;
-  // Also wait for the files of a returning package, because its overrides may be arriving with them.
+  // Leave out a re-added package's objects while its files are being written, because its overrides may not exist yet.
   const hasObjects = !isTakingOver && record.isUninstalled !== true && situation.isArriving !== true;
   const { active, run }: Partial<PackageRecord> = hasObjects ? record : {};
   const rendered = active?.input;
@@ -136,8 +136,8 @@ function startedHook(record: PackageRecord): ObjectRef | undefined {
 }
 
 /**
- * The time until which drift is not reverted, because a pre hook may scale a workload down or delete it. If the hook's Pod
- * has not started, this time is limited to `SLOW_HOOK_MS`, because the Pod may be waiting for a missing object.
+ * The time until which drift is not reverted, because a `pre-*` hook may scale a workload down or delete it. If the hook's
+ * Pod has not started, this time is limited to `SLOW_HOOK_MS`, because the Pod may be waiting for a missing object.
  */
 function yieldsUntil({ record: { run }, situation: { now, isFollowing }, error }: PackageState): number | undefined {
   if (run?.startedAt === undefined || !run.event.startsWith("pre-") || error !== undefined) return undefined;
@@ -192,7 +192,7 @@ export function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<stri
   return new Map(objects.map((each) => [identityOf(each), each]));
 }
 
-/** The objects to apply. They include the next render's `crds/`, which must be applied before its pre hooks run. */
+/** The objects to apply. They include the next render's `crds/`, which must be applied before its `pre-*` hooks run. */
 function objectsOf({ active, next }: PackageRecord): readonly ManifestObject[] {
   const objects = active?.objects ?? [];
   if (next === undefined) return objects;
@@ -206,7 +206,10 @@ function aliasesOf(found: FoundPackage | AliasedPackage): NonNullable<PackageVie
   return "aliasOf" in found && found.aliasOf !== undefined ? [found.legacyInput, found.aliasOf] : [found.legacyInput];
 }
 
-/** Whether the pending version may add objects. True for files that need a render, because their objects are unknown. */
+/**
+ * Whether the pending version may have objects that the active version lacks. True if the files have yet to be rendered,
+ * because their objects are then unknown.
+ */
 function mayGrow(found: FoundPackage, { active, next }: PackageRecord): boolean {
   if (active?.input === found.input) return false;
   if (next?.input === found.input) return hasNew(next.objects, active);
@@ -223,8 +226,8 @@ function problemsOf(found: FoundPackage, { record, situation, error }: PackageSt
   const message = error ?? (needsRender(record, situation) ? undefined : record.run?.failure?.message);
   if (message === undefined) return [];
   const problem = packageProblem(found.folder, { message });
-  // Attribute the problem to this package only, because its files are readable. If a hook failed, the package's objects are
-  // known as well, so the problem blocks no prune at all.
+  // The package's files are readable, so attribute the problem to this package only. A failed hook blocks no prune at all,
+  // because the render succeeded and the package's objects are known.
   return [
     { ...problem, ...(record.run !== undefined && { holds: false }), named: { kind: "Addon", name: record.name } },
   ];

@@ -45,21 +45,24 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   readonly render: RenderSettings;
   readonly overridden: InstallerPorts["overridden"];
   readonly intervalMs: number | undefined;
-  /** True for a single pass, which does not retry a failed step. */
+  /** True if Keelson reconciles once and exits. A failed step is then not retried. */
   readonly isSinglePass: boolean;
-  /** `--prune-settle` */
+  /** How long a package's files must stay unchanged before they count as completely written (`--prune-settle`). */
   readonly settleMs: number;
-  /** How pins and a lagging directory restrict the package's version. */
+  /** Which version the package may run, given any pin and whether this node's files are out of date. */
   readonly versionOf: (name: string) => Pick<Situation, "isFollowing" | "running" | "isReviewed" | "barred">;
   /** See `Situation.isRemoved`. */
   readonly isRemoved: (name: string) => boolean;
-  /** See `Dependencies.awaitedBy`. */
+  /** The dependencies that the package must wait for before it is rendered. */
   readonly awaitedBy: (found: ValidPackage) => string | undefined;
   /** Called when a package's step has ended or was requested. */
   readonly onChange: () => void;
 }
 
-/** The packages of a set, each with an {@link Installer}. Their steps run in the background, so that none waits for another. */
+/**
+ * The packages of an add-on set, each with an {@link Installer}. Steps run in the background, so that no package waits for
+ * another.
+ */
 export class Packages {
   readonly capabilities: CapabilityReader;
   readonly #ports: PackagesPorts;
@@ -79,19 +82,19 @@ export class Packages {
   readonly #webhooks: NewWebhooks;
   readonly #values: ClusterValues;
   readonly #changing: ChangingPackages;
-  /** The signal of the last term in which steps were started. */
+  /** The abort signal of the last leadership term in which steps were started. */
   #term: AbortSignal | undefined;
 
   constructor(ports: PackagesPorts) {
     this.#ports = ports;
     this.#webhooks = new NewWebhooks(ports.clock);
     this.#values = new ClusterValues(ports);
-    // Use no settle time in a single pass, which reads the directory only once.
+    // Do not wait for the files to stop changing in a single pass, which reads the directory only once.
     this.#changing = new ChangingPackages(ports.clock, ports.isSinglePass ? 0 : ports.settleMs);
     this.capabilities = new CapabilityReader(ports.clock);
   }
 
-  /** Called at startup and when a term begins, because another leader may have stored other renders. */
+  /** Forces a reload of the stored renders. Called at startup and on becoming leader: another leader may have changed them. */
   reset(folders: PackageFolders): void {
     this.#folders = folders;
     this.#isLoaded = false;
@@ -102,15 +105,16 @@ export class Packages {
     return new Map([...this.#folders].map(([name, folder]) => [folder, name]));
   }
 
-  /** Called with the directory's files. If there are overrides, `found` has the packages with the overrides merged in. */
+  /** Updates the packages from the directory's files. If there are overrides, pass the overridden packages as `found`. */
   async take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
     const packages = found ?? findPackages(snapshot, this.known);
     await this.#values.add(packages, signal);
     this.#found = packages;
     this.#changing.take(packages, snapshot.unsettled);
     this.#values.keepOnly(packages);
-    // On a follower, reload the records if a render is missing or from an earlier Keelson release. The leader may have
-    // stored input aliases since, and the follower needs them to record its directory's digest.
+    // On a follower, reload the package records if a render is missing or was stored by an earlier Keelson release. The
+    // leader may since have stored aliases for input digests (see `withAlias`). The follower needs these aliases to record
+    // the digest of its own source directory.
     const isFollower = !this.#ports.isSinglePass && this.#term?.aborted !== false;
     if (isFollower && this.#active.some(({ record }) => latestOf(record) === undefined || hasLegacyRender(record)))
       this.#isLoaded = false;
@@ -155,7 +159,7 @@ export class Packages {
     return [...new Set([...this.#installers.keys(), ...this.#folders.keys()])].filter((name) => !present.has(name));
   }
 
-  /** See `RemovalPolicy.passwords`. */
+  /** The keys of a removed package's Secrets that are kept because they contain generated passwords. */
   passwordsOf(name: string): ReadonlySet<string> | undefined {
     const record = this.#installers.get(name)?.record;
     const isGone = record?.isUninstalled === true || !this.#found.some((found) => found.name === name);
@@ -167,7 +171,7 @@ export class Packages {
     return this.#active.flatMap(({ step }) => step ?? []);
   }
 
-  /** See `ChangingPackages.settlesInMs`. */
+  /** Milliseconds until the next changing package counts as completely written; undefined if none is changing. */
   get settlesInMs(): number | undefined {
     return this.#changing.settlesInMs;
   }
@@ -257,7 +261,7 @@ export class Packages {
     return this.#isLoaded ? [...this.#installers.values()] : [];
   }
 
-  /** Adds the values from the cluster to a package, and gives it the input digest that its record uses. */
+  /** Adds the `valuesFrom` values to a package, and replaces its input digest with an alias if needed (see `withAlias`). */
   #aliased(written: FoundPackage): FoundPackage {
     const record = this.#installers.get(written.name ?? "")?.record;
     const { refresh = record?.refreshed } = this.#requests?.get(written.name ?? "") ?? {};

@@ -24,9 +24,9 @@ import { type Renders, type TakeOverContext, takeOver } from "./take-over.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
 import { withLiveGenerated } from "./take-over-live-values.ts";
 
-/** How a user's change is rendered. */
+/** Options for rendering a package after a user has changed it. */
 interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
-  /** A plan needs to know the generated fields, which takes a second render. */
+  /** True when rendering for `keelson plan`. The chart is then rendered twice, to find the fields with generated values. */
   readonly isPlan: boolean;
 }
 
@@ -96,7 +96,7 @@ export class ProgramRenders {
     return distance(install) < distance(upgrade) ? install : upgrade;
   }
 
-  /** Returns the render with every field masked that depends on the package's secret values. Nothing else changes. */
+  /** Masks each field of the render that depends on the package's secret values. Nothing else changes. */
   async masked(render: Render, found: AliasedPackage, { client, signal }: Term): Promise<Render> {
     const { secrets, objects, hooks, isUpgrade = false } = render;
     // If an earlier Keelson release masked this render, only search it for the secret values instead of rendering again.
@@ -138,8 +138,9 @@ export class ProgramRenders {
     const needsTwin = looksUp ? added.length > 0 : changed.length > 0;
     const twin = needsTwin ? await this.#again(found, isUpgrade, context) : render;
     const generated = differences(render.objects, twin.objects);
-    // Do not switch to the new render if an earlier Keelson release computed other values: those releases dropped nulls in
-    // overrides, and applied `targetPath` in list order. The corrected values must wait for the package's next upgrade.
+    // Do not switch to the new render if an earlier Keelson release computed different values from the same files. Earlier
+    // releases dropped nulls in overrides, and applied `targetPath` in list order. The corrected values must wait for the
+    // package's next upgrade.
     const hasOtherValues =
       (found.aliasOf !== undefined && found.descriptor.unsetValues !== undefined) || found.dueMerged !== undefined;
     if (changed.length > 0 && !looksUp && generated.length === 0 && !hasOtherValues) {

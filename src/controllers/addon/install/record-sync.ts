@@ -1,4 +1,4 @@
-// Updates a package's record for changes that the input digest does not cover, and that therefore need no render. Pure.
+// Updates a package's record for changes that do not affect the input digest, and so need no render. Does no I/O.
 
 import type { PackageRecord, Render, RenderDetails } from "../../../history/index.ts";
 import { inPackage, type ManifestObject, type PackageRef } from "../../../manifest/index.ts";
@@ -23,13 +23,16 @@ export interface AliasedPackage extends PackageWithValues, Pick<RenderDetails, "
   /** If `input` is an alias, the package's real input digest. */
   readonly aliasOf?: Digest;
   /**
-   * The merged input for the package's next upgrade. Set if an earlier Keelson release rendered these files with other
-   * values.
+   * The `merged` digest (of the input with all values merged in) that the package's next upgrade will use. Set if an
+   * earlier Keelson release computed different values from the same files.
    */
   readonly dueMerged?: Digest;
 }
 
-/** Returns the package with two digests added: of its input with all values merged, and of its secret values. */
+/**
+ * Returns the package with two digests added: `merged` for its input with all values merged in, and `secrets` for its
+ * secret values.
+ */
 export function identified(found: PackageWithValues): AliasedPackage {
   const { descriptor, tree } = found;
   if (tree === undefined) return found;
@@ -47,10 +50,10 @@ export function mergedOf({ merged, input }: Pick<RenderDetails, "merged" | "inpu
 }
 
 /**
- * Replaces a package's input digest with an alias if its record knows the same files under another digest. If a stored
- * render has the same merged input, the alias is that render's digest. If an earlier Keelson release stored the render, the
- * alias is the legacy digest, which that release's pins and revisions refer to. The next write stores the alias in a form
- * that earlier releases can read too.
+ * Replaces a package's input digest with an alias: another digest under which its record already knows the same files. If a
+ * stored render has the same input once all values are merged, the alias is that render's digest. If an earlier Keelson
+ * release stored the render, the alias is the legacy digest, because that release's pins and revisions refer to it. The
+ * next write of the record stores the alias in a form that earlier releases can read too.
  */
 export function withAlias(found: AliasedPackage, record: PackageRecord): AliasedPackage {
   const { aliases, earlier = [], active, next } = record;
@@ -99,8 +102,8 @@ export function detailsOf(found: AliasedPackage): RenderDetails {
 }
 
 /**
- * Whether {@link synced} would change a render whose input matches the package. Comparing legacy digests detects any change
- * to the descriptor.
+ * Whether {@link synced} would change a render whose input matches the package. `legacyInput` is compared because it is a
+ * digest of the whole `keelson.yaml`, so it changes with any edit of that file.
  */
 export function isBehind(render: Render | undefined, found: AliasedPackage): boolean {
   if (render?.input !== found.input) return false;

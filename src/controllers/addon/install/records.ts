@@ -1,4 +1,5 @@
-// The state transitions of a package's record. The phases are `crds/`, pre hooks, objects and post hooks. Pure.
+// The state transitions of a package's record. An installation or upgrade applies `crds/`, runs the `pre-*` hooks, applies
+// the objects, and runs the `post-*` hooks. Does no I/O.
 
 import type { HookEvent, HookFailure, HookRef, HookRun, PackageRecord, Render } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
@@ -59,8 +60,8 @@ export function isRemoval(run: HookRun | undefined): boolean {
 }
 
 /**
- * Returns the record that begins installing a render, or upgrading to it. During a take-over, the objects of the existing
- * Helm release are applied once before the upgrade.
+ * Returns the record updated to begin an installation of `next`, or an upgrade to it. If an existing Helm release is being
+ * adopted, its objects are applied once before the upgrade.
  */
 export function withRender(record: PackageRecord, next: Render, id: string): PackageRecord {
   const run = newRun(id, record.isInstalled ? "pre-upgrade" : "pre-install");
@@ -69,8 +70,8 @@ export function withRender(record: PackageRecord, next: Render, id: string): Pac
 }
 
 /**
- * Marks a run as started at the time `now`, and records its hook objects. Call before creating its first hook, or retrying
- * a failed hook.
+ * Marks `run` as started at the time `now`, and records the objects that its hooks will create. Call this before creating
+ * the first hook's object, and before retrying a failed hook.
  */
 export function withStart(record: PackageRecord, run: HookRun, now: number): PackageRecord {
   const render = latestOf(record);
@@ -96,12 +97,12 @@ export function afterHooks(record: PackageRecord, { id, event }: HookRun): Packa
   return hasHooks(record.next, run.event) ? activated : afterHooks(activated, run);
 }
 
-/** The post hook event that follows a pre-install or pre-upgrade event. */
+/** Maps `pre-install` to `post-install`, and `pre-upgrade` to `post-upgrade`. */
 export function postEventOf(event: HookEvent): HookEvent {
   return event.endsWith("-install") ? "post-install" : "post-upgrade";
 }
 
-/** The run after its current hook has failed at the time `now`. */
+/** Updates a {@link HookRun} after its current hook has failed at the time `now`, and sets the time of the retry. */
 export function afterFailure(
   { id, event, done, failures }: HookRun,
   { message, retry }: Omit<HookFailure, "retryAt">,

@@ -9,11 +9,11 @@ export interface Renders {
    * Runs Helm or kustomize at most once for each value of `isUpgrade`. In a plan, each object lists its `generated` fields.
    */
   first(isUpgrade: boolean): Promise<Render>;
-  /** Renders again, in a later clock second than the last render, so that timestamps are detected as generated values. */
+  /** Renders again, in a later second than the last render. Timestamps then differ, and are detected as generated values. */
   again(isUpgrade: boolean): Promise<Render>;
 }
 
-/** The dependencies of a take-over. */
+/** The dependencies for taking over a chart that is already installed. */
 export interface TakeOverContext extends DryRunContext {
   /** The Helm revision that `keelson adopt` has accepted (the uid of its Secret), or `NO_RELEASE`. */
   readonly accepted: string | undefined;

@@ -1,4 +1,4 @@
-// Dry-runs Keelson's first apply on the objects of a take-over. Writes nothing.
+// Dry-runs Keelson's first apply on the existing objects of a chart that Keelson is about to take over. Writes nothing.
 
 import { previewWrite, resolveDesired } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
@@ -27,7 +27,10 @@ import {
 } from "./take-over-managers.ts";
 
 const MAX_REJECTION = 200;
-/** The identity for dry runs. It is the same for every set, because all former field managers are merged under one name. */
+/**
+ * The field manager identity for dry runs. One identity works for every add-on set, because a dry run renames all of an
+ * object's former field managers to `FORMER_MANAGER`.
+ */
 const IDENTITY = { ...addonIdentity(namesOf("")), sibling: FORMER_MANAGER };
 const MARK_PREFIXES: readonly string[] = [KEELSON_PREFIX, "meta.helm.sh/"];
 const MARKS: readonly string[] = [
@@ -108,7 +111,8 @@ async function dryRunOf(
     changes: changes.map((change) => `${kind} ${name}: ${change}`),
     fields,
   });
-  // Report no change for a CRD: the engine holds CRD changes that can lose data, and applies all others.
+  // Report no change for a CRD, because it is checked later: the engine blocks CRD changes that can lose data, and applies
+  // all others.
   if (kind === "CustomResourceDefinition") return changing([]);
   if (manifest === undefined) return changing(live === undefined ? [] : ["an override disables it"]);
   if (resource === undefined) return changing([`${apiVersion} is not served`]);

@@ -1,4 +1,4 @@
-// Fills in values from the cluster in the objects of a render. Pure.
+// Copies values from the live objects into the objects of a render. Does no I/O.
 
 import { inPackage, loadText, type ManifestObject } from "../../../manifest/index.ts";
 import {

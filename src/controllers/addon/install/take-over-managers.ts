@@ -1,4 +1,5 @@
-// The live objects of a take-over, and the field managers that Keelson replaces on them.
+// Reads the live objects of a chart that is already installed, and replaces the installing tool's field managers with
+// Keelson's.
 
 import { Limiter } from "../../../async/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";

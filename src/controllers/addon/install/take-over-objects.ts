@@ -1,5 +1,5 @@
-// The take-over of a chart whose objects exist without a Helm release: after Argo CD, `helm template`, a reinstalled
-// Keelson, `mode: Unmanaged` or a rename.
+// Takes over a chart whose objects exist without a Helm release. This happens if Argo CD or `helm template` installed the
+// chart, if Keelson was reinstalled, or if the package had `mode: Unmanaged` or was renamed.
 
 import { isAborted } from "../../../errors/index.ts";
 import type { PackageRecord, Render } from "../../../history/index.ts";
@@ -37,9 +37,9 @@ export async function fromObjects(
   const events = isInstalled ? (["pre-upgrade", "post-upgrade"] as const) : (["pre-install", "post-install"] as const);
   const isGenerating = twins.some(([a, b]) => differences(a, b).length > 0);
   const isHarmless = !isGenerating && !events.some((event) => hasHooks(render, event));
-  // Applying a chart without generated values or hooks is harmless, so a first installation needs no comparison. If Keelson
-  // installed the objects before, compare anyway: the chart is then rendered as an upgrade, which may produce different
-  // objects.
+  // Skip the comparison for a first installation if the chart has no generated values or hooks, because applying it is
+  // harmless. If Keelson installed the objects before, compare anyway: the chart is then rendered as an upgrade, which may
+  // produce different objects.
   if (isHarmless && !isInstalled) return undefined;
 
   const first = await compared(render, twins, context);
@@ -59,7 +59,7 @@ export async function fromObjects(
   };
 }
 
-/** The live objects that show that the chart is installed. */
+/** Returns the live objects whose existence shows that the chart is already installed. */
 async function existingObjects(
   record: PackageRecord,
   { objects }: Render,
@@ -80,8 +80,8 @@ async function existingObjects(
   const mayRemain = (each: Located): boolean =>
     isOfOtherAddon(each) || each.object.labels[MODE_LABEL] === "EnsureExists";
   if (existing.length === all.length || !existing.every(mayRemain)) return existing;
-  // The only existing objects are EnsureExists leftovers, or belong to another add-on. Count only those that differ from
-  // this chart's manifests; identical objects are simply shared.
+  // Only some of the chart's objects exist, and each of them is an EnsureExists object or belongs to another add-on. Count
+  // only those that differ from this chart's manifests; identical objects are simply shared.
   const runs = await dryRun(
     existing.map(({ object }) => object),
     [],

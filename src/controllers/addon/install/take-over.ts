@@ -101,7 +101,10 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
   };
 }
 
-/** Completes the objects of a Helm release, which lack source locations and `crds/`. Both are taken from the render. */
+/**
+ * Adds the source locations and the `crds/` objects from the render to a Helm release's objects, because Helm's manifest
+ * contains neither.
+ */
 function withOrigins(released: readonly ManifestObject[], { objects }: Render): readonly ManifestObject[] {
   const origins = new Map(objects.map((each) => [identityOf(each), each.origin]));
   const present = new Set(released.map(identityOf));
@@ -126,9 +129,9 @@ async function leftOver(
 }
 
 /**
- * The manifest to reconcile for an object until the pre hooks of an accepted upgrade have run. It is built from the live
- * object, not from the last deployed Helm revision: a failed revision may have been rolled out since, and the older one may
- * no longer work with the stored data.
+ * The manifest to reconcile for an object until the `pre-*` hooks of an upgrade accepted with `keelson adopt` have run. It
+ * is built from the live object, not from the last deployed Helm revision. A later revision may have been rolled out before
+ * it failed, so the deployed revision may no longer work with the application's data.
  */
 function asItRuns({ object, live, fields }: DryRun): readonly ManifestObject[] {
   if (isFromCrds(object)) return [object];
