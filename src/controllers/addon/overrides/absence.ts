@@ -1,5 +1,5 @@
 // If an overrides directory is empty or its flag is omitted, its overrides stay active until a user confirms their removal.
-// The cause may be an accident: a new node, an unmounted volume or a forgotten flag. Pure.
+// The files may be missing by accident, because of a new node, an unmounted volume or a forgotten flag. Does no I/O.
 
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { type Digest, digestOf } from "../../../object/index.ts";
@@ -12,7 +12,7 @@ export interface HeldOverrides {
   readonly reason: string;
 }
 
-/** The layers that take effect, and the held removal of a layer, if any. */
+/** The override directories that take effect. `held` is set if the removal of one of them needs a user's confirmation. */
 export interface Presence {
   readonly layers: readonly Layer[];
   readonly held?: HeldOverrides & {
@@ -33,7 +33,10 @@ interface Remembered {
 
 const NAMED_FILES = 10;
 
-/** Compares the current layers with the stored files. Removing a missing or empty layer needs a user's confirmation. */
+/**
+ * Compares the current override directories with the stored override files. If a directory is missing or empty, removing
+ * its overrides needs a user's confirmation.
+ */
 export function presenceOf(given: readonly Layer[], { files, generation, paths }: Remembered): Presence {
   const keysOf = (isMeant: (id: string) => boolean): readonly string[] =>
     [...files.keys()].filter((key) => isMeant(placeOf(key).id));
@@ -72,15 +75,15 @@ export function presenceOf(given: readonly Layer[], { files, generation, paths }
     if (keys.length === 0 || directory === undefined) continue;
     if (isLocal(id) && isEmpty(directory))
       return { layers: given, held: hold(root, keys, ["the overrides directory is empty", "restore its files"]) };
-    // Hold the removal if an environment's folder is completely empty. Git cannot store an empty folder, so this may be an
-    // accident. A README in the folder shows that the overrides were removed on purpose.
+    // Require a confirmation if an environment's folder is completely empty. Git cannot store an empty folder, so this may
+    // be an accident. A README in the folder shows that the overrides were removed on purpose.
     if (!isLocal(id) && isEmpty(directory) && directory.ignored.length === 0)
       return { layers: given, held: hold(root, keys, [`${root} is empty`, "restore its files, put a README in it"]) };
   }
   return { layers: given };
 }
 
-/** Placeholders for `count` `--overrides` layers, without their files. */
+/** Returns `count` placeholders for `--overrides` directories whose files are not read. */
 export function unreadLayers(count: number, paths: readonly string[]): readonly Layer[] {
   return Array.from({ length: count }, (_, at) => ({
     id: String(at + 1),

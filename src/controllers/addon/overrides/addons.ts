@@ -16,7 +16,7 @@ import { isForAddon, mergedOf, type Override, problemIn } from "./override.ts";
 export interface OverriddenAddons {
   /** The directory's files, except those of disabled add-ons. */
   readonly files: ManifestSnapshot;
-  /** The enabled packages, with merged descriptors. */
+  /** The enabled packages, each with its overrides merged into its `keelson.yaml`. */
   readonly found: readonly FoundPackage[];
   /** The objects in the files of disabled add-ons. */
   readonly hidden: readonly ManifestObject[];
@@ -32,7 +32,7 @@ interface AddonsContext {
   readonly isPartial: boolean;
 }
 
-/** Merges overrides into descriptors, and removes disabled add-ons as if their files were gone. Pure. */
+/** Merges overrides into each package's `keelson.yaml`, and removes disabled add-ons as if their files were gone. Pure. */
 export function overrideAddons(
   snapshot: ManifestSnapshot,
   all: readonly Override[],

@@ -62,7 +62,7 @@ export function readOverrides(
   };
 }
 
-/** Whether a file of these layers has not settled. */
+/** Whether any file in these layers is still being written. */
 export function isBeingWritten(layers: readonly Layer[]): boolean {
   return layers.some(({ directory }) => (directory?.unsettled.size ?? 0) > 0);
 }

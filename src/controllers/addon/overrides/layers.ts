@@ -1,4 +1,4 @@
-// The directories of overrides, in the order of merging: the selected environments, then each --overrides. Pure.
+// Lists the override directories in merge order: the selected environments, then each `--overrides` directory. Pure.
 
 import { join } from "node:path";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
@@ -13,7 +13,10 @@ export interface Layer {
   readonly directory: ManifestSnapshot | undefined;
 }
 
-/** The id of the first `--overrides` directory. Older releases support only this layer, so its keys have no id prefix. */
+/**
+ * The id of the first `--overrides` directory. Older Keelson releases support only this directory, so the keys of its files
+ * have no id prefix.
+ */
 const FIRST = "1";
 
 /** The layers in a snapshot: the selected environments, then each `--overrides` directory. */

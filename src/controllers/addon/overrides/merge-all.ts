@@ -15,7 +15,7 @@ interface SetField extends PatchedField {
   readonly by: Override;
 }
 
-/** An object or descriptor with all of its overrides merged in. */
+/** An object or a package's `keelson.yaml`, with all of its overrides merged in. */
 export interface MergedTree {
   readonly tree: JsonObject;
   readonly fields: readonly SetField[];

@@ -73,8 +73,8 @@ function findTargets(
         targetKey(object) === targetKey(override) &&
         (namespace === undefined || (placeOf(object) ?? namespace) === namespace),
     );
-    // An override without a namespace is ambiguous if it matches objects in different namespaces. It is not ambiguous if
-    // none of those objects has a namespace in its manifest, because they may be cluster-scoped.
+    // An override without a namespace is ambiguous if it matches objects in different namespaces. At least one of those
+    // objects must name a namespace in its manifest; otherwise they may all be cluster-scoped.
     const isAmbiguous =
       namespace === undefined &&
       new Set(targets.map(placeOf)).size > 1 &&

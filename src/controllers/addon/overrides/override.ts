@@ -8,7 +8,7 @@ import { DESCRIPTOR_API_VERSION } from "../../../source/index.ts";
 export interface Override extends ManifestIdentity {
   /** Where the override is defined. `origin.file` is an absolute path, or starts with `_environments/`. */
   readonly origin: Origin;
-  /** The id of the override's directory. A later directory may override the same field without causing a warning. */
+  /** The id of the override's directory. Two overrides of the same field cause a warning only if they have the same id. */
   readonly layer: string;
   /** The document without the fields that identify its target. */
   readonly patch: JsonObject;

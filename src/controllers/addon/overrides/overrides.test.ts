@@ -116,7 +116,8 @@ describe("overrides of objects", () => {
         message: expect.stringContaining("several namespaces"),
       })),
     );
-    // A disabled object would be pruned. These objects are only `mentioned`, so they are neither applied nor pruned.
+    // Check that the objects are not treated as disabled, which would prune them. An object in `mentioned` is neither
+    // applied nor pruned.
     expect(desiredAddons(snapshotOf({}, { objects: merged.objects, problems })).input).toMatchObject({
       declared: [],
       mentioned: [

@@ -82,7 +82,8 @@ function overrideOf(value: unknown, place: Pick<Override, "origin" | "layer" | "
     );
   const isEnabling = fieldOf(rest.annotations, DISABLING) === "enabled" && fields.$patch !== "delete";
   const own = isEnabling ? withoutSwitch(rest) : rest;
-  // Keep the namespace in an add-on's patch. The name alone identifies a package, so its namespace can be overridden.
+  // If the target is a whole add-on, keep the namespace in the patch. Such a target is matched by name alone, so the
+  // namespace is a value to override.
   const metadata = isForAddon(identity) && written ? { ...own, namespace: written } : own;
   const isDisabling = fieldOf(rest.annotations, DISABLING) === "disabled" || fields.$patch === "delete";
   return {

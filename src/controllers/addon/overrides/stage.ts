@@ -25,19 +25,24 @@ export interface OverrideStagePorts {
     take(files: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void>;
   };
   readonly defaultNamespace: string;
-  /** True if the source is a single file, and so contains only part of the set. */
+  /** True if the source is a single file rather than the whole add-on directory. */
   readonly isPartial: boolean;
-  /** See `SetOptions.usesStoredOverrides`. */
+  /**
+   * If true and `--overrides` is omitted, the overrides stored in the cluster are used instead of being treated as missing.
+   */
   readonly usesStored?: boolean | undefined;
 }
 
-/** The context of {@link OverrideStage.take}: the overrides' entry in the status, and the environment check's result. */
+/** Input for {@link OverrideStage.take}: which overrides were last applied, and whether the source was rejected. */
 export interface TakeContext {
-  /** The `--overrides` directories that were used when the set was last applied. */
+  /** The `--overrides` directories that were used when the add-ons were last applied. */
   readonly paths: readonly string[];
   /** The digest of the overrides stored in the cluster. If the local files match it, the stored copy is not read. */
   readonly storedDigest?: string | undefined;
-  /** True if the environment check rejected the source. All overrides then stay as they are. */
+  /**
+   * True if the source was rejected because it does not match the cluster's environment. The active overrides then stay
+   * unchanged.
+   */
   readonly isRefused: boolean;
 }
 
@@ -67,7 +72,10 @@ export class OverrideStage {
   readonly #cache: MergeCache = new WeakMap();
   readonly #writes: Limiter = new Limiter(1);
   #lastGood: ActiveFiles | undefined;
-  /** Part of the digest that confirms removing overrides. It changes after each removal, so a digest works only once. */
+  /**
+   * An input to the digest with which a user confirms removing overrides. It changes after each removal, so that a
+   * confirmation cannot be reused.
+   */
   #generation = "";
   /** The environments that the last good files belong to. */
   #environment: readonly string[] = [];
@@ -75,7 +83,7 @@ export class OverrideStage {
     | (Presence & { readonly read: ReadOverrides; readonly addons: OverriddenAddons; readonly isBlocked: boolean })
     | undefined;
   #rejected: { readonly files: string; readonly problems: readonly Problem[] } | undefined;
-  /** True if reading the stored copy was skipped, because its digest in the status matches the active files. */
+  /** True if the overrides stored in the cluster were not read, because their digest matches the active files. */
   #isCopyCurrent = false;
   #storedDigest: string | undefined;
   #isLoaded = false;
@@ -86,12 +94,12 @@ export class OverrideStage {
     this.#ports = ports;
   }
 
-  /** True if an overrides directory has an error and there is no last good version to use. Nothing may then be applied. */
+  /** True if an overrides directory has an error and there is no last good version to use. Nothing is applied then. */
   get isBlocked(): boolean {
     return this.#taken?.isBlocked ?? true;
   }
 
-  /** Why the cluster's copy could not be read or written. */
+  /** Why the copy of the overrides in the cluster could not be read or written. */
   get storeError(): string | undefined {
     return this.#loadError ?? this.#saveError;
   }
@@ -107,14 +115,14 @@ export class OverrideStage {
   }
 
   /**
-   * Makes the next `take` reload the stored copy. Call it when a leadership term begins: another leader may have changed
-   * the copy.
+   * Makes the next `take` reload the overrides stored in the cluster. Call it when a leadership term begins, because
+   * another leader may have changed them.
    */
   reset(): void {
     this.#isLoaded = false;
   }
 
-  /** Confirms the held removal of overrides. The next {@link take} removes them. */
+  /** Confirms removing the overrides of a directory that is now empty or omitted. The next {@link take} removes them. */
   confirmRemoval(): void {
     const [held, lastGood] = [this.#taken?.held, this.#lastGood];
     if (held === undefined || lastGood === undefined) return;
@@ -138,8 +146,8 @@ export class OverrideStage {
     const environment = isMissing ? this.#environment : (files.environments?.selected ?? []).map(({ name }) => name);
     const presence = this.#presence(files, context);
     const { layers, held } = presence;
-    // Keep rejecting the override files that failed to merge earlier, if they are unchanged and the add-on directory is
-    // incomplete or has an error. An override's target may be missing then, which would make a bad override look valid.
+    // If the override files have not changed, keep their earlier merge errors while the add-on directory is incomplete or
+    // has an error. The target of a bad override may be missing then, which would make the override look valid.
     const mayHideTargets = isPartial || files.problems.length + files.blank.size > 0;
     const seen = JSON.stringify(
       layers.map(({ directory }) => [...(directory?.nested ?? [])].map(([path, { digest }]) => [path, digest])),
@@ -150,8 +158,8 @@ export class OverrideStage {
       held === undefined
         ? this.#unknownAbsence(layers, context)
         : [overrideProblem({ file: held.root }, held.reason, "Unreadable")];
-    // Find the layers that have no last good version to fall back on. After a change of environment, these include the
-    // environment's layers, because the stored files belong to the previous environment.
+    // Find the override directories that have no last good version to fall back on. If the environment has changed, its
+    // directories have none, because the stored files belong to the previous environment.
     const isNew = environment.join() !== this.#environment.join();
     const unproven = this.#lastGood === undefined ? layers : layers.filter(({ id }) => isNew && !isLocal(id));
     // Merge, reject the changed files that fail to merge, and repeat. The loop ends because each repetition rejects at
@@ -215,8 +223,8 @@ export class OverrideStage {
   }
 
   /**
-   * Applies the active overrides to objects that do not come from the directory. Omits objects that are disabled or fail to
-   * merge.
+   * Applies the active overrides to objects that do not come from the add-on directory. Omits objects that are disabled or
+   * fail to merge.
    */
   mergeInto(objects: readonly ManifestObject[]): readonly ManifestObject[] {
     if (this.#taken === undefined) return objects;
@@ -263,8 +271,8 @@ export class OverrideStage {
   }
 
   /**
-   * Reports an error if an overrides directory is omitted or empty while the stored copy is unreadable: the copy may
-   * contain overrides from that directory.
+   * Reports an error if an overrides directory is omitted or empty, and the overrides stored in the cluster cannot be read.
+   * The stored overrides may include some from that directory.
    */
   #unknownAbsence(layers: readonly Layer[], { paths }: TakeContext): readonly Problem[] {
     if (this.#lastGood !== undefined || this.#loadError === undefined) return [];
@@ -274,8 +282,8 @@ export class OverrideStage {
   }
 
   /**
-   * Loads the stored copy, unless its digest matches the current files. Skipping the load saves an API request in every
-   * pass in which the environment's overrides are unchanged.
+   * Loads the overrides stored in the cluster, unless their digest matches the current files. Skipping the load saves an
+   * API request in every run in which the environment's overrides are unchanged.
    */
   async #loadIfNeeded(
     given: readonly Layer[],
