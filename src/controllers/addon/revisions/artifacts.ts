@@ -7,7 +7,7 @@ import type { AddonRecords } from "../versions/records.ts";
 export interface RejectedArtifact {
   readonly digest: string;
   readonly reason: string;
-  /** Present if only this add-on was rolled back. */
+  /** The add-on that was rolled back. Absent if the whole artifact is rejected. */
   readonly addon?: string;
 }
 
@@ -17,7 +17,7 @@ export function activeArtifact(decided: Decided | undefined): Artifact | undefin
   return version?.kind === "revision" ? version.revision.artifact : decided?.directory.snapshot.artifact;
 }
 
-/** The artifact fields of a status. Pure. */
+/** Builds the status fields that report the active and the rejected OCI artifacts. Pure. */
 export function artifactReport(
   decided: Decided | undefined,
   pins: AddonRecords["pins"],
@@ -31,8 +31,8 @@ function rejections({ directory, moves }: Decided, pins: AddonRecords["pins"]): 
   const { artifact, failure } = directory.snapshot;
   const invalid = failure?.rejected === undefined ? [] : [{ digest: failure.rejected, reason: failure.message }];
   if (artifact === undefined) return invalid;
-  // Report an automatic pin only if the current artifact caused it. A pin from an earlier artifact remains until the
-  // add-on's next version is ready.
+  // Report an automatic rollback only if the current artifact caused it. A rollback that an earlier artifact caused stays
+  // active until the add-on's next version is ready.
   const isOfThisArtifact = (addon: string, rejected: readonly string[]): boolean => {
     const { input, rendered, waitsFor } = directory.packages.find(({ name }) => name === addon) ?? {};
     return input === rendered

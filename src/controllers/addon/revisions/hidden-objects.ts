@@ -9,15 +9,18 @@ interface HiddenObjectsContext {
   readonly store: Pick<RevisionStore, "list" | "load" | "members">;
   readonly evidence: Pick<DirectoryEvidence, "invalidFiles">;
   readonly changeLog: ChangeLog;
-  /** The hidden objects that were found last time. They are the only copy if the revisions have been deleted since. */
+  /**
+   * The objects that the previous {@link withHidden} call copied from revisions. If those revisions have been deleted
+   * since, this is the only remaining copy.
+   */
   readonly found: readonly RevisionObject[];
   readonly signal: AbortSignal;
 }
 
 /**
- * Returns the desired objects plus the hidden objects: those that are missing from the source only because of an error.
- * Each hidden object is copied from the newest revision that contains it; if no revision does, the result is undefined.
- * `hidden` never lists EnsureExists objects, because they are never pruned. They are copied if their file has an error.
+ * Returns the desired objects, plus the objects that are missing from the source only because of an error (`hidden`). Each
+ * missing object is copied from the newest revision that contains it. Returns undefined if one cannot be found. `hidden`
+ * does not list EnsureExists objects, because they are never pruned. They are still copied if their file has an error.
  */
 export async function withHidden(
   desired: DesiredSet,
@@ -55,7 +58,10 @@ export async function withHidden(
   return undefined;
 }
 
-/** The keys of the hidden objects whose own file is valid, and so really no longer declares them. */
+/**
+ * The keys of the `objects` that were really removed from the source: they are no longer desired, and their own file has no
+ * error.
+ */
 export function unprunedIn(
   objects: readonly RevisionObject[],
   desired: DesiredSet,

@@ -5,8 +5,8 @@ import type { SetNames } from "../state/identity.ts";
 import { type OwnConfigMap, writeOwn } from "../state/own-config-map.ts";
 
 /**
- * The annotation with the shortened digests, oldest first. A data key would not work: earlier Keelson releases treat every
- * data key as a node.
+ * The annotation that lists the shortened directory digests, oldest first. They cannot be stored in the ConfigMap's `data`,
+ * because earlier Keelson releases treat every key there as a node name.
  */
 const ANNOTATION = "keelson.dev/expired-directories";
 const MAX_KNOWN = 1_000;
@@ -28,7 +28,7 @@ export function knownIn(nodes: OwnConfigMap | undefined): readonly string[] {
   return nodes?.annotations[ANNOTATION]?.split(" ") ?? [];
 }
 
-/** The annotation of the nodes ConfigMap with these directories added. */
+/** Returns the nodes ConfigMap's annotation of past directory digests, with `directories` appended. */
 export function withKnown(nodes: OwnConfigMap | undefined, directories: readonly string[]): Record<string, string> {
   return { [ANNOTATION]: appended(knownIn(nodes), directories).join(" ") };
 }

@@ -9,7 +9,7 @@ import type { Lag, NodeSets } from "./node-sets.ts";
 
 /** The dependencies of a {@link LagCheck}. */
 export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
-  /** Undefined if the source is not a node's own directory. */
+  /** Undefined if the manifest source is not a local directory on a node. */
   readonly nodes: Pick<NodeSets, "findLag"> | undefined;
   readonly store: Pick<RevisionStore, "load" | "list">;
   /** If true, the newest revision is applied while the source is unavailable. Default: false. */
@@ -17,7 +17,7 @@ export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
-  /** Called when the lag ends. */
+  /** Called when this node's directory no longer lags behind the cluster. */
   readonly onEnd: () => void;
 }
 
@@ -73,7 +73,7 @@ export class LagCheck {
     if (!isFirst || this.#directory !== directory) this.#checkLater("it has changed");
   }
 
-  /** Compares the directory with the cluster now. Called at startup, and when a term begins. */
+  /** Compares the directory with the cluster now. Called at startup, and when a leadership term begins. */
   check(): Promise<void> {
     // Run checks one at a time, so that an earlier result cannot overwrite a later one.
     return this.#checks.run(() => this.#check());
@@ -131,8 +131,9 @@ export class LagCheck {
   }
 
   /**
-   * Schedules the next check. A lag ends once the directory has changed and settled, or once two checks in a row find no
-   * node that is ahead. If `why` is set and the next check finds no lag, the lag ends with that reason.
+   * Schedules the next check of whether another node has a newer directory. If none has, and `why` is set, this node stops
+   * counting as lagging and logs `why`. Callers set `why` if the directory has changed, or if the previous check also found
+   * no newer directory.
    */
   #checkLater(why: string | undefined): void {
     this.#cancel();

@@ -22,9 +22,9 @@ export interface Lag {
    */
   readonly own: number | "expired" | undefined;
   readonly newest: number;
-  /** A node that is ahead. */
+  /** A node that has a newer directory than this node. */
   readonly node: string;
-  /** What `node` has: `newest` is the newest revision's directory, `news` is a directory that no revision records yet. */
+  /** The directory that `node` has: `newest` if it matches the newest revision, `news` if no revision records it yet. */
   readonly has: "newest" | "news";
   /** The add-ons that have changed since the newest revision. */
   readonly unrecorded?: readonly string[];
@@ -39,15 +39,15 @@ export interface LagInput {
   readonly revisions: readonly Pick<RevisionSummary, "revision" | "digest">[];
   /** Digests of the nodes' directories, by node. */
   readonly noted: ReadonlyMap<string, string>;
-  /** See `knownIn`. */
+  /** The shortened digests of past directories, including those whose revisions were deleted. */
   readonly expired?: readonly string[];
   readonly unrecorded?: Unrecorded | undefined;
 }
 
 /**
- * Whether a directory lags behind the cluster. It lags if it is superseded or empty, and another node has either the newest
- * revision or a directory that is in no revision. If all other nodes have superseded directories too, a user has reverted
- * the change, so there is no lag. Pure.
+ * Whether this node's directory lags behind the cluster. It lags if it is outdated or empty, and another node's directory
+ * either matches the newest revision or is not recorded in any revision yet. If the directories of all other nodes are
+ * outdated too, a user has reverted the change, so there is no lag. Pure.
  */
 export function lagOf({ node, directory, revisions, noted, expired = [], unrecorded }: LagInput): Lag | undefined {
   const newest = revisions.at(-1);
@@ -59,8 +59,8 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
   if (!isKnown(directory)) return undefined;
   const changed = unrecordedSince(newest.revision, unrecorded);
   const isNewest = newest.digest === directory;
-  // Choose the nodes that may be ahead. If this node has the newest revision, that can only be the last leader, and only if
-  // it applied changes that no revision records yet.
+  // Choose the nodes that may have a newer directory. If this node matches the newest revision, the only candidate is the
+  // last leader, and only if it applied changes that are not in any revision yet.
   const others = [...noted].filter(
     ([name]) => name !== node && (!isNewest || (changed.length > 0 && name === unrecorded?.node)),
   );
@@ -75,7 +75,7 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
   return further === undefined ? undefined : { ...lag, node: further[0], has: "news" };
 }
 
-/** A directory's digest, and the state of the files that it was computed from. */
+/** A directory's digest, and the sequence number of the file snapshot that it was computed from. */
 interface NotedDirectory {
   readonly digest: Digest;
   readonly filesSequence: number | undefined;
@@ -89,14 +89,14 @@ export interface NodeSetsPorts {
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly names: SetNames;
   /**
-   * True for a plan, which records nothing. A plan checks for lag only if its host has an entry in the nodes ConfigMap; any
-   * other host is assumed to be a workstation.
+   * True for `keelson plan`, which records nothing. It checks for an outdated directory only if its host has an entry in
+   * the nodes ConfigMap. Any other host is assumed to be a workstation.
    */
   readonly isReadOnly: boolean;
   readonly isLeading: () => boolean;
   readonly digests: SetDigests;
   readonly unrecorded: () => Unrecorded | undefined;
-  /** Resolves a directory's objects without declaring them. */
+  /** Resolves a directory's objects without passing them to the engine. */
   readonly resolve: (input: DesiredInput, signal: AbortSignal) => Promise<DesiredSet>;
   /** The node whose directory this is. */
   readonly node: string;
@@ -118,7 +118,7 @@ export class NodeSets {
     this.#ports = ports;
   }
 
-  /** Records this node's directory digest. `desired` has its objects, if they are already resolved. */
+  /** Records this node's directory digest. Pass the directory's objects as `desired` if they are already resolved. */
   async note(
     { addons, packageInputs, filesSequence }: AddonSnapshot,
     desired: DesiredSet | undefined,
@@ -164,8 +164,8 @@ export class NodeSets {
   }
 
   /**
-   * Stores the digests again after the state was lost, so that a node that is down is still detected as lagging when it
-   * returns.
+   * Writes the directory digests again after Keelson's state in the cluster was lost. They are needed to detect an outdated
+   * directory on a node that is down now and returns later.
    */
   async storeAgain(signal: AbortSignal): Promise<void> {
     const own = this.#noted?.digest;
@@ -177,9 +177,9 @@ export class NodeSets {
   }
 
   /**
-   * The digest to use for a directory in the lag check. A directory that matches no revision may be an old directory with
-   * an error, such as a broken file. So if a superseded revision contains all its objects and the newest revision does not,
-   * returns the superseded revision's digest.
+   * Returns the digest to use when checking whether a directory is outdated. A directory that matches no revision may be an
+   * old one with an error, such as a broken file. If an older revision contains all of the directory's objects and the
+   * newest revision does not, the result is the older revision's digest.
    */
   async #standsFor(
     directory: AddonSnapshot & { readonly desired: DesiredSet; readonly own: Digest },
@@ -189,7 +189,8 @@ export class NodeSets {
     const { desired, own, packages, packageInputs, packageAliases } = directory;
     if (own === NOTHING || revisions.some(({ digest }) => digest === own)) return own;
     const newest = revisions.at(-1);
-    // Skip failed packages: they report the input digest of their stored render, which may be newer than the directory.
+    // Skip packages that failed. Their input digest belongs to the render stored in the cluster, which may be newer than
+    // this directory.
     const valid = Object.entries(packageInputs).filter(([name]) =>
       packages.every((each) => each.name !== name || each.state !== "failed"),
     );
@@ -202,7 +203,10 @@ export class NodeSets {
     return own;
   }
 
-  /** Whether a revision contains all plain objects of a set, unchanged. False if the revision is damaged or deleted. */
+  /**
+   * Whether a revision contains, unchanged, all desired objects that are not part of a package. False if the revision is
+   * damaged or deleted.
+   */
   async #containsAll(revision: number, { objects }: DesiredSet, signal: AbortSignal): Promise<boolean> {
     try {
       const plain = new Map([...objects].filter(([, { manifest }]) => manifest.package === undefined));
@@ -232,12 +236,13 @@ export class NodeSets {
     }
     const { client, names, node } = this.#ports;
     const own = await readOwn(client, names.nodesConfigMap, signal);
-    // If the directory is empty, keep the node's previous entry. Losing files is not a revert, so the node stays ahead of
-    // older nodes.
+    // If the directory is empty, keep the node's previous entry. Losing its files is not a revert, so this node must still
+    // count as ahead of nodes with older directories.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (own?.data[node] !== entry || own.annotations[releaseMark(node)] !== entry) {
-      // On the leader, record the previous directory as superseded, even if it was never stored as a revision. Skip this if
-      // the files are unchanged: the digest then changed only because objects that a file error hides were added to it.
+      // On the leader, record the previous directory digest as outdated, even if it was never stored as a revision. Skip
+      // this if the files are unchanged. The digest then differs only because it now includes the objects that a file error
+      // had left out.
       const isReplaced = this.#ports.isLeading() && before?.filesSequence !== noted.filesSequence;
       const replaced = isReplaced ? own?.data[node] : undefined;
       const write = {

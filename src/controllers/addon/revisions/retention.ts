@@ -19,16 +19,20 @@ export interface RetentionPorts {
   readonly store: Pick<RevisionStore, "list" | "members" | "prune">;
   readonly client: KubeClient;
   readonly names: SetNames;
-  /** `--revisions` */
+  /** The number of revisions to keep (`--revisions`). */
   readonly limit: number;
   /** The pinned, active and healthy revisions. */
   readonly needed: () => readonly number[];
-  /** The packages that were removed from the source, but still have a record. Their last versions are retained too. */
+  /**
+   * The packages that were removed from the source, but whose state is still stored in the cluster. The revisions with
+   * their last versions are kept too.
+   */
   readonly removed: () => readonly string[];
 }
 
 /**
- * Deletes old revisions, except those needed for the set's history, an add-on's last versions, a pin or a node's directory.
+ * Deletes old revisions. Keeps the newest `limit` revisions, those with an add-on's last few versions, those that are
+ * pinned, active or healthy, and those that match a node's directory.
  */
 export class Retention {
   readonly #ports: RetentionPorts;
@@ -47,7 +51,8 @@ export class Retention {
     if (old.length === 0) return;
     const nodes = await readOwn(client, names.nodesConfigMap, signal).catch(ifForbidden);
     // Record the directory digests of all revisions, not only of those about to be deleted. The next leader may run the
-    // previous Keelson release, which deletes revisions without recording their directories, even if nodes still have them.
+    // previous Keelson release. That release deletes a revision without recording the digest, even if a node still has that
+    // directory.
     if (nodes !== undefined) await addKnown({ client, names, signal }, nodes, all.map(directoryOf));
     const reported = Object.values(nodes?.data ?? {});
     const ofNodes = reported.flatMap((digest) => all.findLast((each) => directoryOf(each) === digest)?.revision ?? []);
@@ -84,7 +89,7 @@ function directoryOf(summary: RevisionSummary): string {
   return (summary.source ?? summary).digest;
 }
 
-/** Ignores Forbidden: a set without a daemon on the nodes needs no permission for the nodes ConfigMap. */
+/** Ignores Forbidden, because permission for the nodes ConfigMap is needed only if a daemon runs on the nodes. */
 function ifForbidden(error: unknown): undefined {
   if (!isKeelsonError(error, "Forbidden")) throw error;
 }

@@ -13,7 +13,7 @@ type Details = Pick<
   "cause" | "failedAddons" | "unserved" | "rollbackTo" | "charts" | "details" | "isRequested" | "artifact"
 >;
 
-/** The fields of a revision that follow from the decisions. `limit` is `--revisions`. */
+/** The fields of a revision that describe each add-on's chosen version. `limit` is the value of `--revisions`. */
 export function describeVersions(desired: DesiredSet, decided: Decided, limit: number): Details {
   const { stage, version } = decided.decisions.of();
   const names = [

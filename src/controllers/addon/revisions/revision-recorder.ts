@@ -30,13 +30,13 @@ export interface RevisionRecorderPorts {
   readonly log: Logger;
   readonly changeLog: ChangeLog;
   readonly instance: string;
-  /** `--revisions` */
+  /** The number of revisions to keep (`--revisions`). */
   readonly limit: number;
   readonly retention: Pick<Retention, "prune">;
   readonly unrecorded: Pick<UnrecordedVersions, "addons" | "changedBy" | "declaring" | "onRecorded">;
-  /** The decisions behind the engine's desired set. */
+  /** The choice of each add-on's version that produced the engine's current desired objects. */
   readonly enforced: () => Decided | undefined;
-  /** Resolves a directory's objects without declaring them. */
+  /** Resolves a directory's objects without passing them to the engine. */
   readonly resolve: (input: DesiredInput, signal: AbortSignal) => Promise<DesiredSet>;
   /** The journal's current position is stored in each revision. */
   readonly journal?: Pick<Journal, "flush" | "state"> | undefined;
@@ -56,12 +56,12 @@ interface SeenSet {
  * the engine is busy.
  */
 const MIN_CHECK_INTERVAL_MS = 100;
-/** The interval is at least this many times the duration of a check. */
+/** The time between checks is at least this multiple of a check's duration. */
 const CHECK_INTERVAL_FACTOR = 20;
 
 /**
- * How long storing a revision waits for pending renders once other add-ons have changed, so that one change produces one
- * revision. `first` applies if there is no revision yet.
+ * The longest time that storing a revision waits for packages to render, if other add-ons have already changed. Waiting
+ * lets one change of the source produce one revision. `first` applies if there is no revision yet.
  */
 const RENDERS_WITHIN_MS = { first: 30_000, later: 5_000 } as const;
 const FLUSH_WITHIN_MS = 2_000;
@@ -69,10 +69,11 @@ const FLUSH_WITHIN_MS = 2_000;
 const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 
 /**
- * Stores a revision whenever the desired set differs from the newest revision and has been applied, meaning that every
- * object is in sync, has failed, or waits indefinitely. Objects that an error in the directory hides are copied from
- * the previous revision; otherwise a rollback to the new revision, or a lagging node, would delete them. Sends no
- * request while the set is unchanged.
+ * Stores a revision whenever the desired objects differ from the newest revision and have been applied. They count as
+ * applied once every object is in sync, has failed, or is waiting indefinitely. Objects that are missing only because of an
+ * error in the directory are copied from the previous revision. Without them, a rollback to the new revision would delete
+ * those objects, and so would a node that applies it in place of outdated files. Sends no request while the desired objects
+ * are unchanged.
  */
 export class RevisionRecorder {
   readonly #ports: RevisionRecorderPorts;
@@ -84,16 +85,19 @@ export class RevisionRecorder {
   /** The desired set that was checked last. */
   #seen: DesiredSet | undefined;
   /**
-   * The last desired set that was handled. `hidden` lists the objects that source errors hid at the time; if that list
-   * changes, another revision may be needed.
+   * The desired objects that were handled last. `hidden` lists the objects that were missing at the time because of errors
+   * in the source. If that list changes, another revision may be needed.
    */
   #settled:
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
-  /** See `HiddenObjectsContext.found`. */
+  /**
+   * The objects that were missing at the last check because of errors in the source, as copied from earlier revisions. If
+   * those revisions have been deleted since, this is the only remaining copy.
+   */
   #hiddenObjects: RevisionDraft["objects"] = [];
   #checkIntervalMs = MIN_CHECK_INTERVAL_MS;
-  /** When storing the next revision began to wait for a pending render, as a monotonic time. */
+  /** The monotonic time since which the next revision has been waiting for a package to render. */
   #waitingSince: number | undefined;
   readonly #flushes: Limiter = new Limiter(1);
 
@@ -128,7 +132,7 @@ export class RevisionRecorder {
     return this.#made;
   }
 
-  /** Starts to store revisions for this term. Cached state is reset, because another leader may have stored some. */
+  /** Starts storing revisions for a leadership term. Resets the cache, because another leader may have stored some. */
   begin(term: Term): void {
     this.#waitingSince = undefined;
     this.#recorded = undefined;
@@ -143,8 +147,8 @@ export class RevisionRecorder {
   }
 
   /**
-   * Stores a final revision of the applied objects at the end of a term. The next leader compares its directory with the
-   * newest revision, so without this write it could apply outdated files.
+   * Stores a final revision of the applied objects when a leadership term ends. The next leader compares its directory with
+   * the newest revision, so without this write it could apply outdated files.
    */
   async end(signal: AbortSignal): Promise<void> {
     await this.#burst.drain();
@@ -152,9 +156,9 @@ export class RevisionRecorder {
   }
 
   /**
-   * Call before a new desired set takes effect. First stores the outgoing desired set as a revision in two cases: the new
-   * set replaces a package's render that no revision has, or the revision was only waiting for another add-on's render.
-   * Rapid edits of plain files get no revision each. Never rejects.
+   * Call before `desired` takes effect. Stores the current objects as a revision in two cases: `desired` replaces a package
+   * render that is not in any revision yet, or the revision was only waiting for another add-on to render. In all other
+   * cases it stores nothing, so that rapid edits of plain manifests do not each create a revision. Never rejects.
    */
   async declaring(desired: DesiredSet, next: Decided, signal: AbortSignal): Promise<void> {
     const { unrecorded, enforced } = this.#ports;
@@ -187,7 +191,7 @@ export class RevisionRecorder {
     return unapplied.some((addon) => !waiting.has(addon));
   }
 
-  /** See `RevisionDraft.stuck`. */
+  /** The objects that are not applied because of a pause or a failure, as a map from object key to add-on. */
   #stuck(): ReadonlyMap<string, string> {
     const { engine } = this.#ports;
     const { failures, paused } = engine.status();
@@ -205,8 +209,8 @@ export class RevisionRecorder {
     const { unrecorded, clock } = this.#ports;
     const isRendering =
       decisions.some(({ stage }) => stage === "rendering") ||
-      // Also wait for a take-over, during which the package briefly has no objects. A rollback to a revision stored now
-      // would uninstall it.
+      // Also wait while a package takes over objects from another manager, because the package briefly has no objects. A
+      // rollback to a revision stored now would uninstall the package.
       directory.packages.some(({ state, isTakingOver }) => state === "rendering" && isTakingOver === true);
     if (!isRendering || unrecorded.addons?.size === 0) {
       this.#waitingSince = undefined;
@@ -219,8 +223,8 @@ export class RevisionRecorder {
 
   async #flush(signal: AbortSignal, isLast: boolean): Promise<void> {
     const [{ desired }, decided] = [this.#ports.engine, this.#ports.enforced()];
-    // Store no revision for a missing directory. Its packages stay desired, but they are not the whole set.
     this.#seen = desired;
+    // Store no revision if the directory is missing. Its packages stay desired, but the other add-ons would be absent.
     if (desired.objects.size === 0 || desired.isEmpty || decided === undefined) return;
     // Store no revision if a version is unknown or a render is pending: the desired objects are not the applied ones.
     if (decided.decisions.some(({ version }) => version.kind === "unknown") || this.#awaitsRenders(decided, isLast))
@@ -231,7 +235,8 @@ export class RevisionRecorder {
     if (hidden === undefined) return;
     const keys = [...hidden].sort().join(" ");
     if (keys === before && !this.#hasBeenApplied()) return;
-    // On a lagging node, add no hidden objects: the node applies a revision, which already includes them.
+    // If this node's files are outdated, it applies a stored revision instead. That revision is already complete, so there
+    // is no need to add the objects that are missing because of errors in the source.
     const isLagging = decided.decisions.of().stage === "lagging";
     const context = { ...this.#ports, found: this.#hiddenObjects, signal };
     const objects = isLagging ? objectsOf(desired) : await withHidden(desired, hidden, context);
@@ -272,7 +277,10 @@ export class RevisionRecorder {
     if (!isWhole) await note?.(signal);
   }
 
-  /** Identifies the directory that a revision is made from. `own` is derived from the desired set itself. */
+  /**
+   * Identifies the directory that a revision is made from. `own` is the result to use if all desired objects come from the
+   * directory, and none from a stored revision.
+   */
   async #sourceOf(
     own: RevisionSource,
     { directory, decisions }: Decided,
@@ -298,23 +306,27 @@ export class RevisionRecorder {
     this.#ports.changeLog.report({ key: "revision", level: "warn", message, fields: { error } });
   }
 
-  /** The keys of the objects that an error in the directory hides; undefined while the set is still being applied. */
+  /**
+   * The keys of the objects that are missing from the directory only because of an error. Undefined while the desired
+   * objects are still being applied.
+   */
   #hiddenWhereApplied(isLast: boolean): ReadonlySet<string> | undefined {
     const { engine, evidence, clock, enforced } = this.#ports;
     if (engine.isBusy && !isLast) return undefined;
     const started = clock.monotonic();
     const { isSynced, unsettled, waiting, kept } = engine.status();
     this.#checkIntervalMs = Math.max(MIN_CHECK_INTERVAL_MS, (clock.monotonic() - started) * CHECK_INTERVAL_FACTOR);
-    // Exclude objects that only a previous source declared: no error in the current source hides them.
+    // Exclude objects that only a previous source declared: an error in the current source cannot explain their absence.
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
-    // Also include running objects that may belong to, or have moved into, a package that waits for its render or hooks.
+    // Also include live objects that may belong to a package whose render or hooks have not finished. That covers objects
+    // that may have just moved into the package.
     const unknown = waiting.filter(({ findings }) => findings?.some(({ rule }) => rule === "package-not-rendered"));
     // Delay the revision only for prunes that wait for `--prune-settle`. A prune that waits for a rollout may wait forever,
     // and rolling back that rollout needs this revision.
     const isSettling = waiting.some(({ reason }) => reason === undefined);
-    // At the end of a term, do not wait for unfinished work: this process will not finish it.
+    // At the end of a leadership term, do not wait for unfinished work: this process will not finish it.
     const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
     const uninstalled = enforced()?.directory.packages.flatMap((each) => (each.isUninstalled ? each.name : [])) ?? [];
     const running = [...hidden, ...unknown].filter(({ live }) => !uninstalled.includes(live.package ?? ""));

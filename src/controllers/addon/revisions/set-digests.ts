@@ -12,8 +12,8 @@ export function objectsOf({ objects }: Pick<DesiredSet, "objects">): readonly Re
 }
 
 /**
- * Computes a directory's digest from its objects outside packages, and from each package's inputs and overrides. A follower
- * can therefore compute it without rendering. If there are no packages, the result equals the digest of the desired set.
+ * Computes a directory's digest. It covers the objects in plain manifests, and each package's inputs and overrides, so a
+ * follower can compute it without rendering. If there are no packages, it equals the digest of the desired objects.
  */
 export function sourceOf(
   { delayed, shadowed = new Map() }: DesiredSet,
@@ -25,7 +25,8 @@ export function sourceOf(
       ? applied
       : [...applied.filter(({ key }) => !delayed.has(key)), ...objectsOf({ objects: delayed })];
   if (Object.keys(inputs).length === 0) return { digest: setDigest(objects), packages: {} };
-  // Include the shadowed objects. The digest must not depend on the stored renders, which change while a node is down.
+  // Include the objects in plain manifests that are unused because a package declares them too. Without them, the digest
+  // would depend on the stored renders, which can change while a node is down.
   const plain = [...objects, ...objectsOf({ objects: shadowed })].filter(
     ({ manifest }) => manifest.package === undefined,
   );
@@ -45,7 +46,10 @@ export class SetDigests {
     return this.#last.source;
   }
 
-  /** Caches a digest for this desired set that is computed from `objects`, and so also covers objects that errors hide. */
+  /**
+   * Computes the digest from `objects`, and caches it as the digest of `desired`. Unlike `desired`, `objects` includes the
+   * objects that are missing because of errors in the source.
+   */
   standsFor(desired: DesiredSet, objects: readonly RevisionObject[], inputs: RevisionSource["packages"]): void {
     this.#last = { desired, source: sourceOf(desired, objects, inputs) };
   }

@@ -36,7 +36,7 @@ export class UnrecordedVersions {
   readonly #turns: Limiter = new Limiter(1);
   #stored: Unrecorded | undefined;
   #term: Term | undefined;
-  /** The newest revision, as far as this term knows. */
+  /** The newest revision that is known in this leadership term. */
   #newest: number | undefined;
   #addons: ReadonlySet<string> = new Set();
   #desired: DesiredSet | undefined;
@@ -55,12 +55,12 @@ export class UnrecordedVersions {
     return this.#newest === undefined ? undefined : this.#addons;
   }
 
-  /** Restores the value from the status ConfigMap, at startup and before a term. */
+  /** Restores the list of changed add-ons from the status ConfigMap. Called at startup and before a leadership term. */
   restore(stored: Unrecorded | undefined): void {
     [this.#stored, this.#term] = [stored, undefined];
   }
 
-  /** Before the first write of a term: compares the desired objects with the newest revision. */
+  /** Compares the desired objects with the newest revision. Call it before the first write of a leadership term. */
   begin(term: Term, desired: DesiredSet, isLagging: boolean): Promise<void> {
     [this.#term, this.#desired, this.#newest] = [term, desired, undefined];
     return this.#update(async (signal) => {
