@@ -42,8 +42,8 @@ const REPORT = v.pipe(
 );
 
 /**
- * Whether the last leader ignored the active revisions and applied other versions, because it ran an older release. We
- * detect an older release from the status that it wrote: no add-on there has a `stage`.
+ * Whether the last leader ran an older Keelson release, which ignored the active revisions and applied other versions. Such
+ * a release writes a status in which no add-on has a `stage`.
  */
 export function wereIgnored(status: OwnConfigMap | undefined): boolean {
   const report = activeRevisionsOf(status).length === 0 ? undefined : v.safeParse(REPORT, status?.data[STATUS_KEY]);

@@ -13,8 +13,8 @@ const names = namesOf("");
 const TOOLING = "keelson/v1";
 
 /**
- * Creates a mock cluster that contains `parent`, and a keeper that has read it. `writes` records the kinds listed in each
- * write of the parent.
+ * Creates a mock cluster that contains `parent`, and an `ApplySetKeeper` that has read it. `writes` records the kinds
+ * listed in each write of the parent.
  */
 async function setUp(parent: KubeObject | undefined) {
   let stored = parent;

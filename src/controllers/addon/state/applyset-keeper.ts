@@ -37,26 +37,29 @@ export interface ApplySetPorts {
 
 type Followed = Pick<Engine, "desired" | "objects" | "status" | "isBusy">;
 
-/** The parent's field manager. kubectl uses `kubectl-applyset`. */
+/** The field manager of the ApplySet parent. kubectl uses `kubectl-applyset`. */
 const MANAGER = "keelson-applyset";
-/** The timeout for writing the parent. Applying the add-ons waits for that write. */
+/** The timeout for writing the ApplySet parent. Applying the add-ons waits for that write. */
 const WRITE_WITHIN_MS = 5_000;
-/** The minimum time between checks of the parent. Each check iterates over all objects. */
+/** The minimum time between checks of the ApplySet parent. Each check iterates over all objects. */
 const CHECK_INTERVAL_MS = 1_000;
 const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 
 /**
- * Maintains the parent object of the set's ApplySet. Before members are applied, the parent lists the kinds and namespaces
- * of both the old and the new members; after convergence, only those of the current members. The parent is written only if
- * these lists change. If another tool owns the parent, Keelson leaves it unchanged, and the set is not an ApplySet until a
- * restart. A parent that cannot be written does not block the add-ons.
+ * Maintains the parent object of the add-ons' ApplySet. Before members are applied, the parent lists the kinds and
+ * namespaces of both the old and the new members. After convergence, it lists only those of the current members. The parent
+ * is written only if these lists change. If another tool owns the parent, Keelson leaves it unchanged and uses no ApplySet
+ * until a restart. A failure to write the parent does not block the add-ons.
  */
 export class ApplySetKeeper implements Membership {
   readonly id: string;
   readonly #ports: ApplySetPorts;
   readonly #ref: ObjectRef;
   readonly #burst: Burst;
-  /** The parent's current inventory; undefined if there is no parent, or an older release wrote it. */
+  /**
+   * The kinds and namespaces that the ApplySet parent lists. Undefined if there is no parent, or if an older Keelson
+   * release wrote it.
+   */
   #written: ApplySetInventory | undefined;
   #known: ApplySetInventory = NO_INVENTORY;
   #problem: string | undefined;
@@ -65,7 +68,7 @@ export class ApplySetKeeper implements Membership {
   #signal: AbortSignal | undefined;
   /** The desired set last passed to `declaring`. The engine may not be using it yet. */
   #declaring: DesiredSet | undefined;
-  /** The desired set whose kinds and namespaces the parent lists exactly. No check is needed until it changes. */
+  /** The desired set whose kinds and namespaces exactly match the parent's lists. While it is current, no check is needed. */
   #exactFor: DesiredSet | undefined;
   #turn: Promise<void> = Promise.resolve();
 
@@ -82,17 +85,17 @@ export class ApplySetKeeper implements Membership {
     });
   }
 
-  /** True if the parent cannot be used. No object is then labelled as a member. Once true, it stays true. */
+  /** True if the ApplySet parent cannot be used. No object is then labelled as a member. Once true, it stays true. */
   get isRefused(): boolean {
     return this.#isRefused;
   }
 
-  /** Why the set cannot be an ApplySet. */
+  /** Why the ApplySet parent cannot be used or written. */
   get problem(): string | undefined {
     return this.#problem;
   }
 
-  /** Reads the parent. Call this before using the keeper. Rejects if the API server does not respond. */
+  /** Reads the ApplySet parent. Call this before any other method. Rejects if the API server does not respond. */
   async open(signal: AbortSignal): Promise<void> {
     try {
       await this.#read(signal);
@@ -117,7 +120,7 @@ export class ApplySetKeeper implements Membership {
     });
   }
 
-  /** Adds the kinds and namespaces of a new desired set to the parent. The set takes effect after this call resolves. */
+  /** Adds the kinds and namespaces of `desired` to the ApplySet parent. `desired` takes effect after this resolves. */
   async declaring(desired: DesiredSet): Promise<void> {
     this.#declaring = desired;
     await this.#inTurnOrLater((soon) => this.include(inventoryOf(membersOf(desired)), soon));
@@ -131,7 +134,7 @@ export class ApplySetKeeper implements Membership {
     await this.#write(unionOf(this.#known, inventory), signal);
   }
 
-  /** Starts the background writes, which continue until the term ends. */
+  /** Starts updating the ApplySet parent in the background, until the leadership term ends. */
   follow(term: Term): void {
     this.#burst.begin(term);
   }
@@ -141,7 +144,7 @@ export class ApplySetKeeper implements Membership {
     if (this.#engine !== undefined && this.#engine.desired !== this.#exactFor) this.#burst.changed();
   }
 
-  /** Removes kinds and namespaces that no longer have members from the parent, if the engine has no pending work. */
+  /** If the engine has no pending work, removes the unused kinds and namespaces from the ApplySet parent. */
   async settled(): Promise<void> {
     await this.#inTurnOrLater((soon) => this.#narrow(soon));
   }
@@ -159,7 +162,7 @@ export class ApplySetKeeper implements Membership {
     return turn;
   }
 
-  /** Like `#inTurn`, but never rejects: a failure is reported, and retried in the background during a term. */
+  /** Like `#inTurn`, but never rejects. It logs a failure, and retries in the background while this instance leads. */
   async #inTurnOrLater(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
     await this.#inTurn(work).catch((error: unknown) => {
       if (this.#signal?.aborted !== false) return;
@@ -178,7 +181,8 @@ export class ApplySetKeeper implements Membership {
     if (engine === undefined || engine.isBusy) return;
     const { desired } = engine;
     const isComing = this.#declaring !== undefined && this.#declaring !== desired;
-    // Remove nothing from the parent if the set is empty: a missing directory does not prove that any object was removed.
+    // Remove nothing from the parent if no object is desired. The directory may be missing, which does not prove that any
+    // object was removed.
     if (isComing || desired.isEmpty) return;
     const { isSynced, pending, waiting, failures, unavailable } = engine.status();
     if (!isSynced || pending + waiting.length + failures.size + unavailable.size > 0) {

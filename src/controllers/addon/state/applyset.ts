@@ -48,14 +48,15 @@ export function applySetId({ name, namespace, kind, group }: ObjectRef): string 
 }
 
 /**
- * The ApplySet parent of a Keelson set. The id in every member's label depends on the parent's namespace. Keelson never
- * uses the parent's content to decide what to apply.
+ * Identifies the ApplySet parent of a Keelson set: a ConfigMap in kube-system. The ApplySet id in every member's label is
+ * derived from the parent's namespace, so moving the parent would change all those labels. Keelson never uses the parent's
+ * content to decide what to apply.
  */
 export function parentRefOf({ applySetConfigMap }: SetNames): ObjectRef {
   return { group: "", kind: "ConfigMap", namespace: KUBE_SYSTEM, name: applySetConfigMap };
 }
 
-/** Reads a parent. */
+/** Parses the ApplySet label and annotations of a parent object. */
 export function parseParent({ metadata }: Pick<KubeObject, "metadata">): ApplySetParent {
   const { labels = {}, annotations = {} } = metadata;
   const listOf = (key: string): readonly string[] | undefined => {
@@ -77,7 +78,7 @@ export function toolNameOf(tooling: string): string {
   return slash < 0 ? tooling : tooling.slice(0, slash);
 }
 
-/** Why `wanted.tooling` may not use this parent for the ApplySet `wanted.id`; undefined if it may. */
+/** Checks that an ApplySet parent has the tool name and the id in `wanted`. Returns the reason if it does not. */
 export function errorOfParent(
   { id, tooling }: ApplySetParent,
   wanted: { readonly id: string; readonly tooling: string },
@@ -88,7 +89,7 @@ export function errorOfParent(
   return id === wanted.id ? undefined : `its id ${id} does not match the id derived from its name, ${wanted.id}`;
 }
 
-/** The inventory of these members, for a parent in kube-system. */
+/** The kinds and namespaces of these ApplySet members. Leaves out kube-system, the parent's own namespace. */
 export function inventoryOf(members: Iterable<ObjectRef>): ApplySetInventory {
   const groupKinds = new Set<string>();
   const namespaces = new Set<string>();
@@ -111,7 +112,10 @@ export function isSameInventory(a: ApplySetInventory, b: ApplySetInventory): boo
   return a.groupKinds.join() === b.groupKinds.join() && a.namespaces.join() === b.namespaces.join();
 }
 
-/** The manifest of a set's parent. kubectl requires both lists, even if they are empty. */
+/**
+ * Builds the manifest of a set's ApplySet parent. kubectl requires the annotations that list the kinds and the namespaces,
+ * even if they are empty.
+ */
 export function parentTree(
   names: SetNames,
   { tooling, inventory }: { readonly tooling: string; readonly inventory: ApplySetInventory },

@@ -1,5 +1,5 @@
-// Functions that write to the control ConfigMap. They find entries by target instead of by key, so that they can also
-// remove hand-written and invalid entries.
+// Functions that write to the control ConfigMap. They find an entry by its target, such as the paused add-on, instead of by
+// its ConfigMap key. This lets them also remove hand-written and invalid entries.
 
 import type { KubeClient } from "../../../kube/index.ts";
 import type { Digest } from "../../../object/index.ts";
@@ -40,7 +40,7 @@ const AUTOMATIC = "Keelson";
 const REMEMBERED = 60;
 const MAX_COVERED = 1_000;
 
-/** Writes a user's confirmation of the held prunes or the held change that this digest identifies. */
+/** Writes a user's confirmation. `digest` identifies the blocked prunes or the blocked change to allow. */
 export function writeConfirmation(
   client: KubeClient,
   names: SetNames,
@@ -124,8 +124,8 @@ export async function removePauses(
 }
 
 /**
- * An automatic rollback. `inputs` and `version` identify the rejected version; `version` is undefined if it was never
- * rendered.
+ * An automatic rollback. The digests `inputs` and `version` identify the add-on version that failed. `version` is undefined
+ * if that version was never rendered.
  */
 export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin, "objects" | "members"> {
   readonly addon: string;
@@ -157,8 +157,8 @@ export function writeAutomaticPin(
         by: AUTOMATIC,
         rejected,
       },
-      // Remove the inputs from `barred`, so that only the pin blocks them. A user who removes the pin then allows them
-      // again.
+      // Remove the failed version's digests from the `barred` list, so that only the pin blocks that version. If a user
+      // later removes the pin, the version may be applied again.
       [addonKey("rejected", addon)]: {
         addon,
         rejected,
@@ -170,8 +170,8 @@ export function writeAutomaticPin(
 }
 
 /**
- * Ends an automatic pin, unless a user has replaced the pin. The pin's rejected inputs stay blocked, except `tried`, the
- * input that is about to be applied.
+ * Ends an automatic rollback, unless a user has replaced its pin. The add-on versions that the pin rejected stay blocked.
+ * The exception is `tried`, the input digest of the version that is about to be applied.
  */
 export function endAutomaticPin(
   term: Term,

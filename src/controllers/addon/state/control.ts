@@ -7,8 +7,8 @@ import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, watchOwn } from "./own-config-map.ts";
 
 /**
- * The keys of the control ConfigMap. A value that ends in a dot is a key prefix. Each entry with that prefix gets its own
- * key, so that writers do not overwrite each other.
+ * The keys of the control ConfigMap. A value that ends in a dot, such as `pause.`, is a prefix for many keys. For example,
+ * each pause has its own key, so that concurrent writers do not overwrite each other's pauses.
  */
 export const CONTROL_KEYS = {
   confirmation: "prune-confirm.json",
@@ -24,30 +24,31 @@ export const CONTROL_KEYS = {
 } as const;
 
 /**
- * The reasons for held prunes that a user saw when confirming. Each entry pairs the ids of prune findings with the objects
- * that had those findings. An object is identified by its uid, or by its kind and add-on if the report showed only a count.
+ * The reasons not to prune that a user saw before confirming a deletion. Each entry pairs the ids of some reasons with the
+ * objects that they applied to. An object is identified by its uid, or by its kind and add-on if the user saw only a count
+ * of such objects.
  */
 export type ShownList = readonly (readonly [ids: readonly string[], items: readonly string[]])[];
 
-/** A user's confirmation. */
+/** A user's confirmation of blocked prunes or changes. */
 export interface Confirmed {
   /** One or more digests, separated by spaces. */
   readonly digest: string;
-  /** The reasons that the user saw, by digest. Earlier releases neither write nor read this field. */
+  /** For each digest, the reasons not to prune that the user saw. Earlier Keelson releases do not use this field. */
   readonly shown?: Readonly<Record<string, ShownList>>;
 }
 
 /** The requests to the leader from users and from automatic rollback. Times are milliseconds since the epoch. */
 export interface Control {
-  /** A user's confirmation of held deletions or changes. */
+  /** A user's confirmation of blocked prunes or changes. */
   readonly confirmation: (Authored & Confirmed) | undefined;
   /** The pin of the whole set. */
   readonly setPin: Pin | undefined;
   /** The pins of single add-ons. They take precedence over `setPin`. */
   readonly pins?: readonly Pin[];
   /**
-   * A rollback that was imported from an older release's state in kube-system. Keelson suspends writes because of it, but
-   * does not apply its revision.
+   * A rollback that was imported from the state that an older Keelson release kept in kube-system. It only suspends writes:
+   * its revision is not applied.
    */
   readonly suspended?: Pin | undefined;
   /** Who ended the last pin. */
@@ -72,7 +73,7 @@ export interface Rejections {
   readonly versions?: readonly string[];
 }
 
-/** The kind and target of a control entry. They are extracted on a best-effort basis, even from an invalid entry. */
+/** The kind and target of an entry in the control ConfigMap. Extracted as far as possible, even if it is invalid. */
 export interface EntrySubject {
   readonly key: string;
   readonly kind: "pin" | "rejected" | "pause" | "other";
@@ -112,13 +113,13 @@ export interface Pin extends Authored {
   readonly revision: number;
   readonly reason: string | undefined;
   /**
-   * The rejected input digests. Set only for an automatic rollback, which ends when the add-on has an input that is not in
-   * this list.
+   * The input digests of the add-on's rejected versions. Set only for an automatic rollback, which ends when the add-on
+   * changes to a version whose input digest is not in this list.
    */
   readonly rejected?: readonly string[];
   /**
    * The keys of the objects that an add-on's pin covers. The objects stay pinned even if they later move to another file or
-   * add-on. Earlier releases omit this field.
+   * add-on. Earlier Keelson releases omit this field.
    */
   readonly objects?: readonly string[];
   /** For an automatic rollback: the shortened digests of the rejected version's objects. */
@@ -132,7 +133,7 @@ export type PauseTarget =
   /** Path relative to the directory. */
   | { readonly kind: "file"; readonly file: string };
 
-/** A target that must not be written to before `until`. */
+/** A request not to write to `target` before the time `until`. */
 export interface Pause extends Authored {
   readonly target: PauseTarget;
   readonly until: number;
@@ -336,7 +337,7 @@ export function confirmedDigest(control: Control, now: number): string | undefin
 
 /**
  * Extracts the entries that are safe to import from an untrusted control ConfigMap, because they can only stop writes.
- * Pauses are copied, and a rollback is converted to a suspension.
+ * Pauses are copied. A rollback becomes an entry that suspends writes without applying its revision.
  */
 export function suspendingEntries({ data }: OwnConfigMap): Readonly<Record<string, string>> {
   const pauses = Object.fromEntries(Object.entries(data).filter(([key]) => key.startsWith(CONTROL_KEYS.pause)));
@@ -365,7 +366,7 @@ export async function watchControl(
   await watchOwn(on, { name: on.names.controlConfigMap, onEvent }, signal);
 }
 
-/** The error for a confirmation whose list has changed. */
+/** The error for a confirmation whose digest does not match the current list of blocked prunes. */
 export function staleConfirmation(digest: string, current: string | undefined): KeelsonError {
   const now =
     current === undefined ? "there is no held prune to confirm" : "it does not match the list of held objects";

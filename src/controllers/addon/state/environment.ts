@@ -5,7 +5,7 @@ import { CONTROL_KEYS } from "./control.ts";
 import type { SetNames } from "./identity.ts";
 import { writeOwn } from "./own-config-map.ts";
 
-/** Folders of `_environments`, in the order of merging. Empty if the user chose none. */
+/** The names of the selected folders in `_environments`, in merge order. Empty if the user chose none. */
 export type Environment = readonly string[];
 
 /** Joins the names with commas, as in `production,eu-west`. Returns `none` if the list is empty. */

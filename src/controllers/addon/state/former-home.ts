@@ -10,10 +10,10 @@ import { KUBE_SYSTEM, type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
 import { createOwn, type OwnConfigMap, readOwn, writeOwn } from "./own-config-map.ts";
 import { decodeState, encodeState, SAME_SOURCE, type SavedState, STATE_KEY, STATUS_KEY } from "./saved-state.ts";
 
-// Release a8975de kept its state in kube-system, which other clients can write to. State that is imported from there is
-// untrusted: it can hold prunes and suspend writes, but never causes an object to be applied.
+// Keelson release a8975de kept its state in kube-system, which other clients can write to. State that is imported from
+// there is untrusted: it can block prunes and suspend writes, but never causes an object to be applied.
 
-/** The dependencies of the import. */
+/** The dependencies for importing the state of an older Keelson release from kube-system. */
 export interface MovePorts {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -24,7 +24,7 @@ export interface MovePorts {
   readonly path?: string | undefined;
 }
 
-/** The state that an older release left in kube-system. */
+/** The state that an older Keelson release left in kube-system. */
 export interface FormerState {
   readonly state: SavedState | undefined;
   /** The entries to import from the old control ConfigMap. See `suspendingEntries`. */
@@ -35,7 +35,7 @@ export interface FormerState {
 const IMPORTED = "keelson.dev/imported";
 const STATUS = v.pipe(v.string(), v.parseJson(), v.object({ path: v.string() }));
 
-/** Imports the state of an older release, once. Waits while that release is still running. */
+/** Imports the state of an older Keelson release, once. Waits while that release is still running. */
 export async function moveIn(ports: MovePorts, signal: AbortSignal): Promise<void> {
   const own = await readOwn(ports.client, ports.names.statusConfigMap, signal);
   if (own?.annotations[IMPORTED] !== undefined) return;
@@ -52,8 +52,8 @@ export async function moveIn(ports: MovePorts, signal: AbortSignal): Promise<voi
 }
 
 /**
- * Reads an older release's state from kube-system. Undefined if there is none, or if reading it is forbidden. Writes
- * nothing.
+ * Reads an older Keelson release's state from kube-system. Undefined if there is none, or if reading it is forbidden.
+ * Writes nothing.
  */
 export async function readFormer(ports: MovePorts, signal: AbortSignal): Promise<FormerState | undefined> {
   const { statusConfigMap, controlConfigMap } = formerNames(ports.names);
@@ -63,7 +63,7 @@ export async function readFormer(ports: MovePorts, signal: AbortSignal): Promise
   return { state: holdsOf(stored, ports.path), control: control === undefined ? {} : suspendingEntries(control) };
 }
 
-/** Copies the former state to keelson-system, and records that the import is done. */
+/** Copies an older Keelson release's state from kube-system to keelson-system, and records that the import is done. */
 export async function importFormer(
   ports: MovePorts,
   former: FormerState | undefined,
@@ -116,8 +116,9 @@ function formerNames(names: SetNames): SetNames {
 }
 
 /**
- * Extracts the held prunes from an older release's state. Confirmations are not imported. If the older release read the
- * same directory, we treat that directory as the same source, so a file removed during the upgrade is pruned normally.
+ * Extracts the blocked prunes from an older Keelson release's state. Confirmations are not imported. If that release read
+ * the same directory, the source counts as unchanged, so the objects of a file that was removed during the upgrade are
+ * pruned normally.
  */
 function holdsOf(stored: OwnConfigMap, path: string | undefined): SavedState | undefined {
   const state = decodeState(stored.data[STATE_KEY]);

@@ -11,17 +11,18 @@ const TERM = "keelson.dev/term";
 const CHALLENGE = "keelson.dev/challenge";
 const ANSWER = "keelson.dev/answer";
 
-/** How long a running owner may take to answer a challenge. */
+/** How long the instance that owns the add-ons has to respond to a challenge, which checks that it is running. */
 const ANSWER_WITHIN_MS = 5_000;
 /**
- * The timeout if the owner claimed the set in the same leadership term as this instance. It is shorter because the wait
- * delays the add-ons, and that owner is nearly always this instance's own process from before a restart.
+ * Replaces `ANSWER_WITHIN_MS` if the owner claimed the set in the same leadership term as this instance. Such an owner is
+ * nearly always this instance's previous process, which was restarted and cannot answer. The timeout is shorter because no
+ * add-on is applied during the wait.
  */
 const TWIN_ANSWERS_WITHIN_MS = 1_000;
 const POLL_INTERVAL_MS = 200;
 /**
- * How long a waiting instance waits before it challenges again. It must retry, because a killed owner never releases its
- * claim.
+ * The delay between checks of whether the instance that owns the add-ons is still running. The check must be repeated,
+ * because an instance that is killed never gives up its ownership.
  */
 const ASK_AGAIN_MS = 15_000;
 
@@ -33,7 +34,7 @@ export interface Election {
   readonly term: string;
 }
 
-/** The dependencies of a guard. */
+/** The dependencies of an {@link InstanceGuard}. */
 export interface GuardOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -46,9 +47,10 @@ export interface GuardOptions {
 
 /**
  * Prevents two instances from managing the same set. Leader election is not enough: a static Pod and a Deployment use
- * different Leases, a single pass on the leader's host also counts as leader, and some instances run without an election.
- * The status ConfigMap therefore records which instance owns the set. A new instance writes a challenge to that ConfigMap.
- * If the owner is running, it sees the challenge through its watch and answers. Nothing is written in steady state.
+ * different Leases, a one-off run on the leader's host also counts as leader, and some instances run without an election.
+ * The status ConfigMap therefore records which instance owns the set. To check whether that owner is still running, a new
+ * instance writes a challenge annotation to the ConfigMap. A running owner sees it through its watch and writes an answer.
+ * Nothing is written in steady state.
  */
 export class InstanceGuard {
   readonly #options: GuardOptions;
@@ -57,7 +59,10 @@ export class InstanceGuard {
     this.#options = options;
   }
 
-  /** Throws `AnotherInstance` if a running owner answers. Writes nothing if there is no owner. */
+  /**
+   * Checks whether another running instance owns the set, and throws `AnotherInstance` if that owner answers. Writes
+   * nothing if there is no owner.
+   */
   async challenge(signal: AbortSignal): Promise<void> {
     const { client, clock, names, instance } = this.#options;
     const stored = await readOwn(client, names.statusConfigMap, signal);
@@ -82,7 +87,10 @@ export class InstanceGuard {
     await this.#annotate({ [INSTANCE]: instance, ...by, [CHALLENGE]: null, [ANSWER]: null }, signal, resourceVersion);
   }
 
-  /** Challenges the owner, then becomes the owner. If two processes do this at the same time, one gets `AnotherInstance`. */
+  /**
+   * Checks that the current owner is not running, then makes this instance the owner. If two processes do this at the same
+   * time, one gets `AnotherInstance`.
+   */
   async claim(signal: AbortSignal): Promise<void> {
     const { client, names } = this.#options;
     for (let challenged: string | undefined; ; ) {
@@ -107,7 +115,7 @@ export class InstanceGuard {
     return ownerOf(await readOwn(client, names.statusConfigMap, signal)) !== undefined;
   }
 
-  /** Repeats the challenge until no owner answers. Calls `onRefused` each time an owner does answer. */
+  /** Repeats {@link challenge} until no running instance owns the add-ons. Calls `onRefused` each time one does. */
   async untilFree(onRefused: (error: KeelsonError) => void, signal: AbortSignal): Promise<void> {
     for (;;) {
       try {
@@ -120,7 +128,10 @@ export class InstanceGuard {
     }
   }
 
-  /** Answers a challenge in the status ConfigMap. Calls `onLost` if another instance has taken over. */
+  /**
+   * Responds if another instance asks, through the status ConfigMap, whether this one is still running. Calls `onLost` if
+   * another instance has taken over.
+   */
   defend(own: OwnConfigMap, onLost: (error: KeelsonError) => void, signal: AbortSignal): void {
     const { instance } = this.#options;
     const owner = ownerOf(own);
@@ -146,7 +157,7 @@ export class InstanceGuard {
     }
   }
 
-  /** Resolves when the owner has released the set, or it is time to challenge again. */
+  /** Resolves when the owning instance gives up its ownership, or after `ASK_AGAIN_MS`. */
   async #untilOwnerGoes(signal: AbortSignal): Promise<void> {
     const { client, clock, names } = this.#options;
     const { controller, unlink } = linkedController(signal);
@@ -189,7 +200,7 @@ export class InstanceGuard {
   }
 }
 
-/** The instance that has claimed the set. */
+/** The instance that the status ConfigMap names as the owner of the add-ons. */
 export function ownerOf(own: OwnConfigMap | undefined): string | undefined {
   const owner = own?.annotations[INSTANCE];
   return owner === "" ? undefined : owner;

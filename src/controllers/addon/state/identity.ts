@@ -35,7 +35,7 @@ const PACKAGE_MANAGER = "keelson-package";
 export const SYSTEM_NAMESPACE = "keelson-system";
 export const KUBE_SYSTEM = "kube-system";
 
-/** The names of a set. */
+/** The names of the field manager and the ConfigMaps for the add-on set called `set`. */
 export function namesOf(set: string): SetNames {
   const suffix = set === "" ? "" : `-${set}`;
   return {
@@ -56,10 +56,10 @@ export function hostOf(instance: string): string {
 /** The label on every member of an ApplySet. Its value is the parent's id. */
 export const APPLYSET_PART_OF_LABEL = "applyset.kubernetes.io/part-of";
 
-/** The ApplySet whose id goes into the member label of the set's objects. */
+/** The ApplySet that the set's objects belong to. `id` is the value of their `APPLYSET_PART_OF_LABEL`. */
 export interface Membership {
   readonly id: string;
-  /** Another tool owns the parent, so no object is labelled as a member. */
+  /** True if another tool owns the ApplySet parent. Keelson then does not label its objects as members. */
   readonly isRefused: boolean;
 }
 
@@ -90,7 +90,7 @@ function markedWith(object: JsonObject, { id, isRefused }: Membership): JsonObje
   return { ...object, metadata: { ...metadata, labels: { ...labels, [APPLYSET_PART_OF_LABEL]: id } } };
 }
 
-// Shared arrays save memory, because every live record refers to one.
+// The cached record of every live object refers to one of these arrays. Sharing them saves memory.
 const NO_LABELS: readonly string[] = [];
 const BY_MODE: readonly string[] = [MODE_LABEL];
 const BY_SERVICE: readonly string[] = [CLUSTER_SERVICE_LABEL];

@@ -1,6 +1,6 @@
-// Detects which nodes run a release that supports environments. Every release records its directory digest under the node's
-// name in the nodes ConfigMap. Releases that support environments also copy the digest to an annotation. If that annotation
-// is missing or differs, the node runs an older release.
+// Detects which nodes run a Keelson release that supports environments. Every release records the node's directory digest
+// under the node's name in the nodes ConfigMap. Releases that support environments also copy the digest to an annotation.
+// If that annotation is missing or differs, the node runs an older release.
 
 import type { KubeReader } from "../../../kube/index.ts";
 import { contentDigest } from "../../../manifest/index.ts";
@@ -12,7 +12,7 @@ export function releaseMark(node: string): string {
   return `keelson.dev/environments-${contentDigest(node).replace(/\W/g, "").slice(-16)}`;
 }
 
-/** The nodes whose last entry is from a release that does not support environments. */
+/** The nodes whose directory digest was last recorded by a Keelson release that does not support environments. */
 export async function olderNodes(client: KubeReader, names: SetNames, signal: AbortSignal): Promise<readonly string[]> {
   const { data = {}, annotations = {} } = (await readOwn(client, names.nodesConfigMap, signal)) ?? {};
   return Object.keys(data)

@@ -129,8 +129,8 @@ export interface OwnContent {
 
 /**
  * Updates parts of one of Keelson's ConfigMaps, and creates the ConfigMap and its namespace if they are missing. Uses a
- * merge patch instead of server-side apply, because the parts have different writers (daemon, command line, challenger). If
- * `resourceVersion` is set, the write is a compare-and-swap.
+ * merge patch instead of server-side apply, because the parts have different writers: the daemon, the CLI, and other
+ * instances that check whether the daemon is running. If `resourceVersion` is set, the write is a compare-and-swap.
  */
 export async function writeOwn(
   client: KubeClient,

@@ -1,5 +1,6 @@
-// The status ConfigMap lists the folders that have a stored render. With this list, a set without packages never has to
-// list the stored renders, and a folder remains a package even if both its descriptor and its render are lost.
+// The status ConfigMap lists the package folders whose rendered output is stored in the cluster. If this list is empty, no
+// request is needed to list the stored renders. The list also keeps a folder from being treated as plain manifests if both
+// its `keelson.yaml` and its stored render are lost.
 
 import * as v from "valibot";
 import type { Term } from "../../../runtime/index.ts";

@@ -5,15 +5,18 @@ import type { Digest } from "../../../object/index.ts";
 
 /** Keys of the status ConfigMap. */
 export const STATUS_KEY = "status.json";
-/** The key of the saved state. The value is base64 of gzipped JSON, so even 20,000 held objects stay far below 1 MiB. */
+/**
+ * The key of the saved state. The value is base64 of gzipped JSON, so it stays far below 1 MiB even with 20,000 blocked
+ * prunes.
+ */
 export const STATE_KEY = "state";
 
-/** The space for the state in the status ConfigMap, in characters. */
+/** The maximum length of the encoded state in the status ConfigMap, in characters. */
 const MAX_STATE = 300_000;
 
 /** The state that must survive a restart. */
 export interface SavedState extends EngineState {
-  /** Absent in the state of older releases. */
+  /** Absent in state that older Keelson releases wrote. */
   readonly source?: SourceState;
   readonly healthy?: readonly (readonly [addon: string, HealthyVersion])[] | undefined;
   readonly dependencies?: DependenciesState | undefined;
@@ -23,14 +26,20 @@ export interface SavedState extends EngineState {
 /** The placeholder source name for state that was stored before sources had names. */
 export const SAME_SOURCE = "*";
 
-/** The stored state of the source. Desired sets are numbered in sequence, and every number here refers to a desired set. */
+/**
+ * The stored state of the manifest source. A desired set is one version of all desired objects. Desired sets are numbered
+ * in sequence, and every number in this interface is the number of a desired set.
+ */
 export interface SourceState {
   /** The name of the active source. */
   readonly source: string;
   readonly set: number;
-  /** The default for objects that `left` does not list: the last desired set that declared them, or -1 if unknown. */
+  /** For objects that `left` does not list: the number of the last desired set that declared them, or -1 if unknown. */
   readonly known: number;
-  /** For each condition that can make objects look removed, such as a file error: the desired set in which it began. */
+  /**
+   * Maps each condition that can make objects look removed, such as a file error, to the number of the desired set in which
+   * the condition began.
+   */
   readonly since: Readonly<Record<string, number>>;
   /** Folders that have been mount points. */
   readonly mounts: readonly string[];
@@ -40,9 +49,9 @@ export interface SourceState {
    */
   readonly left: readonly (readonly [file: string, set: number, keys: readonly string[]])[];
   /**
-   * The add-ons whose applied objects are older than their files, because of a pin or a pending render. Each maps to the
-   * last desired set in which it was up to date. If an object later disappears from such an add-on, any source error since
-   * that desired set may be the cause. "" stands for all add-ons.
+   * The add-ons whose applied objects are older than their files, because of a rollback or a pending render. The key ""
+   * stands for all add-ons. The value is the number of the last desired set in which the add-on was up to date. If one of
+   * its objects later disappears from the source, any source error since then may be the cause.
    */
   readonly behind?: Readonly<Record<string, number>>;
 }
@@ -66,19 +75,24 @@ export interface DependenciesState {
 export interface HealthyVersion {
   readonly version: Digest;
   readonly revision: number;
-  /** The add-on's name in that revision, if it was renamed together with an upgrade. */
+  /**
+   * The name under which `revision` stores the add-on. Set if the add-on was later renamed and upgraded in the same change.
+   */
   readonly storedAs?: string | undefined;
-  /** The key of the package input that produced this version, if known. */
+  /** A digest of the package input that this version was rendered from, if known. See `inputKey`. */
   readonly key?: Digest | undefined;
   /** The add-on's former names. Versions that were rejected under those names stay rejected. */
   readonly formerNames?: readonly string[] | undefined;
   /** The add-on's time limit for automatic rollback. */
   readonly limitMs: number;
-  /** The digests of this version's Pod templates. Absent in the state of earlier releases. */
+  /** The digests of this version's Pod templates. Absent in state that earlier Keelson releases wrote. */
   readonly templates?: readonly string[] | undefined;
   /** The time at which an upgrade replaced this version, in milliseconds since the epoch. */
   readonly leftAt?: number | undefined;
-  /** The previous healthy version. A crash loop before `until` rolls the add-on back to this previous version. */
+  /**
+   * The healthy version before this one. If the add-on starts to crash-loop before the time `until`, it is rolled back to
+   * that version.
+   */
   readonly previous?:
     | (Pick<HealthyVersion, "version" | "revision" | "storedAs" | "key" | "templates" | "leftAt"> & {
         readonly until: number;
@@ -95,9 +109,9 @@ export interface StatefulSetState {
 }
 
 /**
- * Encodes the saved state. Equal states produce equal strings. If the list of removed objects is too large, it is dropped,
- * so it is no longer known when they were last declared. Their prune is then held while any source error could explain
- * their absence.
+ * Encodes the saved state. Equal states produce equal strings. If the result is too large, the list of removed objects is
+ * left out. After a restart, Keelson then does not know when those objects were last declared. It does not prune them while
+ * any source error could explain their absence.
  */
 export function encodeState(state: SavedState): string {
   const text = pack(state);
@@ -121,7 +135,7 @@ function pack(state: SavedState): string {
   return gzipSync(JSON.stringify(state), { level: 6 }).toString("base64");
 }
 
-/** Decodes the saved state. Returns undefined if it is missing or damaged; the prune of removed objects is then held. */
+/** Decodes the saved state. Returns undefined if it is missing or damaged, which blocks pruning removed objects. */
 export function decodeState(text: string | undefined): SavedState | undefined {
   if (text === undefined) return undefined;
   try {

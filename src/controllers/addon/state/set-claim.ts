@@ -25,26 +25,30 @@ export interface SetClaimOptions {
   readonly election: Election | undefined;
 }
 
-/** The callbacks of a claim. */
+/** The callbacks of a {@link SetClaim}. */
 export interface SetClaimListener {
   /** Called when another instance manages the set. */
   readonly onLost: (error: KeelsonError) => void;
-  /** Called when the watch of the status ConfigMap fails. This instance then misses challenges and liveness checks. */
+  /**
+   * Called when the watch of the status ConfigMap fails. This instance then cannot respond when another instance or a
+   * client checks whether it is running.
+   */
   readonly onUnavailable: (error: KeelsonError) => void;
   /** Whether this instance is the active leader. Only the leader answers liveness checks. */
   readonly isLeading: () => boolean;
-  /** The status ConfigMap was deleted. */
+  /** Called when the status ConfigMap is deleted. */
   readonly onDeleted?: () => void;
-  /** The engine. The claim disables its pruning while the state cannot be stored. */
+  /** The engine. `SetClaim` disables pruning while it cannot write the claim to the status ConfigMap. */
   readonly engine: Pick<Engine, "setPrune">;
 }
 
 const CLAIM_BACKOFF = { baseMs: 500, maxMs: 10_000 } as const;
 
 /**
- * This instance's exclusive claim on the set during one term. Nothing is applied before the set is claimed. If an instance
- * from another election has claimed the set, this instance waits for that claim to end, or fails if it runs without an
- * election. The state of an older release is imported first.
+ * Makes this instance the only one that manages a set of add-ons during one leadership term. It first imports the state of
+ * an older Keelson release, then claims ownership in the status ConfigMap. If an instance from another election is the
+ * owner, this instance waits for that ownership to end. If this instance runs without leader election, it fails instead of
+ * waiting. Add-ons are applied only after the claim is written, unless that write fails: see `#claim`.
  */
 export class SetClaim {
   readonly #options: SetClaimOptions;
@@ -70,9 +74,9 @@ export class SetClaim {
   }
 
   /**
-   * Claims the set for a single pass, without waiting. Rejects with `AnotherInstance` if a running instance responds; with
-   * `isForced`, the pass runs alongside that instance instead. A failure to write the claim is only logged, because the
-   * pass may fix the cause of that failure.
+   * Claims ownership of the add-ons for a one-off run, without waiting. Rejects with `AnotherInstance` if a running
+   * instance owns them. If `isForced` is set, the run continues alongside that instance instead. A failure to write the
+   * claim is only logged, because applying the add-ons may fix its cause.
    */
   async beginOnce(
     { isForced, onLost }: Pick<SetClaimListener, "onLost"> & { readonly isForced: boolean },
@@ -147,8 +151,8 @@ export class SetClaim {
         };
         const message = "cannot claim this set in {configMap}: {error}; nothing is deleted until the claim succeeds";
         changeLog.report({ key: "claim", level: "warn", message, fields });
-        // Start applying without the claim, but do not prune. An elected leader must not wait, because an add-on may
-        // contain the fix for the rejected write.
+        // Start applying without the claim, but do not prune. An elected leader must not wait for the claim, because
+        // applying an add-on may fix whatever prevents the claim from being written.
         if (election !== undefined || isKeelsonError(error, "Forbidden")) {
           isActing = true;
           engine.setPrune(false);

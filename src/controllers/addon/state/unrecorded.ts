@@ -1,5 +1,5 @@
-// A revision is stored only after it is applied. Until then, the status ConfigMap lists the add-ons that differ from the
-// newest stored revision.
+// A new version of the add-ons is applied first, and stored as a revision afterwards. In between, the status ConfigMap
+// lists the "unrecorded" add-ons: those that differ from the newest stored revision.
 import * as v from "valibot";
 import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "./identity.ts";
@@ -20,7 +20,7 @@ const SCHEMA = v.pipe(
   v.object({ after: v.number(), addons: v.array(v.string()), node: v.optional(v.string()) }),
 );
 
-/** Reads the unrecorded add-ons from the status ConfigMap. */
+/** Reads from the status ConfigMap which add-ons have changes that are not yet stored as a revision. */
 export function unrecordedOf(status: OwnConfigMap | undefined): Unrecorded | undefined {
   const parsed = v.safeParse(SCHEMA, status?.annotations[ANNOTATION]);
   return parsed.success ? parsed.output : undefined;
@@ -31,7 +31,7 @@ export function unrecordedSince(newest: number | undefined, stored: Unrecorded |
   return stored !== undefined && stored.after === newest ? stored.addons : [];
 }
 
-/** Writes the unrecorded add-ons to the status ConfigMap. */
+/** Records in the status ConfigMap which add-ons have changes that are not yet stored as a revision. */
 export async function writeUnrecorded({ client, signal }: Term, names: SetNames, value: Unrecorded): Promise<void> {
   const annotations = { [ANNOTATION]: value.addons.length === 0 ? null : JSON.stringify(value) };
   await writeOwn(client, names.statusConfigMap, { annotations, manager: `${names.manager}-status`, signal });
