@@ -6,22 +6,22 @@ import type { Dependency } from "../candidates/rules.ts";
 
 /** The data about an add-on that is not in its status. */
 export interface AddonDetails {
-  /** The descriptor with its overrides, if the add-on is a valid package. */
+  /** The add-on's `keelson.yaml` with overrides applied. Undefined unless the add-on is a valid package. */
   readonly descriptor: Descriptor | undefined;
   readonly hooks: readonly HookReport[];
-  /** The overrides that target the add-on's descriptor. */
+  /** The overrides that patch the add-on's `keelson.yaml`. */
   readonly overrides: readonly { readonly origin: Origin; readonly patch: JsonObject }[];
   /**
-   * The masked values of the add-on's chart, if it has a chart. `values` and `pending` are computed on demand, because only
-   * the add-on's detail page needs them.
+   * The values of the add-on's Helm chart, if it has one, with secrets masked. `values` and `pending` are computed on
+   * demand, because only the add-on's detail page needs them.
    */
   readonly values: () => readonly ShownValue[] | undefined;
   readonly pending: () => readonly PendingChange[];
-  /** The dependencies of the whole set. */
+  /** The dependencies of all add-ons, not only of this one. */
   readonly dependencies: readonly Dependency[];
 }
 
-/** One object that the pending version adds, changes or removes. */
+/** One object that will be added, changed or removed when the add-on's version in the source is applied. */
 export interface PendingChange {
   readonly action: "added" | "changed" | "removed";
   readonly object: ObjectRef;

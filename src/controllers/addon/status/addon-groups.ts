@@ -3,7 +3,7 @@ import { compareText } from "../../../object/index.ts";
 import { addonNamed } from "../state/addon.ts";
 import type { AddonGroup, AddonStatus, StatusReport } from "./status-reports.ts";
 
-/** The bytes that quotes, brackets and indentation add to an entry, and to a group. */
+/** The size overhead in bytes of JSON quotes, brackets and indentation: for each entry, and for each group. */
 const ENTRY_OVERHEAD = 12;
 const GROUP_OVERHEAD = 120;
 
@@ -30,7 +30,7 @@ export function groupedAddons(addons: readonly AddonStatus[], bytes: number): re
   return [...groups.values()];
 }
 
-/** Expands the grouped add-ons of a stored status into its list of add-ons. */
+/** Decodes the compact entries in a stored status's `moreAddons`, and adds them to its `addons` list. */
 export function withGroupedAddons({ moreAddons, ...report }: StatusReport): StatusReport {
   if (moreAddons === undefined) return report;
   const more = moreAddons.flatMap(({ addons, ...shared }) =>

@@ -13,7 +13,7 @@ const NOTHING: Noted = {};
 const MAX_TEXT = 300;
 const MAX_RECENT = 20;
 
-/** Remembers the last change and the last reverted drift, for each file and for the whole set. */
+/** Remembers the last change and the last reverted drift, both per manifest file and across all files. */
 export class ChangeMemory {
   readonly #files: Map<string, Noted> = new Map();
   #all: Noted = NOTHING;
@@ -54,7 +54,7 @@ export class ChangeMemory {
     if (origin !== undefined) this.#files.set(origin.file, { ...this.#files.get(origin.file), ...noted });
   }
 
-  /** The changes of the whole set. */
+  /** The latest changes across all files. */
   get all(): Noted & Pick<StatusReport, "reverted" | "recent"> {
     const [reverted, recent] = [this.#reverted, this.#recent];
     return { ...this.#all, ...(reverted.length > 0 && { reverted }), ...(recent.length > 0 && { recent }) };

@@ -1,4 +1,4 @@
-// Builds the reports of pins and pauses for `keelson status`, `plan` and `history`. Pure.
+// Describes pinned revisions and paused reconciliation for `keelson status`, `plan` and `history`. Pure.
 import { addonOf } from "../../../manifest/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { namedTarget, type Pause, type Pin } from "../state/control.ts";
@@ -7,7 +7,7 @@ import type { LoadedPin } from "../versions/records.ts";
 import type { PauseReport, PinReport } from "./status-reports.ts";
 import { waitingReport } from "./waiting.ts";
 
-/** The report of a pin. */
+/** Describes a pinned revision for the status. */
 export function pinReport({ addon, revision, by, at, reason, rejected }: Pin): PinReport {
   return {
     ...(rejected && { automatic: true }),
@@ -19,7 +19,7 @@ export function pinReport({ addon, revision, by, at, reason, rejected }: Pin): P
   };
 }
 
-/** The report of a pin, including the source changes that will be applied when the pin ends. */
+/** Describes a pinned revision, including the source changes that will be applied when it is unpinned. */
 export function loadedPinReport(
   { pin, revision, error }: LoadedPin,
   directory: AddonSnapshot | undefined,
@@ -36,7 +36,7 @@ export function loadedPinReport(
   return { ...pinReport(pin), waiting: packages.length === 0 ? waiting : { ...waiting, packages } };
 }
 
-/** The report of a pause. */
+/** Describes a reconciliation pause for the status. */
 export function pauseReport({ target, until, by, at, reason }: Pause): PauseReport {
   const end = new Date(until).toISOString();
   return { ...namedTarget(target), until: end, by, ...sinceOf(at), ...(reason !== undefined && { reason }) };

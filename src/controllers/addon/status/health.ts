@@ -4,7 +4,7 @@ import type { HealthComponent } from "../../../runtime/index.ts";
 
 /** The input of the health checks. */
 export interface HealthInput {
-  /** Undefined while startup is still waiting and no engine exists. */
+  /** Undefined during startup, before the reconcile engine is created. */
   readonly engine: Pick<EngineStatus, "isReachable" | "isSynced"> | undefined;
   /** Whether the API server responded to the last request; undefined if that is not tracked. */
   readonly isAnswering: boolean | undefined;

@@ -1,16 +1,17 @@
-// Finds the held prunes and held changes in a report that a confirmation digest covers, with their reasons. Pure.
+// A user confirms blocked deletions and changes by passing their digest to `keelson prune --confirm`. This module looks up
+// which entries of a report a digest stands for, and why they are blocked. Pure.
 import type { Kept } from "../../../engine/index.ts";
 import { digestOf, type GroupKind, groupKindKey, refKey } from "../../../object/index.ts";
 import type { ShownList } from "../state/control.ts";
 import { type HeldItem, isData } from "./held-explanation.ts";
 import type { HeldChangeReport, HeldFinding, HeldGroup, HeldObject, HeldReport } from "./status-reports.ts";
 
-/** The part of a report that one digest confirms. */
+/** The blocked deletions or changes that a user confirms by passing one digest to `keelson prune --confirm`. */
 export interface Covered {
   /** The digest of the objects or changes, exactly as it appears in the report. */
   readonly digest: string;
   readonly released: readonly HeldObject[];
-  /** Further objects that `released` does not list, counted by add-on and kind. */
+  /** Counts, by add-on and kind, of the confirmed objects that did not fit into `released`. */
   readonly more?: readonly HeldGroup[];
   /** The same list as `HeldReport.findings`. */
   readonly findings?: readonly HeldFinding[];
@@ -20,20 +21,20 @@ export interface Covered {
 }
 
 /**
- * A full digest is the digest of the objects, followed by this many hex digits from a digest of the reasons. Earlier
- * releases know only the short digest, which has no such suffix.
+ * The number of hex digits that a full digest appends to a short digest. The short digest identifies the objects whose
+ * deletion is blocked, and the appended digits identify the reasons. Earlier Keelson releases know only the short digest.
  */
 const REASON_DIGITS = 8;
 const FULL_DIGEST = new RegExp(`^(v1:[0-9a-f]{32})[0-9a-f]{${REASON_DIGITS}}$`);
 
-/** The short digest, which covers the objects but not the reasons. */
+/** Strips the digits that identify why the deletions are blocked. The remaining digest identifies only the objects. */
 export function shortDigestOf(digest: string): string {
   return FULL_DIGEST.exec(digest)?.[1] ?? digest;
 }
 
 /**
- * The digest that a user is asked to confirm. For the status of an earlier release, which has no findings, this is the
- * short digest.
+ * The digest that a user is asked to confirm: `digest`, plus digits that identify why the deletions are blocked. Returns
+ * `digest` unchanged for a status from an earlier Keelson release, which has no `findings`.
  */
 export function fullDigestOf(held: HeldReport, digest: string): string {
   const covered = coveredBy(held, digest);
@@ -53,7 +54,10 @@ export function withFullDigest(held: HeldReport): HeldReport {
   return full === undefined || full === held.digest ? held : { ...held, fullDigest: full };
 }
 
-/** The part of a report that a short or full digest confirms; undefined if the digest matches nothing in the report. */
+/**
+ * Finds the blocked deletions or changes that the given digest (short or full) stands for. Returns undefined if it matches
+ * nothing in the report.
+ */
 export function confirmationOf(held: HeldReport, given: string): Covered | undefined {
   const digest = shortDigestOf(given);
   const covered = coveredBy(held, digest);
@@ -61,7 +65,10 @@ export function confirmationOf(held: HeldReport, given: string): Covered | undef
   return isComparable && fullDigestOf(held, digest) !== given ? undefined : covered;
 }
 
-/** The reasons to store with a confirmation; undefined if the report has no findings. */
+/**
+ * The reasons not to delete that the user was shown, in the form that is stored with the confirmation. Undefined if the
+ * report has no `findings`.
+ */
 export function shownIn(covered: Covered): ShownList | undefined {
   if (covered.findings === undefined) return undefined;
   const groups = new Map<string, readonly [readonly string[], string[]]>();
@@ -73,7 +80,7 @@ export function shownIn(covered: Covered): ShownList | undefined {
   return [...groups.values()];
 }
 
-/** For each object, its uid and the ids of the findings that the user saw for it. */
+/** For each object, its uid and the ids of the findings (reasons not to delete) that the user saw for it. */
 export function shownFor(
   shown: ShownList,
   objects: readonly Kept[],
@@ -91,8 +98,8 @@ function countedAs(kind: GroupKind, addon = ""): string {
 }
 
 /**
- * Pairs each item with the ids of its findings. Omits a finding if its cause is another object in the list, because the
- * confirmation deletes that object too.
+ * Pairs each item with the ids of its findings (reasons not to delete). Omits a finding that is caused by another object in
+ * the list, because confirming the list deletes that object too.
  */
 function reasonsIn({ released, more = [], findings = [] }: Covered): readonly (readonly [HeldItem, string[]])[] {
   const listed = new Set(released.map(({ object }) => refKey(object)));

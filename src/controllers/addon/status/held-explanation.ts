@@ -1,15 +1,19 @@
-// Turns the findings of the prune rules into outcome, cause and remedy. Plans, the status, Events and the dashboard all use it. Pure.
+// Explains why an object that was removed from the source is not deleted yet, what will happen to it, and what the user can
+// do. Plans, the status, Events and the dashboard all use this module. Pure.
 import { type Finding, reasonIdOf } from "../../../engine/index.ts";
 import { describeRef, groupKindKey, holdsData, refKey } from "../../../object/index.ts";
 import type { HeldFinding, HeldGroup, HeldObject, HeldReport } from "./status-reports.ts";
 
-/** A removed object, or a group of removed objects for which the report has only a count. */
+/** An object that was removed from the source but still exists, or a group of such objects that the report only counts. */
 export type HeldItem = HeldObject | HeldGroup;
 
-/** What happens to a removed object: it stays, its deletion needs confirmation, or it is deleted once a condition is met. */
+/**
+ * What happens to an object that was removed from the source: it stays, its deletion needs confirmation, or it is deleted
+ * once a condition is met.
+ */
 export type RemovalOutcome = "stays" | "confirm" | "delete";
 
-/** The objects that share both a reason and an outcome. */
+/** Objects that are not deleted yet for the same reason, and that have the same `outcome`. */
 export interface ExplainedOutcome {
   readonly outcome: RemovalOutcome;
   /** `Stays`, `Needs your confirmation` or `Will be deleted when …`. */
@@ -18,7 +22,7 @@ export interface ExplainedOutcome {
   readonly items: readonly HeldItem[];
 }
 
-/** One reason, with the objects that it applies to. An object with several reasons is listed under each. */
+/** One reason not to delete, with the objects that it applies to. An object with several reasons is listed under each. */
 export interface ExplainedReason {
   readonly cause: string;
   readonly remedy?: string;
@@ -27,11 +31,14 @@ export interface ExplainedReason {
   readonly outcomes: readonly ExplainedOutcome[];
 }
 
-/** Why removed objects are not deleted. Show `warnings` before `reasons`, and never shorten a warning. */
+/**
+ * Why objects that were removed from the source are not deleted. Show `warnings` before `reasons`, and never shorten a
+ * warning.
+ */
 export interface Explanation {
   /** Warnings about the data that is lost if the listed CRDs, Namespaces and volumes are deleted. */
   readonly warnings: readonly string[];
-  /** Sorted with warnings first, then reasons that concern objects with data. */
+  /** Sorted with warnings first, then the reasons for objects whose deletion can lose data (see `isData`). */
   readonly reasons: readonly ExplainedReason[];
 }
 
@@ -46,7 +53,7 @@ export const DATA_WARNINGS: ReadonlyMap<string, string> = new Map([
 const PASSWORD_WARNING = ["Secret", "Deleting a generated password may make a remaining volume unreadable."] as const;
 const ORDER: readonly RemovalOutcome[] = ["confirm", "delete", "stays"];
 
-/** Converts a prune rule's finding to the form that is stored in the status. */
+/** Converts a finding (a prune rule's reason not to delete an object) to the form that is stored in the status. */
 export function heldFinding(finding: Finding): HeldFinding {
   const { rule, effect, message, until, remedy, isWarning, isLeftOver, doubt, about } = finding;
   const id = reasonIdOf(finding);
@@ -64,7 +71,10 @@ export function heldFinding(finding: Finding): HeldFinding {
   };
 }
 
-/** Explains why removed objects are not deleted yet. `held` may be a subset, such as the objects of one add-on. */
+/**
+ * Explains why objects that were removed from the source are not deleted yet. `held` may be part of a report, such as the
+ * objects of one add-on.
+ */
 export function explainRemovals(held: Pick<HeldReport, "objects" | "more" | "waiting" | "findings">): Explanation {
   const { objects, more = [], waiting = [], findings: table = [] } = held;
   const listed = new Set(objects.filter(({ confirmable }) => confirmable).map(({ object }) => refKey(object)));
@@ -92,7 +102,10 @@ export function explainRemovals(held: Pick<HeldReport, "objects" | "more" | "wai
   };
 }
 
-/** Explains one object, as a clause: `needs your confirmation: its prune protection may be mistyped: …`. */
+/**
+ * Explains why one object is not deleted yet. For example, `label` is `Needs your confirmation` and `cause` is
+ * `its prune protection may be mistyped: …`.
+ */
 export function explainRemoval(of: {
   readonly findings?: readonly Finding[];
   readonly reason?: string | undefined;
@@ -110,17 +123,17 @@ interface Listed extends ExplainedOutcome {
 }
 
 /**
- * Chooses an object's outcome and the findings to show. `listed` has the keys of all objects that the same confirmation
- * deletes.
+ * Decides whether an object stays, needs confirmation or will be deleted, and which reasons to show. `listed` has the keys
+ * of all objects that would be deleted by the same confirmation.
  */
 function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: ReadonlySet<string>) {
   const staying = all.filter(({ effect }) => effect === "keep" || effect === "orphan");
   if (staying.length > 0) {
-    // Show only the findings that keep the object, and those that warn that the source may still declare the object.
+    // Show only the reasons that rule out the deletion, and any warning that the source may still declare the object.
     const findings = all.filter((each) => each.hidden || staying.includes(each));
     return { outcome: "stays" as const, label: "Stays", findings };
   }
-  // If a source error may be hiding the object's manifest, do not describe the object as a leftover.
+  // If the object's manifest may only be missing because of an error in the source, do not call the object a leftover.
   const isHidden = all.some(({ hidden }) => hidden);
   const own = all.filter(({ about = "", leftOver }) => !listed.has(about) && !(isHidden && leftOver));
   const findings = own.length > 0 ? own : all;
@@ -135,8 +148,8 @@ function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: Read
 }
 
 /**
- * Builds a finding for an item from an earlier release's status. That status has only a reason text, and does not record
- * whether the hold ends automatically.
+ * Builds a `HeldFinding` for an item in a status from an earlier Keelson release. Such a status has only a reason text, and
+ * does not record whether the deletion is unblocked automatically.
  */
 function legacyFinding(item: Pick<HeldItem, "reason" | "leftOver"> & { readonly confirmable?: boolean }): HeldFinding {
   const effect = item.confirmable === false ? "keep" : item.leftOver ? "confirm" : "wait";
@@ -164,13 +177,13 @@ export function sizeOf(items: readonly HeldItem[]): number {
   return items.reduce((sum, item) => sum + ("count" in item ? item.count : 1), 0);
 }
 
-/** `ConfigMap kube-system/coredns`, or `120 more ConfigMap of dns`. */
+/** Formats an object as `ConfigMap kube-system/coredns`, and a group as `120 more ConfigMap of dns`. */
 export function describeItem(item: HeldItem): string {
   if ("object" in item) return describeRef(item.object);
   return `${item.count} more ${groupKindKey(item)}${item.addon === undefined ? "" : ` of ${item.addon}`}`;
 }
 
-/** `ConfigMap a/b and 3 other objects`. */
+/** Summarizes the items, for example as `ConfigMap a/b and 3 other objects`. */
 export function describeItems(items: readonly HeldItem[]): string {
   const [[first], total] = [items, sizeOf(items)];
   if (first === undefined || !("object" in first)) return `${total} object${total === 1 ? "" : "s"}`;

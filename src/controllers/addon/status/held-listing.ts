@@ -3,26 +3,26 @@ import { holdsData } from "../../../object/index.ts";
 import { heldFinding } from "./held-explanation.ts";
 import type { HeldFinding, HeldGroup, HeldObject } from "./status-reports.ts";
 
-/** Limits that keep a status below the maximum size of a ConfigMap. Each byte limit includes the objects' findings. */
+/** Limits that keep a status below the maximum size of a ConfigMap. Each byte limit includes the objects' `findings`. */
 const MAX_NAMED = 500;
 const NAMED_BYTES = 130_000;
 const GROUP_BYTES = 40_000;
 const WAITING_BYTES = 15_000;
 
-/** The removed objects that still exist, as the status lists them. */
+/** The objects that were removed from the source but still exist in the cluster, as the status lists them. */
 export interface HeldListing {
   readonly objects: readonly HeldObject[];
   readonly more: readonly HeldGroup[];
   readonly waiting: readonly HeldObject[];
   readonly findings: readonly HeldFinding[];
-  /** The confirmable objects that the listing names or counts. A confirmation covers only these objects. */
+  /** The objects in `objects` and `more` whose deletion a user can confirm. A confirmation applies only to these objects. */
   readonly listed: readonly Kept[];
 }
 
 /**
- * Lists as many objects as fit, with CRDs, Namespaces and volumes first. The remaining confirmable objects are only
- * counted, in groups by add-on, kind and prune rules. CRDs, Namespaces and volumes are never grouped: any that do not fit
- * are omitted until the listed objects have been deleted. Pure.
+ * Lists as many objects as fit into the status, with CRDs, Namespaces and volumes first. Of the rest, those whose deletion
+ * a user can confirm are counted in groups, by add-on, kind and prune rules. A CRD, Namespace or volume is never grouped.
+ * If it does not fit, it is omitted until listed objects are deleted and make room. Pure.
  */
 export function heldListing(kept: readonly Kept[], waits: readonly Waiting[] = []): HeldListing {
   const table = new FindingTable();
@@ -43,14 +43,14 @@ export function heldListing(kept: readonly Kept[], waits: readonly Waiting[] = [
   return { objects, more, waiting, findings: table.findings, listed };
 }
 
-/** Stores each distinct finding once, so that objects can refer to findings by index. */
+/** Stores each distinct finding (reason not to delete) once, so that objects can refer to it by index. */
 class FindingTable {
   readonly findings: HeldFinding[] = [];
   readonly #places: Map<string, number> = new Map();
 
   /**
-   * Builds an entry for each source until `bytes` is used up. Findings that an entry adds to the table count towards its
-   * size.
+   * Builds an entry for each item of `sources` until `bytes` is used up. An entry's size includes any rows that it adds to
+   * this table.
    */
   within<S, T>(
     sources: readonly S[],
@@ -108,8 +108,8 @@ function heldGroup(members: readonly [Kept, ...Kept[]]): HeldGroup {
 }
 
 /**
- * The findings to show for a group. Its objects match the same rules but may have different messages, so only a few
- * messages are kept as examples.
+ * The reasons not to delete that are shown for a group. Its objects match the same prune rules but may have different
+ * messages, so only a few messages are kept as examples.
  */
 function groupFindings(members: readonly Kept[]): readonly Finding[] {
   const distinct = new Map(members.flatMap(({ findings = [] }) => findings.map((each) => [each.message, each])));

@@ -1,8 +1,8 @@
 import type { ObjectRef } from "../../../object/index.ts";
 
-// The part of the status that lists held prunes and held changes.
+// The part of the status that lists blocked deletions, and changes that are blocked because they would lose stored values.
 
-/** The finding of a prune rule. */
+/** A finding: the reason why one prune rule blocks or delays an object's deletion. */
 export interface HeldFinding {
   readonly rule: string;
   /** `keep` and `orphan`: the object stays. `confirm`: it needs a confirmation. `wait`: it is deleted when `until` is met. */
@@ -15,16 +15,16 @@ export interface HeldFinding {
   readonly leftOver?: true;
   /** The source may still declare the object. */
   readonly hidden?: true;
-  /** The key of the object that causes this finding. The finding no longer applies if that object is deleted too. */
+  /** The key of the other object that blocks the deletion. This reason no longer applies if that object is deleted too. */
   readonly about?: string;
   /**
-   * The id that a confirmation uses to refer to this finding. Absent if the finding needs no confirmation, or if a
-   * confirmation cannot override it.
+   * The id that is stored when a user confirms the deletion despite this reason. Absent if the reason needs no
+   * confirmation, or if a confirmation cannot override it.
    */
   readonly id?: string;
 }
 
-/** A removed object that still exists. */
+/** An object that was removed from the source but still exists in the cluster. */
 export interface HeldObject {
   readonly object: ObjectRef;
   readonly uid: string;
@@ -47,27 +47,27 @@ export interface HeldObject {
 }
 
 /**
- * A count of confirmable objects of one add-on and kind, used if there are too many objects to list. CRDs, Namespaces and
- * volumes are never grouped like this.
+ * If there are too many objects to list, this counts those of one add-on and kind whose deletion a user can confirm. CRDs,
+ * Namespaces and volumes are never grouped like this.
  */
 export interface HeldGroup extends Pick<HeldObject, "addon" | "leftOver" | "foreign" | "findings"> {
   readonly group: string;
   readonly kind: string;
   readonly count: number;
-  /** The first object's reason. */
+  /** The reason why the group's first object is not deleted. */
   readonly reason: string;
 }
 
-/** The digest that confirms the deletions of one add-on. */
+/** The digest to pass to `keelson prune --confirm` to confirm the deletions of one add-on. */
 export interface HeldAddon {
   readonly addon: string;
   /** The digest of the add-on's objects whose deletion a user can confirm, except CRDs, Namespaces and volumes. */
   readonly digest: string;
-  /** Set if only CRDs, Namespaces and volumes remain. `digest` then covers those objects. */
+  /** Set if only CRDs, Namespaces and volumes of the add-on await confirmation. `digest` then confirms their deletion. */
   readonly data?: true;
 }
 
-/** A change that is held because it would lose stored values, such as a CRD that drops a field. */
+/** A change that is blocked because it would lose stored values, such as a CRD update that drops a field. */
 export interface HeldChangeReport {
   readonly object: ObjectRef;
   /** The value for `keelson prune --confirm` that applies this change. Nothing is deleted. */
@@ -76,34 +76,34 @@ export interface HeldChangeReport {
   readonly reason: string;
   /** The add-on that declares the object. */
   readonly addon?: string;
-  /** The digest that confirms all held changes of the add-on. Set only if the add-on has several. */
+  /** The digest that confirms all blocked changes of the add-on at once. Set only if the add-on has several. */
   readonly addonDigest?: string;
 }
 
 /** The deletions and changes that wait for `keelson prune --confirm`. */
 export interface HeldReport {
   /**
-   * Confirms the deletion of the objects that this set applied. Equals `foreignDigest` if there are no such objects. Absent
-   * if nothing can be confirmed.
+   * The digest to pass to `keelson prune --confirm` to delete the listed objects that this add-on set applied. If it
+   * applied none of them, this equals `foreignDigest`. Absent if nothing can be confirmed.
    */
   readonly digest?: string;
   /**
-   * `digest`, followed by a digest of the reasons. A confirmation with this value fails if either the objects or the
-   * reasons have changed.
+   * `digest`, followed by a digest of the reasons why the deletions are blocked. A confirmation with this value fails if
+   * either the objects or the reasons have changed.
    */
   readonly fullDigest?: string;
   /** Confirms the deletion of the objects that Keelson never applied. */
   readonly foreignDigest?: string;
-  /** The held objects, with CRDs, Namespaces and volumes first. */
+  /** The objects whose deletion is blocked, with CRDs, Namespaces and volumes first. */
   readonly objects: readonly HeldObject[];
   readonly more?: readonly HeldGroup[];
-  /** The number of confirmable objects that fit into neither `objects` nor `more`. No digest covers them. */
+  /** The number of objects that await confirmation but fit into neither `objects` nor `more`. No digest covers them. */
   readonly leftOut?: number;
   /** Objects that will be deleted automatically after a wait. They cannot be confirmed. */
   readonly waiting?: readonly HeldObject[];
   /** The number of waiting objects that did not fit into `waiting`. */
   readonly moreWaiting?: number;
-  /** The findings that `objects`, `more` and `waiting` refer to by index, without duplicates. */
+  /** The reasons not to delete, without duplicates. Entries of `objects`, `more` and `waiting` refer to them by index. */
   readonly findings?: readonly HeldFinding[];
   readonly addons?: readonly HeldAddon[];
   readonly changes?: readonly HeldChangeReport[];

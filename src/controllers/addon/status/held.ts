@@ -8,7 +8,7 @@ import type { HeldAddon, HeldChangeReport, HeldReport } from "./status-reports.t
 
 const ADDONS_BYTES = 25_000;
 
-/** Objects that one digest confirms. */
+/** Objects whose deletion a user confirms together, by passing `digest` to `keelson prune --confirm`. */
 interface HeldList {
   readonly digest: Digest;
   readonly objects: readonly Kept[];
@@ -23,19 +23,22 @@ function listOf(objects: readonly Kept[]): HeldList | undefined {
 }
 
 /**
- * The values that an object contributes to the digest. A Namespace also contributes its reason, because the reason lists
- * the contents that would be deleted with the Namespace.
+ * The values that an object contributes to the digest. A Namespace also contributes the reason why its deletion is blocked,
+ * because that text lists the objects that would be deleted with it.
  */
 function toConfirm({ live, filter, reason, ownReason = reason }: Kept): readonly string[] {
   return filter === "holds-others" ? [live.key, live.uid, ownReason] : [live.key, live.uid];
 }
 
-/** Splits the objects into two lists: those that the set applied, and those that it never applied. */
+/** Splits the objects into two lists: those that this add-on set applied, and those that it never applied. */
 function wholeLists(listed: readonly Kept[]): readonly [own: HeldList | undefined, foreign: HeldList | undefined] {
   return [listOf(listed.filter(({ isForeign }) => !isForeign)), listOf(listed.filter(({ isForeign }) => isForeign))];
 }
 
-/** One list for each add-on. A list includes CRDs, Namespaces and volumes only if the add-on has nothing else to confirm. */
+/**
+ * Groups the deletions that need confirmation by add-on, with one digest per group. CRDs, Namespaces and volumes are
+ * included only if the add-on has no other deletions to confirm.
+ */
 function addonLists(listed: readonly Kept[]): readonly (HeldList & HeldAddon)[] {
   const byAddon = new Map<string, Kept[]>();
   for (const each of listed) {
@@ -50,8 +53,8 @@ function addonLists(listed: readonly Kept[]): readonly (HeldList & HeldAddon)[] 
 }
 
 /**
- * The digest that confirms the held prunes of objects that this set applied. If there are none, the digest for the objects
- * that the set never applied. Undefined if nothing can be confirmed.
+ * The digest that confirms the blocked deletions of objects that this add-on set applied. If there are none, returns the
+ * digest for the objects that it never applied. Undefined if nothing can be confirmed.
  */
 export function heldDigest(kept: readonly Kept[]): Digest | undefined {
   const [own, foreign] = wholeLists(heldListing(kept).listed);
@@ -59,16 +62,16 @@ export function heldDigest(kept: readonly Kept[]): Digest | undefined {
 }
 
 /**
- * The digests in a stored confirmation. It has several if a user confirmed a second list before the first confirmation took
- * effect.
+ * Splits the stored value of `keelson prune --confirm` into its digests. There are several if a user confirmed a second
+ * digest before the first one took effect.
  */
 export function digestsIn(confirmation: string | undefined): readonly string[] {
   return confirmation?.split(" ") ?? [];
 }
 
 /**
- * The items that a confirmation covers, in the form that `Engine.confirm` takes. Empty if the confirmation's digests match
- * nothing that is held.
+ * Returns the digests of the confirmed changes and the uids of the objects whose deletion is confirmed, for
+ * `Engine.confirm`. Empty if the confirmation matches no blocked change or deletion.
  */
 export function confirmedBy(
   confirmation: string | undefined,
@@ -83,7 +86,10 @@ export function confirmedBy(
   return [...changes.map(({ digest }) => digest), ...new Set(uids)];
 }
 
-/** The reasons that the user saw for each confirmed object, by uid. Empty if an earlier release wrote the confirmation. */
+/**
+ * The reasons not to delete that the user saw when confirming, by object uid. Empty if an earlier Keelson release wrote the
+ * confirmation.
+ */
 export function reasonsShownBy(
   { digest, shown = {} }: Pick<NonNullable<Control["confirmation"]>, "digest" | "shown">,
   kept: readonly Kept[],
@@ -120,9 +126,9 @@ function heldChanges(failures: EngineStatus["failures"] = new Map()): readonly H
 }
 
 /**
- * The report of held deletions and changes. Each digest covers only objects that the report shows. While an add-on has
- * `waiting` deletions (for example, waiting for its delete hooks), no digest is offered for its CRDs, Namespaces and
- * volumes.
+ * Builds the report of blocked deletions and changes. A digest never confirms an object that the report omits. The CRDs,
+ * Namespaces and volumes of an add-on get no per-add-on digest while its other deletions are still `waiting`, for example
+ * for delete hooks to finish.
  */
 export function heldReport(
   kept: readonly Kept[],

@@ -1,8 +1,8 @@
 /**
- * # status: reports the set's state
+ * # status: reports the state of the add-ons
  *
  * Builds the status report and writes it to the status ConfigMap. It also produces the log lines, Events and metric
- * values, and explains held deletions.
+ * values, and explains why deletions are blocked.
  *
  * Within `controllers/addon`, it may import only `state`, `overrides`, `candidates`, `versions`, `health`, `install`
  * and `revisions`.

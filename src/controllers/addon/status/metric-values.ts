@@ -55,7 +55,7 @@ export function controllerMetrics(of: {
     isLeading: leader.kind === "leading",
     ...(parts?.engine.metricValues() ?? NOTHING_YET),
     problems: problemReports(directory?.snapshot, withoutKinds, errors).length,
-    // Only the leader reports these metrics. A follower does not see renders that were stored after the follower started.
+    // Only the leader reports these metrics. A follower does not see rendered manifests that were stored after it started.
     ...(leader.kind === "leading" &&
       parts && {
         packages: directory?.packages.map((each) => ({

@@ -1,4 +1,5 @@
-// A daemon publishes its prune settings, so that a plan on another machine can predict what the daemon will prune. Pure.
+// A daemon publishes its prune settings, so that `keelson plan` on another machine can predict what the daemon will prune.
+// Pure.
 import * as v from "valibot";
 import type { PrunePolicy } from "../../../engine/index.ts";
 
@@ -6,13 +7,13 @@ import type { PrunePolicy } from "../../../engine/index.ts";
 export interface PruneSettingsReport {
   /** False under `--no-prune`. */
   readonly enabled: boolean;
-  /** The prune list, each entry as `GROUP/VERSION/KIND`. */
+  /** The kinds that may be pruned, each as `GROUP/VERSION/KIND`. */
   readonly kinds: readonly string[];
   readonly allKinds: boolean;
-  /** A user has replaced the default list. */
+  /** True if a user has replaced the default list of kinds to prune. */
   readonly explicitList: boolean;
   readonly legacy: "hold" | "auto" | "ignore";
-  /** The prune limit, as a number of objects or a percentage of the set's objects. Absent if there is no limit. */
+  /** The `--prune-limit`, as a number of objects or a percentage of the managed objects. Absent if there is no limit. */
   readonly limit?: { readonly count: number } | { readonly percent: number };
 }
 

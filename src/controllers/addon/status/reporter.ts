@@ -25,11 +25,11 @@ import type { AddonObserver } from "./view.ts";
 /** The destinations that a reporter writes to. */
 export interface AddonReporterOptions {
   readonly log: Logger;
-  /** Logs each message once until it changes. */
+  /** Logs a message once, and again only if it changes. */
   readonly changeLog: ChangeLog;
   readonly recorder: EventRecorder;
   readonly names: SetNames;
-  /** Called when an object's prune becomes held, so that the journal can record the hold. */
+  /** Called when an object's deletion becomes blocked, so that the audit journal can record it. */
   readonly onHoldBack?: (kept: EngineStatus["kept"][number]) => void;
   readonly observer?: AddonObserver | undefined;
 }
@@ -74,8 +74,8 @@ export class AddonReporter implements EngineListener {
   }
 
   /**
-   * Logs advice the first time we revert a field that a known controller set, because that controller will set the field
-   * again.
+   * Logs advice the first time we revert a field that a well-known controller wrote. That controller will write the field
+   * again, so the conflict would continue.
    */
   #warnOfConflict({ step: { reason }, key, ref, origin }: Change): void {
     if (reason.kind !== "drifted") return;
@@ -157,7 +157,7 @@ export class AddonReporter implements EngineListener {
     this.#options.log.error(message, { object: describeRef(parseRefKey(key)) });
   }
 
-  /** Logs the source's problems, warnings and remarks, each once until it changes. */
+  /** Logs the errors, warnings and notices about the source. A message is logged again only if it changes. */
   onDirectory(directory: AddonSnapshot): void {
     const keys = new Set<string>();
     for (const { key, level, message, place, event } of sourceMessages(directory)) {
@@ -184,13 +184,13 @@ export class AddonReporter implements EngineListener {
     }
   }
 
-  /** Logs prunes that are newly held, and writes that a pause newly blocks. */
+  /** Logs newly blocked deletions, and writes that are newly skipped because reconciliation is paused. */
   onEngineStatus({ kept, paused }: EngineStatus): void {
     this.#holds(kept);
     this.#paused(paused);
   }
 
-  /** Logs each prune that needs confirmation. A prune is logged again only if its reason changes or it is held again later. */
+  /** Logs each deletion that needs confirmation. Logs it again only if its reason changes or it becomes blocked again. */
   #holds(kept: EngineStatus["kept"]): void {
     const keys = new Set<string>();
     for (const each of kept) {
@@ -219,7 +219,7 @@ export class AddonReporter implements EngineListener {
     this.#holdKeys = keys;
   }
 
-  /** Logs each write that is skipped because of a pause. A write is logged only once, until it changes or is executed. */
+  /** Logs each write that a pause blocks. Does not repeat the message until the write changes or has been executed. */
   #paused(paused: EngineStatus["paused"]): void {
     const keys = new Set<string>();
     for (const { step, until } of paused) {
@@ -289,7 +289,10 @@ const ACTIONS: Readonly<Record<Change["step"]["kind"], string>> = {
   release: "Release",
 };
 
-/** The Event for a completed write. The first sync produces many similar Events, so those are marked as minor. */
+/**
+ * Builds the Event for a completed write. Events from the first sync are numerous and similar, so they are marked as minor,
+ * which makes them share one rate limit.
+ */
 function eventOf({ outcome, step }: Change, note: string): EventText {
   const { reason } = step;
   if (reason.kind === "drifted") {

@@ -14,7 +14,10 @@ export function revertedBy({ step, ref, at }: Change): RevertedDrift | undefined
   return { at: new Date(at).toISOString(), object: ref, apiVersion, digest, ...(patch !== undefined && { patch }) };
 }
 
-/** The latest record of each object, newest first, as many as fit into the status. Damaged records are dropped. */
+/**
+ * The latest reverted drift of each object, newest first, limited to what fits into the status. Malformed records are
+ * dropped.
+ */
 export function latestReverted(records: readonly unknown[]): readonly RevertedDrift[] {
   const latest = new Map<string, RevertedDrift>();
   let bytes = 0;

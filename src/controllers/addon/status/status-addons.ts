@@ -127,8 +127,8 @@ function versionOf(
   const { stage, reason, version, activates } = decisions.of(name);
   const view = packages.find((each) => each.name === name);
   const [chart, newest] = [activeChart(name, { directory: input, decisions }), view?.nextChart ?? view?.chart];
-  // Report a wait even if the source's version is active: individual objects may still be waiting, and an upgrade may not
-  // be healthy yet.
+  // Check whether the add-on waits for a dependency or has an unhealthy upgrade, even if the source's version is already
+  // active. Individual objects may still be waiting, and the upgrade may not be healthy yet.
   const wait = stage === "current" || stage === "waiting" ? describeWait(name, input) : undefined;
   const message =
     stage === "unmanaged" ? describeUnmanaged(asDeclared) : (wait ?? describeUpgrade(name, input) ?? reason);
@@ -145,13 +145,16 @@ function versionOf(
   };
 }
 
-/** Status entries for packages without objects, such as a chart with only hooks. No file status covers those packages. */
+/**
+ * Status entries for packages without objects, such as a chart with only hooks. The other entries are derived from file
+ * statuses, which these packages do not have.
+ */
 function emptyParts({ packages }: AddonsInput): readonly (readonly [string, Part])[] {
   const empty = packages.filter(({ state, objects }) => state === "current" && objects.length === 0);
   return empty.map(({ name }) => [name, { state: "ready", objects: 0, converged: 0, ready: 0 }]);
 }
 
-/** An Unmanaged package is in sync once all of its objects are orphaned. */
+/** Status entries for packages with `spec.mode: Unmanaged`. Such a package is in sync once all of its objects are orphaned. */
 function unmanagedParts({ decisions, known }: AddonsInput): readonly (readonly [string, Part])[] {
   return [...decisions.in("unmanaged")].map((name) => {
     const isOutOfSync = [...known.objects].some(

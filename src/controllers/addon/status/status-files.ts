@@ -16,7 +16,10 @@ export interface FilesInput {
 
 /** The number of unready objects that are listed for a file. */
 const SHOWN = 3;
-/** Like `SHOWN`, for workloads. Higher, because `keelson wait` can ignore Pods on lost nodes only for listed workloads. */
+/**
+ * The number of unready workloads that are listed for a file. It is higher than `SHOWN` because `keelson wait` can ignore a
+ * workload's Pods on lost nodes only if the status lists that workload.
+ */
 const SHOWN_WORKLOADS = 30;
 
 interface Tally {
@@ -51,7 +54,8 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     tally.objects += 1;
     if (hasProblem) tally.failed += 1;
     if (isConverged) tally.converged += 1;
-    // An object without a known readiness counts as ready. For an unlabelled EnsureExists object, only metadata is known.
+    // Count an object as ready if its readiness is unknown. For example, Keelson reads only the metadata of an unlabelled
+    // EnsureExists object.
     const readiness = readinessIn(row) ?? "Current";
     if (readiness === "Current") tally.ready += 1;
     else if (tally.unready.length < limitFor(row))

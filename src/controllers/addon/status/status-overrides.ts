@@ -2,11 +2,13 @@ import { isEnvironmentPath } from "../../../source/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { isAddonFile } from "../state/addon.ts";
 
-/** The overrides of a set. Their errors are listed with the other problems. */
+/**
+ * Describes the overrides (local patches to add-ons) that are in use. Errors in them are listed in the status's `problems`.
+ */
 export interface OverridesReport {
   /**
-   * The first entry of {@link paths}, or the first environment's folder if `paths` is empty. Older releases keep the stored
-   * overrides only if this field is set.
+   * The first entry of {@link paths}. If `paths` is empty, the folder of the first `--environment`. Older Keelson releases
+   * keep the stored overrides only if this field is set.
    */
   readonly path: string;
   /** The absolute path of each `--overrides` directory. Older releases omit this field. */

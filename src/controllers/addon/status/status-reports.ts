@@ -17,7 +17,8 @@ export type * from "./held-reports.ts";
 // The types of `keelson status` output and of the status ConfigMap.
 
 /**
- * A position in the source: a path relative to the directory, and a 1-based line. Both are absent if there is no file.
+ * A position in the source: a path relative to the add-on directory, and a 1-based line. Both are absent if there is no
+ * file.
  */
 export interface Place {
   readonly file?: string;
@@ -37,7 +38,10 @@ export interface ProblemReport {
 /** Object counts by state or outcome. */
 export type SummaryReport = Readonly<Record<string, number>>;
 
-/** The objects whose manifest in the directory differs from the pinned revision. They are applied after a resume. */
+/**
+ * The objects whose manifest in the directory differs from the pinned revision. `keelson resume` lets these changes be
+ * applied.
+ */
 export interface WaitingReport {
   readonly added: number;
   readonly changed: number;
@@ -45,12 +49,13 @@ export interface WaitingReport {
   /** The first few of these objects. */
   readonly objects: readonly WaitingObject[];
   /**
-   * The packages whose files have changed. They are rendered only after the pin ends, so their objects are not known.
+   * The packages whose files have changed. They are not rendered while a revision is pinned, so their objects are not
+   * known.
    */
   readonly packages?: readonly string[];
 }
 
-/** An object whose change in the source is not applied until the pin ends. */
+/** An object whose change in the source is not applied while an earlier revision is pinned. */
 export interface WaitingObject extends Place {
   readonly action: "added" | "changed" | "removed";
   /** The namespace is taken from the manifest, and is "" if the manifest has none. */
@@ -59,20 +64,20 @@ export interface WaitingObject extends Place {
 
 /** An active rollback. */
 export interface PinReport {
-  /** Absent if the whole set is rolled back. */
+  /** Absent if the rollback applies to all add-ons. */
   readonly addon?: string;
   readonly revision: number;
   /** The add-on's version in that revision. Only in the output of `keelson rollback`. */
   readonly version?: string;
   /** The user who requested the rollback, such as `alice (alice@cp-1)`. */
   readonly by: string;
-  /** RFC 3339; absent if the control entry has no time. */
+  /** When the rollback was requested; RFC 3339. Absent if no time was stored. */
   readonly since?: string;
   readonly reason?: string;
-  /** Why the pin has no effect: its revision is missing or damaged. */
+  /** Why the rollback has no effect: its revision is missing or damaged. */
   readonly refused?: string;
   readonly waiting?: WaitingReport;
-  /** Keelson rolled back an unhealthy upgrade. The rollback ends on a resume, or when the add-on's files change. */
+  /** Keelson rolled back an unhealthy upgrade. The rollback ends on `keelson resume`, or when the add-on's files change. */
   readonly automatic?: true;
 }
 
@@ -86,7 +91,7 @@ export interface PauseReport {
   /** RFC 3339. */
   readonly until: string;
   readonly by: string;
-  /** RFC 3339; absent if the control entry has no time. */
+  /** When the pause was requested; RFC 3339. Absent if no time was stored. */
   readonly since?: string;
   readonly reason?: string;
 }
@@ -96,7 +101,7 @@ export interface StatusObject extends Place {
   /** The object's add-on, if known. */
   readonly addon?: string;
   readonly object: ObjectRef;
-  /** `failed`, `fighting`, `waiting`, `paused`, `omitted`. */
+  /** `failed`, `fighting` (a field manager conflict), `waiting`, `paused` or `omitted`. */
   readonly state: string;
   readonly message: string;
   /** The time at which this state began; RFC 3339. */
@@ -129,6 +134,7 @@ export interface RevertedDrift {
 }
 
 /**
+ * The state of a manifest file:
  * - `broken`: one of its documents is invalid.
  * - `failed`: an object cannot be applied, has a field manager conflict, or has failed in the cluster.
  * - `progressing`: some objects are not in sync yet.
@@ -168,9 +174,9 @@ export interface FileStatus {
 
 /** The status of one add-on. */
 export interface AddonStatus extends Addon {
-  /** The most urgent state among the add-on's files, or `failed` if a prune is held. */
+  /** The most urgent state among the add-on's files, or `failed` if a deletion is blocked. */
   readonly state: FileState;
-  /** Every object is in sync, no file has an error, and no prune is held or waiting. */
+  /** Every object is in sync, no file has an error, and no deletion is blocked or waiting. */
   readonly asDeclared: boolean;
   /** Every object is ready. */
   readonly healthy: boolean;
@@ -179,11 +185,11 @@ export interface AddonStatus extends Addon {
   readonly ready: number;
   /** Which version of the add-on is active, and why. Absent in the status of an earlier release. */
   readonly stage?: Stage;
-  /** The reason for `stage`: an error, a pin, or what the add-on is waiting for. */
+  /** The reason for `stage`: an error, a pinned revision, or what the add-on is waiting for. */
   readonly message?: string;
   /** The source has another version of the add-on, which is not applied because it is waiting or has failed. */
   readonly pending?: true;
-  /** The hook that the add-on is waiting for. */
+  /** The Helm hook that the add-on is waiting for. */
   readonly hook?: ObjectRef;
   /**
    * How the Pods of a failed hook or of a rolled-back version exited. This is not stored in the status: the CLI or
@@ -199,7 +205,7 @@ export interface AddonStatus extends Addon {
   readonly revision?: number;
   /** The chart's version, or else the version in the labels or images of the active manifests. */
   readonly version?: string;
-  /** The number of the add-on's objects whose prune is held. */
+  /** The number of the add-on's objects whose deletion is blocked. */
   readonly held?: number;
   /** The chart of the add-on's active version. */
   readonly chart?: ChartVersion;
@@ -215,7 +221,7 @@ export interface AddonStatus extends Addon {
   readonly warnings?: readonly string[];
 }
 
-/** Add-ons in one state, without their messages and versions. */
+/** A compact entry for add-ons that have the same state. It omits their messages and versions. */
 export interface AddonGroup
   extends Pick<AddonStatus, "state" | "stage" | "asDeclared" | "healthy" | "pending" | "renamedTo"> {
   /** One string for each add-on: `OBJECTS CONVERGED READY NAME`. */
@@ -225,8 +231,8 @@ export interface AddonGroup
 /** How the writer of a status was elected. */
 export interface LeaderReport {
   /**
-   * `follow`: on the node of the leading kube-controller-manager; `lease`: with its own Lease; `always`: without an
-   * election.
+   * `follow`: the instance on the node of the leading kube-controller-manager is the leader. `lease`: Keelson uses its own
+   * Lease. `always`: there is no election.
    */
   readonly election: "follow" | "lease" | "always";
   /** `NAMESPACE/NAME` of the Lease, if there is one. */
@@ -248,7 +254,7 @@ export interface LeftOutReport {
 export interface StatusReport {
   /** Format of this record; readers ignore fields they do not know. */
   readonly version: 1;
-  /** The set's name (`--set`); empty for the default set. */
+  /** The name of the add-on set (`--set`); empty for the default set. */
   readonly set: string;
   /** The instance that wrote this status: `HOST_PID_START`. */
   readonly instance: string;
@@ -264,13 +270,13 @@ export interface StatusReport {
   /** The OCI artifact that the desired objects came from. */
   readonly artifact?: Artifact;
   /**
-   * Artifacts that the OCI tag points to but that are not fully active, each with the reason: an invalid signature, invalid
-   * content, or a rollback.
+   * The OCI artifacts that were published under the configured tag but are not applied, or are applied only in part. Each
+   * has a reason: an invalid signature, invalid content, or a rollback.
    */
   readonly rejectedArtifacts?: readonly RejectedArtifact[];
   /** True if `asDeclared` is false only because the OCI tag cannot be checked. */
   readonly onlyCheckFails?: boolean;
-  /** Absent if a single pass wrote the status. */
+  /** How the writer of this status was elected. Absent if a one-off run wrote the status. */
   readonly leader?: LeaderReport;
   /** The prune settings of the daemon. Absent after `apply`, and in the status of an earlier release. */
   readonly prune?: PruneSettingsReport;
@@ -285,7 +291,7 @@ export interface StatusReport {
    * - `converged`: in sync and healthy.
    */
   readonly phase: string;
-  /** Every object is in sync, no file is invalid, and no prune is held. */
+  /** Every object is in sync, no file is invalid, and no deletion is blocked. */
   readonly asDeclared: boolean;
   /** Every object is ready. */
   readonly healthy: boolean;
@@ -297,11 +303,14 @@ export interface StatusReport {
   readonly lastDrift?: ChangeNote;
   /** The last reverted drift of up to 20 objects, newest first. */
   readonly reverted?: readonly RevertedDrift[];
-  /** The set's last 20 changes, oldest first. `keelson audit` shows them when it runs on a machine without the journal. */
+  /** The last 20 changes, oldest first. `keelson audit` shows them when it runs on a machine without the audit journal. */
   readonly recent?: readonly ChangeNote[];
   /** The path of the audit journal on the machine of `instance`. Absent until that instance has written to the journal. */
   readonly journal?: string;
-  /** The add-ons, sorted by name. A removed add-on is listed while its prune is held or waiting. */
+  /**
+   * The add-ons, sorted by name. An add-on that was removed from the source is listed while its deletion is blocked or
+   * waiting.
+   */
   readonly addons?: readonly AddonStatus[];
   /** The add-ons that did not fit into `addons`. This field exists only in the ConfigMap: commands merge it into `addons`. */
   readonly moreAddons?: readonly AddonGroup[];
@@ -311,23 +320,29 @@ export interface StatusReport {
   readonly objects: readonly StatusObject[];
   readonly held: HeldReport;
   readonly problems: readonly ProblemReport[];
-  /** The cluster's environment; empty if it has none. Absent only if the status is from a release without environments. */
+  /**
+   * The folders in `_environments` whose overrides apply to this cluster; may be empty. Absent only if the status is from a
+   * Keelson release without this feature.
+   */
   readonly environment?: readonly string[];
   /** Absent if there is neither `--overrides` nor an environment. */
   readonly overrides?: OverridesReport;
-  /** The first few upgrades that automatic rollback is watching. */
+  /** The first few upgrades that are being monitored, to be rolled back automatically if they are unhealthy. */
   readonly upgrades?: readonly UpgradeReport[];
   /** The first few installations and upgrades that wait for a dependency. */
   readonly dependencies?: readonly DependencyReport[];
   /** The number of entries omitted from each list for lack of space. `summary` still counts everything. */
   readonly leftOut?: LeftOutReport;
-  /** The newest revision of the set; absent before the first. */
+  /** The number of the newest stored revision; absent if there is none yet. */
   readonly revision?: number;
-  /** The active rollback of the whole set. */
+  /** The active rollback that applies to all add-ons. */
   readonly hold?: PinReport;
   /** The rollbacks of single add-ons. */
   readonly pins?: readonly PinReport[];
-  /** A rollback imported from an older release: objects that differ from its revision are not written to until `keelson resume`. */
+  /**
+   * A rollback imported from an older Keelson release. Until `keelson resume`, Keelson does not write to objects that
+   * differ from the rollback's revision.
+   */
   readonly suspended?: PinReport;
   /** The active pauses. */
   readonly pauses?: readonly PauseReport[];

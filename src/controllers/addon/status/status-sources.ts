@@ -15,8 +15,8 @@ export interface SourceReport {
 }
 
 /**
- * The ConfigMap that the Deployment in deploy/base mounts. This name is assumed if the mounted files do not name their
- * ConfigMap. They do so only if `keelson configmaps` generated it.
+ * The ConfigMap that the Deployment in deploy/base mounts. A mounted ConfigMap records its own name only if `keelson
+ * configmaps` generated it. For any other ConfigMap, this name is assumed.
  */
 const DEFAULT_CONFIG_MAP = `${SYSTEM_NAMESPACE}/keelson-addons`;
 

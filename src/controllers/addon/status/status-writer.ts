@@ -31,8 +31,8 @@ export interface StatusWriterOptions {
 /** The delay between a change and the write, so that a burst of changes needs only one write. */
 const TOGETHER_MS = 1_000;
 /**
- * The longer delay that applies while the engine is busy. A status would soon be outdated then, and computing a status
- * iterates over every object.
+ * The longer delay before a write while the engine is busy. A status written at that time is soon outdated, and computing
+ * it is expensive because it iterates over every object.
  */
 const UNDER_WAY_MS = 5_000;
 const RETRY = { baseMs: 10_000, maxMs: 10_000, jitter: 0 } as const;
@@ -49,7 +49,7 @@ export class StatusWriter {
   readonly #burst: Burst;
   /** The digest of the content last written. We keep only a digest, because the text is large with thousands of objects. */
   #written = "";
-  /** The urgent part of the content last written. `#writtenAt` is the monotonic time of that write. */
+  /** The `urgentContent` of the status last written. `#writtenAt` is the monotonic time of that write. */
   #urgent = "";
   #writtenAt = Number.NEGATIVE_INFINITY;
   #isUnderWay = false;
@@ -70,13 +70,15 @@ export class StatusWriter {
     });
   }
 
-  /** Starts writing for this term. The ConfigMap is read again first, because another leader may have written it. */
+  /**
+   * Starts writing for this leadership term. The ConfigMap is read again first, because another leader may have written it.
+   */
   begin(term: Term): void {
     this.#mustRead = true;
     this.#burst.begin(term);
   }
 
-  /** Schedules a write. Set `isAwaited` to write sooner, if the loop or a user's `keelson wait` is waiting for the status. */
+  /** Schedules a write. Set `isAwaited` to write sooner, if the reconcile loop or `keelson wait` is waiting for the status. */
   changed(isAwaited = false): void {
     this.#isAwaited ||= isAwaited;
     this.#burst.changed(this.#isUnderWay && !isAwaited ? UNDER_WAY_MS : TOGETHER_MS);

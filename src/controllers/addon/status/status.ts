@@ -75,7 +75,7 @@ export interface StatusInput {
   readonly packages?: readonly PackageView[] | undefined;
   readonly decisions?: Decisions;
   readonly moves?: Moves | undefined;
-  /** Errors of the whole set, such as invalid control entries. */
+  /** Errors that belong to no single file, such as an invalid entry in the control ConfigMap. */
   readonly errors?: readonly string[];
   /** Changes that need a confirmation but that the engine does not track, such as removing all overrides. */
   readonly heldChanges?: readonly HeldChangeReport[];
@@ -93,11 +93,11 @@ export interface StatusInput {
   readonly isComplete?: boolean;
   /** A file that keeps changing, and has therefore blocked all deletions for several minutes. */
   readonly changingFile?: ChangingFile | undefined;
-  /** Why this node's directory is not applied, if it lags behind another node's. */
+  /** Why this node's add-on directory is not applied, if it is older than another node's copy. */
   readonly lag?: string | undefined;
 }
 
-/** The engine's objects, and further data for the status of each file. */
+/** The additional input for the per-file statuses, including the engine's objects. */
 export interface StatusOverview {
   readonly known: KnownObjects;
   readonly memory: ChangeMemory | undefined;
@@ -183,7 +183,7 @@ export function statusReport(input: StatusInput): StatusReport {
   };
 }
 
-/** Returns the report with these held changes appended. */
+/** Returns the report with these blocked changes appended. */
 export function withHeldChanges(held: HeldReport, changes: readonly HeldChangeReport[] = []): HeldReport {
   return changes.length === 0 ? held : { ...held, changes: [...(held.changes ?? []), ...changes] };
 }
@@ -219,7 +219,7 @@ function factsOf(
   return { phase: isHidden ? "unhealthy" : declared, asDeclared: declared === "converged", healthy };
 }
 
-/** The set's sync phase: `starting`, `progressing`, `degraded`, `paused` or `converged`. */
+/** The overall sync phase: `starting`, `progressing`, `degraded`, `paused` or `converged`. */
 function declaredPhase(engine: EngineStatus, hasErrors: boolean, isRendering: boolean): string {
   if (!engine.isSynced) return "starting";
   const hasProblem = engine.failures.size > 0 || engine.blocked.size > 0 || engine.conflicts.size > 0;
@@ -330,8 +330,8 @@ export function statusContent(report: StatusReport): string {
 }
 
 /**
- * The part of {@link statusContent} that is written as soon as it changes. It omits readiness and the last changes, which
- * can wait.
+ * The part of {@link statusContent} whose changes must be written at once. It omits readiness and the records of recent
+ * changes and drift, which can be written later.
  */
 export function urgentContent(report: StatusReport): string {
   const { lastChange: _, lastDrift: __, reverted: _reverted, summary, leftOut, ...rest } = report;
