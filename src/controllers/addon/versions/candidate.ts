@@ -9,8 +9,8 @@ import { digestsOf } from "./digests.ts";
 const WAITS = { rejected: "waiting", dependency: "waiting", pause: "paused", orphaning: "orphaning" } as const;
 
 /**
- * Describes the source's version of an add-on. Computing its digests iterates over all objects, so they are computed only
- * if the add-on is pinned or has rejected versions.
+ * Describes the source's version of an add-on. Its digests are computed only if the add-on is pinned to a revision or has
+ * versions that were rolled back automatically, because computing them iterates over all objects.
  */
 export function candidateOf(
   { addon = "", active, pin, rejected }: AddonRecord,
@@ -19,8 +19,8 @@ export function candidateOf(
 ): Candidate {
   const view = directory.packages.find(({ name }) => name === addon);
   const progress = view?.isPaused === true ? { ...progressOf(view), isPaused: true } : progressOf(view);
-  // Report a paused package as not ready while a revision is active. That revision stays active until the pause ends,
-  // so the files must still be compared with it.
+  // If a paused package's active version is still a stored revision, report the source's version as not ready. That
+  // revision stays active until the pause ends, so the source's files must still be compared with it.
   if (view?.isPaused === true && active.kind === "revision" && progress.isReady && pin === undefined)
     return { stage: "paused", reason: "waiting for the end of its pause", isReady: false, isPaused: true };
   if (directory.staleOverrides.has(addon))
@@ -40,12 +40,17 @@ export function candidateOf(
   const isDeclared = directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
   if (!isDeclared && 2 * declaring.length <= pinned.length) return progress;
   const digests = digestsOf(addon, directory, moves);
-  // A pin can itself make an object count as moved. Without `declared`, that would look like a new version and end the pin.
+  // Also compute the digest as if no object had moved between add-ons (`declared`). Pinning an add-on to a revision can
+  // itself make an object count as moved, which changes the `input` digest. That change alone would look like a new version
+  // and end the rollback.
   const declared = pin === undefined || moves.size === 0 ? undefined : digestsOf(addon, directory)?.input;
   return { ...progress, digests: digests && { ...digests, declared } };
 }
 
-/** The progress of an add-on. Plain files are always ready, because each readable document is applied independently. */
+/**
+ * How far the source's version of an add-on is from being applied. An add-on of plain manifest files is always ready to
+ * apply, because each readable document is applied independently.
+ */
 function progressOf(view: PackageView | undefined): Candidate {
   if (view === undefined) return { stage: "current", isReady: true };
   const { state, message: reason, rendered, input, waitsFor, isTakingOver, isReturning } = view;

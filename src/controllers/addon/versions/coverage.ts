@@ -1,5 +1,5 @@
-// Computes which objects a rollback covers. Files and objects can move while an add-on is pinned, so a pin follows
-// objects, not paths. Pure.
+// Computes which objects a rollback applies to. Files and objects can move in the source while an add-on is rolled back, so
+// a rollback tracks objects by their identity, not by their file path. Pure.
 import { basename } from "node:path";
 import type { Declared } from "../../../engine/index.ts";
 import type { Revision } from "../../../history/index.ts";
@@ -14,7 +14,7 @@ export interface Objects {
   readonly defaultNamespace: string;
 }
 
-/** An object of the source that has moved into or out of a rolled-back add-on. */
+/** An object whose manifest has moved into or out of a rolled-back add-on in the source. */
 export interface Move {
   /**
    * The rolled-back add-on that the object is assigned to. Undefined if the object moved into a rolled-back add-on, but was
@@ -23,20 +23,20 @@ export interface Move {
   readonly addon: string | undefined;
   /** True if the rollback keeps the object, because the reverted change did not introduce it or another add-on may need it. */
   readonly isKept: boolean;
-  /** True if the object is declared in the rolled-back add-on's renamed folder or file. */
+  /** True if the rolled-back add-on's folder or file was renamed, and the object is declared under the new name. */
   readonly isRenamed?: true;
 }
 
 /** The source's objects that a rollback assigns to a different add-on than the one that declares them. */
 export type Moves = ReadonlyMap<Declared, Move>;
 
-/** The objects that moved into or out of add-ons whose active version is a revision. */
+/** Finds the objects that moved into or out of add-ons whose active version is a stored revision. */
 export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects: Objects): Moves {
   const moves = new Map<Declared, Move>();
   if (versions.size === 0) return moves;
   const running = byKey(objects.running, objects);
-  // Process pins that list their objects last, so that they win over a revision that is still active under another add-on
-  // name.
+  // Process the rollbacks that list their objects (`covers`) last, so that their entries in `moves` win. After a rename,
+  // such a rollback must take precedence over a revision that is still active under the add-on's other name.
   const ranked = [...versions].toSorted(
     ([, a], [, b]) => Number(a.covers !== undefined) - Number(b.covers !== undefined),
   );
@@ -45,16 +45,16 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     const own = objects.source.filter(isOwn);
     const [declared, stored] = [byKey(own, objects), byKey(revision.contents.filter(isOwn), objects)];
     const listed = covers && new Set(covers);
-    // A pin without an object list covers the add-on's applied objects, plus its objects in the revision that no other
-    // add-on applies.
+    // Whether the rollback applies to an object. If the rollback lists its objects, the list decides. Otherwise, check
+    // whether the object belongs to this add-on: according to its applied manifest if there is one, or else the revision.
     const isCovered = (each: Declared): boolean => {
       const keys = keysOf(each, objects);
       const ran = running.get(keys[0]);
       if (listed !== undefined) return keys.some((key) => listed.has(key));
       return ran === undefined ? stored.has(keys[0]) : isOwn(ran);
     };
-    // Find the covered objects that have moved out of the add-on. An object that the add-on still declares has not moved,
-    // even if another add-on declares it too.
+    // Find the objects that the rollback applies to and that have moved out of the add-on. An object that the add-on still
+    // declares has not moved, even if another add-on declares it too.
     const left = objects.source.filter((each) => isCovered(each) && !declared.has(keysOf(each, objects)[0]));
     const renamed = own.length === 0 ? successors(left, { ...objects, revision, size: stored.size }) : new Set();
     for (const each of left) moves.set(each, { addon, isKept: true });
@@ -66,17 +66,17 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
         moves.set(each, { addon: undefined, isKept: true });
     }
   }
-  // Ignore a move if the add-on that declares the object has its own pin that lists the object. A pin under an add-on's new
-  // name takes precedence over the revision that is still active under the former name.
+  // Ignore a move if the add-on that now declares the object has its own rollback that lists the object. A rollback under
+  // an add-on's new name takes precedence over the revision that is still active under the former name.
   const isListedByOwn = (each: Declared): boolean =>
     keysOf(each, objects).some((key) => versions.get(addonOf(each.manifest))?.covers?.includes(key));
   return new Map([...moves].filter(([each]) => !isListedByOwn(each)));
 }
 
 /**
- * The new names of a renamed add-on: the folders and files that are not in the revision, and that either contain most of
- * the add-on's objects or consist mostly of them. `left` are the objects that moved out of the add-on, and `size` is its
- * number of objects in the revision.
+ * Finds the new names of a renamed add-on. A folder or file qualifies if it is not in the revision, and either it has most
+ * of the add-on's objects or most of its own objects came from the add-on. `left` are the objects that moved out of the
+ * add-on. `size` is the number of objects that the add-on has in the revision.
  */
 function successors(
   left: readonly Declared[],
@@ -90,7 +90,10 @@ function successors(
   return new Set(added.filter((addon) => 2 * count(plain, addon) > Math.min(size, count(source, addon))));
 }
 
-/** Maps a renamed folder or file to its former name, which is the rolled-back add-on that covers all of its objects. */
+/**
+ * Maps each renamed folder or file to its former name. It counts as renamed if `moves` assigns all of its objects to the
+ * same rolled-back add-on.
+ */
 export function pinnedNames(moves: Moves, source: readonly Declared[]): ReadonlyMap<string, string | undefined> {
   const names = new Map<string, string | undefined>();
   for (const each of moves.size === 0 ? [] : source.filter(({ manifest }) => manifest.package === undefined)) {
@@ -128,7 +131,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const ran = running.get(key);
     if (ran === undefined) return isInRevision ? each : undefined;
     const { version } = decisions.of(moved?.addon ?? addon);
-    // If the pin does not list its objects, keep the applied manifest. That manifest still names the object's former
+    // If the rollback does not list its objects, keep the applied manifest. That manifest still names the object's former
     // add-on, which is the only evidence that the object has moved.
     const isListed = version.kind === "revision" && version.covers !== undefined;
     return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? underPinnedName(each, moved) : ran;
@@ -143,9 +146,9 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
 }
 
 /**
- * Removes duplicates, which arise when two add-ons declare an object while it moves between them. Each pair is a manifest
- * in the source and the manifest chosen for it. If the two differ, the chosen manifest is kept only if no other pair
- * provides the same object.
+ * Each pair in `versions` is a manifest in the source and the manifest chosen to be applied for it. Returns the chosen
+ * manifests without the duplicates that arise when an object is moving between two add-ons and both declare it. A chosen
+ * manifest that differs from the source's is kept only if no other pair provides the same object.
  */
 function withoutRepeats(
   versions: readonly (readonly [Declared, Declared | undefined])[],
@@ -160,8 +163,8 @@ function withoutRepeats(
 }
 
 /**
- * Whether an object has moved to another add-on without a change. False if its pinned add-on was renamed, so that the
- * object stays under the former name.
+ * Whether an object has moved to another add-on but is otherwise unchanged. `ran` is the applied manifest, and `declared`
+ * is the one in the source. Renaming a rolled-back add-on does not count as a move: its objects stay under the former name.
  */
 function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined): boolean {
   // Compare the bodies too, because the digest of a package's object includes the package's name.
@@ -171,8 +174,8 @@ function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined
 }
 
 /**
- * Assigns an object that has moved into a renamed add-on to the add-on's former name, under which it is rolled back.
- * Otherwise one add-on would run under both names.
+ * If an object has moved into an add-on that was renamed while rolled back, assigns the object to the add-on's former name.
+ * The rollback uses that name, so the add-on would otherwise run under both names.
  */
 function underPinnedName(declared: Declared, moved: Move | undefined): Declared {
   if (moved?.isRenamed !== true || moved.addon === undefined) return declared;
@@ -182,8 +185,8 @@ function underPinnedName(declared: Declared, moved: Move | undefined): Declared 
 }
 
 /**
- * Replaces a package's stored CRDs with those of its active render, because custom resources may already use the newer
- * fields.
+ * Replaces a package's CRDs from the revision with those rendered from the source, because custom resources may already use
+ * the newer fields.
  */
 function withNewestCrds(stored: readonly Declared[], objects: Objects): readonly Declared[] {
   const packages = new Set(stored.flatMap(({ manifest }) => manifest.package?.name ?? []));
@@ -197,8 +200,8 @@ function isCrd({ manifest }: Declared): boolean {
 }
 
 /**
- * An object's two possible keys, namespaced and cluster-scoped, because its scope is not known here. Use the first key to
- * compare declarations.
+ * Returns an object's two possible keys, because its scope is not known here: the key with its namespace, and the
+ * cluster-scoped key. Use the first key to check whether two manifests declare the same object.
  */
 function keysOf({ manifest }: Declared, { defaultNamespace }: Objects): readonly [string, string] {
   const { group, kind } = groupVersionKindOf(manifest);

@@ -6,13 +6,13 @@ import { describeRollback, type Pin } from "../state/control.ts";
 
 /** A version of an add-on: where the objects that the engine reconciles come from. */
 export type Version =
-  /** The source's version: plain files, or the active render of a package, with their overrides. */
+  /** The version in the source: plain manifest files, or a package's current rendered manifests, with overrides applied. */
   | { readonly kind: "source" }
   | RevisionVersion
-  /** The objects cannot be read, so nothing is written to the add-on. */
+  /** The version's objects cannot be read, so Keelson writes none of the add-on's objects. */
   | { readonly kind: "unknown" };
 
-/** An add-on's version in a revision. `isAutomatic` is true for an automatic rollback, which no user has reviewed. */
+/** An add-on's version in a stored revision. `isAutomatic` is true for an automatic rollback, which no user has reviewed. */
 export interface RevisionVersion {
   readonly kind: "revision";
   readonly revision: Revision;
@@ -26,15 +26,15 @@ export interface AddonRecord {
   /** The add-on's name. "" stands for all add-ons that have no record of their own. */
   readonly addon?: string;
   readonly active: Version;
-  /** The add-on's own pin, or the pin of the whole set. Undefined if the pinned revision cannot be read. */
+  /** The rollback of this add-on, or of all add-ons. Undefined if the pinned revision cannot be read. */
   readonly pin?: (Pin & { readonly version: RevisionVersion }) | undefined;
-  /** Set if a control entry that may affect the add-on is invalid, or names a revision that cannot be read. */
+  /** Set if an entry in the control ConfigMap may affect the add-on, and is invalid or names an unreadable revision. */
   readonly controlError?: string | undefined;
   /** The digest of the add-on's last healthy version. */
   readonly healthy?: Digest | undefined;
-  /** Inputs that were rolled back automatically, and that no user has resumed since. */
+  /** The digests of versions that were rolled back automatically, and that no user has allowed again with `keelson resume`. */
   readonly rejected: readonly Digest[];
-  /** The rejected inputs that a user has resumed. */
+  /** The digests of versions that were rolled back automatically, but that a user has allowed again with `keelson resume`. */
   readonly resumed?: readonly Digest[];
 }
 
@@ -46,13 +46,13 @@ export interface Candidate {
   >;
   readonly reason?: string | undefined;
   /**
-   * True if the candidate's objects are complete and its pre hooks have succeeded. Post hooks may still be running, or
-   * fail.
+   * True if all manifests of this version are known and its pre-install or pre-upgrade hooks have succeeded. Its
+   * post-install or post-upgrade hooks may still be running, and may fail.
    */
   readonly isReady: boolean;
   /** Undefined if the add-on is missing, or one of its files is invalid or empty. */
   readonly digests?: CandidateDigests | undefined;
-  /** True if this input was rolled back before, and is therefore not rendered. */
+  /** True if the package is not rendered, because a version with the same files and values was rolled back before. */
   readonly isRefused?: boolean;
   /** The package is missing from the source but is not uninstalled yet, so it may return. */
   readonly isAway?: boolean | undefined;
@@ -60,19 +60,22 @@ export interface Candidate {
   readonly isPaused?: boolean | undefined;
 }
 
-/** The digests by which a candidate is compared with healthy and rejected versions. */
+/** The digests used to compare the source's version with the last healthy version and with rolled-back versions. */
 interface CandidateDigests {
-  /** The digest of the input and the objects together. */
+  /** A digest of the add-on's objects and, for a package, of the files and values that they were rendered from. */
   readonly input: Digest;
-  /** Like `input`, but without regard to objects that moved during a rollback. An automatic pin stores this digest. */
+  /**
+   * Like `input`, but each object counts towards the add-on that declares it, even if a rollback assigns it to another
+   * add-on. An automatic rollback stores this digest.
+   */
   readonly declared?: Digest | undefined;
   /** The digest of the objects alone. */
   readonly version: Digest;
-  /** The digest of a package's input alone, which is known before rendering. */
+  /** The digest of only the files and values that a package is rendered from. It is known before rendering. */
   readonly key?: Digest | undefined;
   /**
-   * The digest of a chart's render and overrides. Unlike `version`, it does not change when values become secret and are
-   * masked.
+   * The digest of a chart's rendered manifests and overrides. Unlike `version`, it does not change when chart values are
+   * later treated as secret and masked.
    */
   readonly render?: Digest | undefined;
   /**
@@ -82,15 +85,15 @@ interface CandidateDigests {
   readonly objects?: { readonly members: readonly string[]; readonly moved: number } | undefined;
 }
 
-/** Facts about the whole set. */
+/** The inputs of {@link decide} that are the same for all add-ons. */
 export interface Facts {
-  /** The newest revision, if this node's source is older than the cluster's. */
+  /** Set if this node's copy of the source is older than the one that was applied to the cluster. Has the newest revision. */
   readonly lag?: Lagging | undefined;
   /** True if the source has stopped changing. Until then, an upgrade may have arrived only in part. */
   readonly isSettled: boolean;
 }
 
-/** Details for a node whose source is older than the cluster's. */
+/** Details for a node whose copy of the source is older than the one that was applied to the cluster. */
 export interface Lagging {
   readonly reason: string;
   /** The newest revision; undefined if it cannot be read. */
@@ -120,7 +123,7 @@ export interface Decision {
   readonly version: Version;
   readonly stage: Stage;
   readonly reason?: string | undefined;
-  /** Set if `version` replaces the record's active version. The change is stored before the version is applied. */
+  /** Set if `version` replaces `AddonRecord.active`. The change is stored before the version is applied. */
   readonly activates?: true | undefined;
   /** The change that the leader writes to the control ConfigMap. */
   readonly action?: "pin" | "unpin" | undefined;
@@ -163,8 +166,8 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
 }
 
 /**
- * Evaluates the rows of the decision table that do not depend on the source: a control error, a user's pin, and a lagging
- * node. If a row matches, the add-on is not rendered and runs no hook.
+ * Handles the cases in which the source's version does not matter: an error in the control ConfigMap, a user's rollback,
+ * and a node with outdated files. In these cases, the add-on is not rendered and runs no hook. Returns undefined otherwise.
  */
 export function overrule(
   { addon = "", active, pin, controlError }: AddonRecord,
@@ -187,7 +190,10 @@ function hasOnlyMoved({ members: before = [] }: Pin, { objects }: CandidateDiges
   return moved > 0 && members.length + moved === before.length && members.every((each) => before.includes(each));
 }
 
-/** Whether the candidate counts as rejected. A rejected version that became healthy after a resume no longer counts. */
+/**
+ * Whether the source's version is one that was rolled back automatically. False if a user retried that version with
+ * `keelson resume` and it then became healthy.
+ */
 function isRejectedIn({ pin, rejected, resumed = [], healthy }: AddonRecord, { digests }: Candidate): boolean {
   if (digests === undefined || digests.version === healthy) return false;
   const isIt = (each: Digest): boolean => [digests.input, digests.declared, digests.render].includes(each);
@@ -200,7 +206,7 @@ export function isUnderWay({ stage }: Pick<Decision, "stage">): boolean {
   return ["taking-over", "waiting", "paused", "rendering", "hooks", "orphaning"].includes(stage);
 }
 
-/** The decisions of a set, by add-on. The key "" stands for all add-ons that have no record of their own. */
+/** The version chosen for each add-on. The key "" stands for all add-ons that have no `AddonRecord` of their own. */
 export class Decisions {
   readonly all: ReadonlyMap<string, Decision>;
 
@@ -216,7 +222,7 @@ export class Decisions {
     return [...this.all.values()].some(test);
   }
 
-  /** The add-ons in a stage. */
+  /** The add-ons whose decision has this `stage`. */
   in(stage: Stage): ReadonlySet<string> {
     return new Set([...this.all].flatMap(([addon, each]) => (each.stage === stage ? [addon] : [])));
   }

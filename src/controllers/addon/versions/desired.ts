@@ -1,4 +1,5 @@
-// Builds the engine's input from a set's decisions: the desired objects, and one removal policy per add-on. Pure.
+// Builds the engine's input from the version chosen for each add-on: the desired objects, and one policy per add-on for
+// pruning its objects. Pure.
 import type {
   DesiredInput,
   PendingVersion,
@@ -15,11 +16,11 @@ import { addonNamed } from "../state/addon.ts";
 import { declaredOf, type Moves, type Objects, pinnedNames } from "./coverage.ts";
 import type { Decision, Decisions, RevisionVersion, Stage } from "./decide.ts";
 
-/** The parts of a removal policy that change while the desired objects stay the same. */
+/** The parts of a `RemovalPolicy` that can change while the desired objects stay the same. */
 export interface RemovalGuards {
-  /** Why a package's prunes are held. Also works for a removed package. */
+  /** Why pruning a package's objects is blocked. Also works for a package that was removed from the source. */
   holdOf(name: string): RemovalHold | undefined;
-  /** Whether a package is `Unmanaged`, or was when it was removed. */
+  /** Whether a package has `spec.mode: Unmanaged`, or had it when it was removed from the source. */
   isOrphaned(name: string): boolean;
   passwordsOf?(name: string): RemovalPolicy["passwords"];
   /** Why the add-on's prunes must wait. An undefined `addon` stands for any add-on that is not a package. */
@@ -41,10 +42,11 @@ export function desiredInput(
   const releases = releasesOf({ directory, decisions });
   const { stage } = decisions.of();
   const declared = declaredOf(decisions, moves, objects);
-  // On a lagging node, ignore the local files and their errors.
+  // If this node's files are older than those applied to the cluster, ignore the files and their errors.
   if (stage === "lagging") return { ...NOTHING, policies, releases, declared };
-  // Report the source's errors to the engine even while the set is pinned. An error holds only the prunes of objects that
-  // disappeared after it began, so errors that the engine already knows do not hold the prunes that follow a resume.
+  // Report the source's errors to the engine even while all add-ons are pinned to a revision. An error blocks pruning only
+  // for objects that disappear after the engine first sees it. If the engine sees the errors now, they will not block the
+  // prunes that follow a later `keelson resume`.
   if (stage === "pinned")
     return { ...NOTHING, snapshot: input.snapshot, broken: input.broken, isHeld: true, policies, releases, declared };
   // Compute `isSourceEmpty` from the source's objects, not from `declared`. A pinned add-on has objects even if the
@@ -53,14 +55,14 @@ export function desiredInput(
 }
 
 /**
- * Gives each package's release an id, derived from its input and its render. An upgrade changes the input, and `keelson
- * refresh` changes the render.
+ * Gives each package's release an id, derived from its input (files and values) and its rendered manifests. An upgrade
+ * changes the input, and `keelson refresh` changes the rendered manifests.
  */
 function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredInput["releases"] {
   return new Map(
     decided.directory.packages.flatMap(({ name, renderId, succeededJobs, state, rendered, input: files }) => {
-      // Give the release no id while its record is being updated without a render. A record from an earlier Keelson release
-      // stores no merged input, so the id could still change.
+      // Return no release id while the package's stored record is being updated without rendering again. The update could
+      // still change the id, because a record from an earlier Keelson version lacks the `merged` input digest.
       if (state === "rendering" && rendered === files && decided.decisions.of(name).version.kind === "source")
         return [];
       const { id, input } = activeRender(name, decided);
@@ -77,8 +79,8 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
     const { version, stage, reason } = decisions.of(addon);
     const view = packages.find(({ name }) => name === addon);
     const isPackage = addonNamed(addon, packages).kind === "package";
-    // Ask whether a package's prunes are held if the source's version is active. For a removed package, always ask, because
-    // it may have delete hooks.
+    // Check whether pruning the package's objects is blocked only if the source's version is active, or if the package was
+    // removed from the source. A removed package may have delete hooks that must run first.
     const hold = isPackage && (view === undefined || version.kind === "source") ? guards.holdOf(addon) : undefined;
     const always = {
       isPresent: view !== undefined,
@@ -128,20 +130,20 @@ function pendingOf(view: PackageView, { version, stage, reason: why }: Decision)
   const isNew =
     view.rendered === undefined || view.isGrowing === true || (state === "rendering" && version.kind === "source");
   if (version.kind !== "source" && !isNew) return [];
-  // Report a pinned package as failed instead of in progress, because a pin lasts until a user acts.
+  // Report a pinned package as failed instead of in progress, because it stays pinned until a user acts.
   if (stage === "pinned" || waitsFor === "rejected")
     return [{ addon, digest, isNew, isDelayed: false, state: "failed", reason: `package ${addon} is ${why}` }];
   const reason = `package ${addon} ${state === "failed" ? "failed" : "is in progress"}: ${message}`;
   return [{ addon, digest, isNew, isDelayed: waitsFor === "dependency", state: PROGRESS[state], reason }];
 }
 
-/** A state of the source, with the versions that were chosen for it. */
+/** A snapshot of the source, with the version that was chosen for each add-on. */
 export interface Decided {
   readonly directory: AddonSnapshot;
   readonly decisions: Decisions;
   /** Default: none. */
   readonly moves?: Moves;
-  /** The rollback or resume that led to these decisions; undefined if a change of the source did. */
+  /** The rollback or `keelson resume` that led to these decisions; undefined if a change in the source did. */
   readonly cause: string | undefined;
 }
 
@@ -155,7 +157,10 @@ export function activeChart(
   return directory.packages.find(({ name }) => name === addon)?.chart;
 }
 
-/** The stored render of an add-on's active version: its id, and the key of its input. */
+/**
+ * Identifies the stored rendered manifests of an add-on's active version: their id, and a digest of the files and values
+ * that they were rendered from.
+ */
 export function activeRender(
   addon: string,
   { directory, decisions }: Pick<Decided, "directory" | "decisions">,

@@ -1,4 +1,5 @@
-// The digests that identify an add-on's version, for detecting upgrades and retries after a rollback. They are stored. Pure.
+// Computes the digests that identify an add-on's version. They are stored in the cluster, and used to detect an upgrade, or
+// a retry after a rollback. Pure.
 import type { Declared } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { type Digest, digestOf, memoizeByText } from "../../../object/index.ts";
@@ -45,14 +46,16 @@ export function versionsOf(objects: Iterable<Declared>): ReadonlyMap<string, Dig
 }
 
 /**
- * The key under which an automatic rollback records a package's merged input as rejected. Unlike the digest of the
- * package's objects, this key is known before rendering.
+ * The key that an automatic rollback stores, so that the same files and values of a package are not installed again.
+ * `merged` is their digest, with the values from all sources merged. Unlike the digest of the package's objects, this key
+ * is known before rendering.
  */
 export const inputKey: (merged: Digest) => Digest = memoizeByText((merged) => digestOf(["input", merged]), 16_384);
 
 /**
- * The digests that an automatic rollback records as rejected. The package's input (`key`) is left out if the healthy
- * version has the same input, because a refresh or an override must then have caused the failure.
+ * The digests that an automatic rollback stores, so that the failed version is not applied again. Omits `key`, the digest
+ * of the package's files and values, if the last healthy version has the same one. In that case, `keelson refresh` or an
+ * override caused the failure.
  */
 export function rejectedBy(
   { input, key, render }: NonNullable<Candidate["digests"]>,
@@ -64,8 +67,8 @@ export function rejectedBy(
 /** The digests of the source's version of an add-on; undefined if the source has none. */
 export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, moves?: Moves): Candidate["digests"] {
   const view = packages.find(({ name }) => name === addon);
-  // Find the add-on that an object counts towards, taking into account only moves between plain files. A package always
-  // consists of its render's objects, and moving an object into or out of a package changes the object's digest.
+  // Find the add-on whose digests include an object. Only moves between plain manifest files matter here. A package always
+  // consists of its rendered objects, and moving an object into or out of a package changes the object's digest.
   const ownerOf = (each: Declared): string | undefined => {
     const move = view === undefined && each.manifest.package === undefined ? moves?.get(each) : undefined;
     return move === undefined ? addonOf(each.manifest) : move.addon;
@@ -73,7 +76,8 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   const own = addons.input.declared.filter((each) => ownerOf(each) === addon);
   if (own.length === 0) return undefined;
   const version = versionDigest(own.map(memberOf));
-  // For a package, leave out the CRDs' digests: the next render's CRDs are applied before that render becomes active.
+  // For a package, use digests that leave out the CRDs. The CRDs of a newly rendered version are applied before that
+  // version becomes active, so they can change while the active version stays the same.
   const parts = view === undefined ? own.map(({ manifest }) => manifest.digest).sort() : [view.rendered ?? "", version];
   const overridden = own.filter(({ manifest }) => manifest.overridden).map(({ manifest }) => manifest.digest);
   const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);

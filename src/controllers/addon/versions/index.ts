@@ -1,8 +1,8 @@
 /**
  * # versions: which version of each add-on is active
  *
- * `decide.ts` compares an add-on's candidate with its record (`records.ts`) and chooses the active version.
- * `desired.ts` builds the engine's desired set from the chosen versions.
+ * `decide.ts` chooses an add-on's active version, by comparing its version in the source with the state stored in the
+ * cluster (`records.ts`). `desired.ts` builds the engine's desired objects from the chosen versions.
  *
  * Within `controllers/addon`, it may import only `state`, `overrides` and `candidates`.
  */

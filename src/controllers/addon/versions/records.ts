@@ -7,7 +7,7 @@ import { type Control, EMPTY_CONTROL, type InvalidEntry, isAbout, isSamePin, typ
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { type AddonRecord, type Decisions, SOURCE, UNKNOWN, type Version } from "./decide.ts";
 
-/** A pin with its revision, or with the error that prevented reading the revision. */
+/** A rollback with its pinned revision, or with the error that prevented reading the revision. */
 export type LoadedPin = { readonly pin: Pin } & (
   | { readonly revision: Revision; readonly error?: undefined }
   | { readonly revision?: undefined; readonly error: KeelsonError }
@@ -23,31 +23,31 @@ export interface RecordsPorts {
   readonly signal: AbortSignal;
 }
 
-/** How rollbacks limit a package's renders. */
+/** How rollbacks restrict the rendering of a package. */
 interface Rollback {
-  /** The revision that is active in place of the package's render. */
+  /** The stored revision that is applied instead of the package's rendered manifests. */
   readonly running: Revision | undefined;
   /** True if a user chose the `running` revision, false for an automatic rollback. */
   readonly isReviewed: boolean;
-  /** The inputs that the package must not render. */
+  /** The digests of rolled-back versions of the package, which must not be rendered again. */
   readonly barred: readonly Digest[];
 }
 
-/** An active revision, and the version that it decodes to. */
+/** An add-on's active revision, both as stored in the status ConfigMap and as a loaded `Version`. */
 interface Active {
   readonly stored: ActiveRevision;
   readonly version: Version;
 }
 
-/** Decodes the record of each add-on from the control ConfigMap, the status ConfigMap and the revisions. */
+/** Builds the `AddonRecord` of each add-on from the control ConfigMap, the status ConfigMap and the stored revisions. */
 export class AddonRecords {
   readonly #ports: RecordsPorts;
   #control: Control = EMPTY_CONTROL;
   #pins: ReadonlyMap<string, LoadedPin> = new Map();
   #active: ReadonlyMap<string, Active> = new Map();
   /**
-   * The newest revision, which is the only stored copy of the plain files' active version. Read only while a control entry
-   * has an error.
+   * The version in the newest revision. For add-ons that are plain manifest files, this is the only stored copy of the
+   * active version. Loaded only while an entry in the control ConfigMap has an error.
    */
   #newest: Version | undefined;
 
@@ -61,7 +61,7 @@ export class AddonRecords {
     return this.#control;
   }
 
-  /** The pins by add-on. The key "" is the pin of the whole set. */
+  /** The pinned revisions, by add-on. The key "" is for a rollback of all add-ons. */
   get pins(): ReadonlyMap<string, LoadedPin> {
     return this.#pins;
   }
@@ -85,7 +85,7 @@ export class AddonRecords {
     return [...pinned, ...this.activeRevisions.map(([, revision]) => revision)];
   }
 
-  /** The add-ons that have a record of their own. */
+  /** The add-ons that have their own `AddonRecord` instead of the shared default. */
   get names(): readonly string[] {
     const { rejected, invalid } = this.#control;
     const named = invalid.flatMap(({ target }) => (target?.kind === "addon" ? [target.addon] : []));
@@ -131,7 +131,7 @@ export class AddonRecords {
   /** The record of an add-on. For "", the shared record of all add-ons that have none of their own. */
   recordOf(addon: string, isPackage: boolean): AddonRecord {
     const [own, ofSet] = [this.#pins.get(addon), this.#pins.get("")];
-    // A user's pin of the whole set takes precedence over an add-on's automatic pin.
+    // A user's rollback of all add-ons takes precedence over an automatic rollback of one add-on.
     const loaded = own?.pin.rejected === undefined ? (own ?? ofSet) : (ofSet ?? own);
     const controlError = this.#invalidFor(addon) ?? (loaded?.error && describeUnreadable(loaded.pin, loaded.error));
     const fallback = controlError === undefined || isPackage ? SOURCE : (this.#newest ?? UNKNOWN);
@@ -161,7 +161,7 @@ export class AddonRecords {
     return {
       running: version.kind === "revision" ? version.revision : undefined,
       isReviewed: version.kind === "revision" && !version.isAutomatic,
-      // Block rejected inputs only if there is a pin or a healthy version. Otherwise there is no revision to run instead.
+      // Block rolled-back versions only if there is a pinned revision or a healthy version to apply instead.
       barred: pin?.rejected ?? (healthy === undefined ? [] : rejected),
     };
   }
@@ -183,7 +183,10 @@ export class AddonRecords {
     return this.#active.get(addon) ?? this.#active.get("");
   }
 
-  /** The error of an invalid control entry that may affect this add-on. An entry that names no add-on may affect all. */
+  /**
+   * The error of an invalid entry in the control ConfigMap that may affect this add-on. An entry that names no add-on may
+   * affect all of them.
+   */
   #invalidFor(addon: string): string | undefined {
     const isOf = (entry: InvalidEntry, name: string): boolean => isAbout(entry, { kind: "addon", addon: name });
     const entry = this.#control.invalid
