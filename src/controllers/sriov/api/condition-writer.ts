@@ -39,8 +39,8 @@ export interface ConditionWriterOptions {
 const RETRY_MS = 10 * 60_000;
 
 /**
- * Writes one type of status condition on objects of one kind. Writes nothing with upstream's 1.6 CRDs, which have no
- * conditions.
+ * Writes one type of status condition on objects of one kind. Writes nothing if the cluster has the CRDs of
+ * sriov-network-operator 1.6, which define no conditions.
  */
 export class ConditionWriter {
   readonly #options: ConditionWriterOptions;

@@ -6,7 +6,10 @@ import type { ConfigSpec } from "./config.ts";
  */
 export const BLOCK_GATE = "blockDevicePluginUntilConfigured";
 
-/** Compares the version in an image's tag with upstream 1.6. Vendor versions, such as 4.x and 25.x, give "unknown". Pure. */
+/**
+ * Compares the version in an image's tag with sriov-network-operator 1.6. Vendor versions, such as 4.x and 25.x, give
+ * "unknown". Pure.
+ */
 export function imageAge(image: string): "older" | "1.6" | "newer" | "unknown" {
   const tag = /:([^:/]+)$/.exec(image.replace(/@.*/, ""))?.[1] ?? "";
   // The second pattern matches `git describe` output for a commit after a 1.6 release.
@@ -33,8 +36,9 @@ export interface GateSides extends Pick<ConfigSpec, "featureGates"> {
 }
 
 /**
- * Returns a message if the config daemon and the device plugin disagree on {@link BLOCK_GATE}, which makes them wait
- * for each other. `isCertain` is false if the image tag does not show the daemon's version. Pure.
+ * Returns a message if the config daemon and the device plugin disagree on whether {@link BLOCK_GATE} is in use. The device
+ * plugin then cannot start, or the daemon waits at every sync. `isCertain` is false if the image tag does not show the
+ * daemon's version. Pure.
  */
 export function gateMismatch(sides: GateSides): { readonly message: string; readonly isCertain: boolean } | undefined {
   const { daemonImage, hasInitContainer, featureGates } = sides;

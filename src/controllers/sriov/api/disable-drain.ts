@@ -5,7 +5,7 @@ const MAX_NAMED = 20;
 
 /**
  * Describes what setting `disableDrain` would do to the nodes that are waiting for a drain; undefined if there are none.
- * `requestOf` returns the config daemon's drain request for a node state. Pure.
+ * `requestOf` returns the config daemon's drain request for a SriovNetworkNodeState. Pure.
  */
 export function effectOfDisableDrain(
   states: readonly KubeObject[],

@@ -4,24 +4,25 @@ import { SRIOV_GROUP } from "./resources.ts";
 
 /** On a Node: the config daemon's drain request. On a MachineConfigPool: whether the operator has paused the pool. */
 export const REQUEST_ANNOTATION: string = `${SRIOV_GROUP}/state`;
-/** On a node state: the config daemon's drain request, duplicated from the Node's {@link REQUEST_ANNOTATION}. */
+/** On a SriovNetworkNodeState: the config daemon's drain request, duplicated from the Node's {@link REQUEST_ANNOTATION}. */
 export const DESIRED_ANNOTATION: string = `${SRIOV_GROUP}/desired-state`;
 /**
- * On a node state: the drain state (Idle, Draining or DrainComplete). The operator sets it in response to a drain request,
- * and the config daemon waits for that response.
+ * On a SriovNetworkNodeState: the drain state (Idle, Draining or DrainComplete). The operator sets it in response to a
+ * drain request, and the config daemon waits for that response.
  */
 export const CURRENT_ANNOTATION: string = `${SRIOV_GROUP}/current-state`;
-/** On a node state: `true` if another controller drains the node. */
+/** On a SriovNetworkNodeState: `true` if another controller drains the node. */
 export const EXTERNAL_DRAINER_ANNOTATION: string = `${SRIOV_GROUP}/use-external-drainer`;
 /**
- * On a node state: the spec that caused a drain request has been replaced by a spec that needs no work, so the drain can be
- * skipped. Needed because the config daemon does not withdraw its request. Together with `DrainComplete`, it means that the
- * drain was skipped. Removed when the daemon finishes its current sync.
+ * On a SriovNetworkNodeState: the requested drain can be skipped, because the spec has changed again and now needs no
+ * changes to the node. This annotation is needed because the config daemon does not withdraw its drain request. If the
+ * drain state is `DrainComplete`, the annotation means that the drain was skipped. Removed when the daemon finishes its
+ * current sync.
  */
 export const RESTORED_ANNOTATION = "keelson.dev/spec-restored";
 /**
- * On a node state: an earlier spec may still require a reboot, so the next drain must not be skipped. Removed when that
- * drain ends.
+ * On a SriovNetworkNodeState: an earlier spec may still require a reboot, so the next drain must not be skipped. Removed
+ * when that drain ends.
  */
 export const MAY_REBOOT_ANNOTATION = "keelson.dev/may-reboot";
 
@@ -41,7 +42,7 @@ export function isUnavailable(current: string | undefined): boolean {
   return current === DRAINING || current === DRAIN_COMPLETE;
 }
 
-/** Whether the node state was set to DrainComplete without an actual drain. */
+/** Whether the SriovNetworkNodeState was set to DrainComplete without an actual drain. */
 export function isSkipped({ metadata: { annotations = {} } }: KubeObject): boolean {
   return annotations[CURRENT_ANNOTATION] === DRAIN_COMPLETE && RESTORED_ANNOTATION in annotations;
 }
@@ -51,7 +52,7 @@ export function slotAnswerOf(state: KubeObject): string | undefined {
   return isSkipped(state) ? IDLE : state.metadata.annotations?.[CURRENT_ANNOTATION];
 }
 
-/** Whether the config daemon of a node state is in the middle of a sync. */
+/** Whether the config daemon is in the middle of syncing this SriovNetworkNodeState. */
 export function isSyncing({ metadata, status }: KubeObject): boolean {
   return textOf(status, "syncStatus") === "InProgress" || (metadata.annotations?.[DESIRED_ANNOTATION] ?? IDLE) !== IDLE;
 }

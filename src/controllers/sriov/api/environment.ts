@@ -94,7 +94,7 @@ export interface OperatorEnvironment {
   readonly releaseVersion: string;
   readonly imagePullSecrets: readonly string[];
   readonly cniBinPath: string;
-  /** How many minutes a node state is kept after its node is no longer selected. */
+  /** How many minutes a SriovNetworkNodeState is kept after its node is no longer selected. */
   readonly staleStateMinutes: number;
   readonly isCertManagerEnabled: boolean;
   readonly isPrometheusInstalled: boolean;
@@ -160,7 +160,8 @@ export function requireEnvironment(environment: Environment): OperatorEnvironmen
 }
 
 /**
- * Parses a number of minutes. Returns the default if the text is malformed, so that a typo cannot delete node states early.
+ * Parses a number of minutes. Returns the default if the text is malformed, so that a typo cannot cause
+ * SriovNetworkNodeStates to be deleted early.
  */
 function minutesOf(text: string): number {
   return /^\d{1,9}$/.test(text) ? Number(text) : 30;

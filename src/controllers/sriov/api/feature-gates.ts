@@ -6,7 +6,7 @@ export type FeatureGate =
   | "manageSoftwareBridges"
   | "mellanoxFirmwareReset";
 
-/** The config's `spec.featureGates`, shared between controllers. Every gate is off until a config has been read. */
+/** The SriovOperatorConfig's `spec.featureGates`, shared between controllers. Every gate is off until `init` is called. */
 export class FeatureGates {
   #gates: ReadonlyMap<string, boolean> = new Map();
 
@@ -20,7 +20,7 @@ export class FeatureGates {
     return this.#gates.get(gate) === true;
   }
 
-  /** For example `a:true, b:false`, sorted by name; "" if there are no gates. */
+  /** Lists the gates, sorted by name, for example `a:true, b:false`. Returns "" if there are no gates. */
   toString(): string {
     return [...this.#gates]
       .toSorted(([a], [b]) => (a < b ? -1 : 1))

@@ -3,8 +3,8 @@ import { numberOf, textOf } from "./fields.ts";
 import { SRIOV_NETWORKS } from "./resources.ts";
 
 /**
- * Validates a network by the rules of upstream versions after 1.6. Returns an error message, or undefined if it is valid.
- * Pure.
+ * Validates a network object by the rules that the upstream operator uses after version 1.6. Returns an error message, or
+ * undefined if the object is valid. Pure.
  */
 export function errorOfPost16Network(
   { kind, metadata, spec }: Pick<KubeObject, "kind" | "metadata"> & { readonly spec?: unknown },

@@ -36,7 +36,7 @@ export function nicDifferences({ spec, status }: SpecAndStatus): readonly NicDif
   });
   const unrequested = reported
     .filter((nic) => numberOf(nic, "numVfs") > 0 && nic.externallyManaged !== true)
-    // Skip the NICs of an OpenStack VM: each one reports itself as its only VF.
+    // Skip the NICs of an OpenStack VM. Each reports itself as one VF, so it would look like a NIC with unrequested VFs.
     .filter((nic) => textOf(nic, "netFilter") === "")
     .filter((nic) => !wanted.some(({ pciAddress }) => pciAddress === nic.pciAddress))
     .map((nic): NicDifference => ({ kind: "unrequested", text: `${nicNameOf(nic)} has ${nic.numVfs} VFs, not 0` }));

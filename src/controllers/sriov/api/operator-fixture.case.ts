@@ -12,7 +12,7 @@ const DEFINITIONS = defineResource("apiextensions.k8s.io/v1", "CustomResourceDef
   namespaced: false,
 });
 
-/** An embedded API server with the operator's CRDs, and a schemaless CRD for each of `others`. */
+/** An embedded API server with the operator's CRDs. It also has a schemaless CRD for each resource passed in `others`. */
 export class OperatorFixture {
   readonly frame: Fixture;
   /** Every recorded Event. */

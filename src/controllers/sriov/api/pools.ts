@@ -8,12 +8,12 @@ export interface NodePool {
   readonly name: string;
   /** The pool's label selector. If undefined, the pool selects every node. */
   readonly nodeSelector: unknown;
-  /** The raw value, for {@link parseMaxUnavailable}. */
+  /** The unparsed `spec.maxUnavailable`. See {@link parseMaxUnavailable}. */
   readonly maxUnavailable: unknown;
   /** `shared`, `exclusive`, or "" if it is not set. */
   readonly rdmaMode: string;
   /**
-   * Set if the pool config has both `rdmaMode` and `ovsHardwareOffloadConfig.name`. The pool then has no members, but nodes
+   * Set if the pool config has both `rdmaMode` and `ovsHardwareOffloadConfig.name`. Such a pool selects no nodes, but nodes
    * that already use its RDMA mode keep that mode.
    */
   readonly isOffload?: true;

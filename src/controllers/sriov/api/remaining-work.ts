@@ -1,5 +1,6 @@
-// Predicts whether a config daemon has pending work, and assumes that it does when in doubt. A wrong "no" is dangerous:
-// after DrainComplete, the daemon may do any pending work, including a reboot.
+// Predicts whether a config daemon has pending work. When in doubt, it assumes that there is some. Overlooking work is
+// dangerous: if the drain is skipped and reported as DrainComplete, the daemon may do that work, including a reboot, while
+// Pods are still running.
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import { itemsOf, numberOf, textOf } from "./fields.ts";
 import { nicDifferences, nicNameOf, type SpecAndStatus } from "./nic-differences.ts";
@@ -27,7 +28,10 @@ export function reportsVfio(status: unknown): boolean {
   return nested(status, "Vfs").some(({ driver }) => driver === "vfio-pci");
 }
 
-/** Whether replacing `spec` with `next` may leave the node needing a reboot that its status does not show. Pure. */
+/**
+ * Whether the node may still need a reboot after `spec` is replaced with `next`, even if the node's status shows no such
+ * need. Pure.
+ */
 export function mayLeaveReboot(
   { spec, hasVfio }: { readonly spec: JsonObject; readonly hasVfio: boolean },
   next: JsonObject,

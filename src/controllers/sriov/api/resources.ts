@@ -43,7 +43,7 @@ function otherResource(group: string, kind: string, resource: string): ApiResour
 export const DAEMON_SETS: ApiResource = otherResource("apps", "DaemonSet", "daemonsets");
 /** API group of OpenShift's Machine Config Operator. */
 export const MACHINE_CONFIG_GROUP = "machineconfiguration.openshift.io";
-/** MachineConfigs are read only by name, because a list would be large. Changing a MachineConfig reboots nodes. */
+/** Get MachineConfigs by name and do not list them: the list would be large. Changing a MachineConfig reboots nodes. */
 export const MACHINE_CONFIGS: ApiResource = otherResource(MACHINE_CONFIG_GROUP, "MachineConfig", "machineconfigs");
 export const MACHINE_CONFIG_POOLS: ApiResource = otherResource(
   MACHINE_CONFIG_GROUP,

@@ -12,7 +12,7 @@ export class SupportedNics {
   readonly #ids: readonly NicIds[];
   /** True if the list is missing, empty or has a malformed entry. An unlisted NIC may then still be supported. */
   readonly isIncomplete: boolean;
-  /** Names of the entries that are not `VENDOR PF VF`. */
+  /** The ConfigMap keys whose values are not three PCI IDs in the form `VENDOR PF VF`. */
   readonly malformed: readonly string[];
 
   constructor(ids: readonly NicIds[], malformed: readonly string[]) {

@@ -49,7 +49,8 @@ export function manages({ metadata }: KubeObject, manager: string, path: Managed
 
 /**
  * Determines who manages `spec`. Once Keelson manages the spec, an edit by another client is treated as drift and does not
- * change the result. Only the upstream operator can take ownership back, which happens after a rollback.
+ * change the result. Only the upstream operator can take ownership back, which happens if the cluster is switched back to
+ * that operator.
  */
 export function claimOnSpec(object: KubeObject, manager: string, fields: readonly ManagedPath[]): Claim {
   if (fields.some((path) => manages(object, UPSTREAM_MANAGER, path) && !manages(object, manager, path)))
@@ -57,7 +58,7 @@ export function claimOnSpec(object: KubeObject, manager: string, fields: readonl
   return manages(object, manager, ["f:spec"]) ? "ours" : "other";
 }
 
-/** The object and the fields for {@link adopt}. */
+/** The arguments of {@link adopt}: the object, and the fields of it that `fieldManager` should co-own. */
 export interface Adoption {
   readonly resource: ApiResource;
   readonly target: Target;
@@ -74,7 +75,7 @@ const ATTEMPTS = 4;
 /**
  * Adds our field manager as a co-owner of the fields, without changing their values or the object's generation.
  *
- * @throws KeelsonError Conflict if the object has changed since it was compared
+ * @throws KeelsonError Conflict if the object has changed since the caller decided to adopt it
  */
 export async function adopt(client: KubeClient, adoption: Adoption): Promise<void> {
   const { resource, target, fieldManager, fields, isUnchanged } = adoption;

@@ -1,4 +1,5 @@
-// Parses the TLS settings of the webhooks and the metrics exporter, by the same rules as upstream versions after 1.6.
+// Parses the TLS settings of the webhooks and the metrics exporter. Follows the rules that the upstream operator uses after
+// version 1.6.
 
 /** A cipher suite or key exchange group, with its name in Go's command-line flags and its name in OpenSSL. */
 interface Algorithm {
@@ -43,8 +44,8 @@ const CURVES: ReadonlyMap<string, Algorithm> = new Map([
 ]);
 
 /**
- * Parses the settings. Ciphers and curves are comma-separated lists, from which unknown entries are dropped. `fault`
- * describes the first invalid value. Pure.
+ * Parses the TLS settings. Ciphers and curves are comma-separated lists, and unknown entries are dropped. The returned
+ * `fault` is an error message for the first invalid value. Pure.
  */
 export function parseTlsSettings(
   texts: Readonly<Record<keyof TlsSettings, string>>,
