@@ -62,8 +62,8 @@ function metricsSelector(context: RenderContext): Readonly<Record<string, string
 }
 
 /**
- * The template variables of the injector or the operator webhook. The caller passes `name`, because both sets of templates
- * use the same variable for the name of their webhook configuration.
+ * The template variables of the injector or the operator webhook. `name` is the name of the component's webhook
+ * configuration. The templates of both components read it from `SRIOVMutatingWebhookName`.
  */
 function webhookData(name: string, { environment, platform, gates }: RenderContext): Variables {
   const { text } = environment;

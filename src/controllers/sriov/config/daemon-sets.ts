@@ -21,8 +21,8 @@ function problemOf({ metadata, spec, status }: KubeObject): string | undefined {
   const desired = numberOf(status, "desiredNumberScheduled");
   const ready = Math.min(numberOf(status, "numberAvailable"), numberOf(status, "updatedNumberScheduled"));
   if (ready < desired) return `${ready} of ${desired} Pods are updated and available`;
-  // Report no problem if the device plugin's DaemonSet has no Pods. A node runs the plugin only after a policy has given
-  // the node resources.
+  // Report no problem if the device plugin's DaemonSet has no Pods. The plugin runs only on nodes for which a policy
+  // defines SR-IOV resources, and there may be none yet.
   if (desired > 0 || metadata.name === "sriov-device-plugin") return undefined;
   const pod = fieldOf(fieldOf(spec, "template"), "spec");
   const affinity = fieldOf(fieldOf(pod, "affinity"), "nodeAffinity") === undefined ? "" : " and its node affinity";

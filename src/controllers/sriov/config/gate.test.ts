@@ -27,7 +27,10 @@ const SYSTEMD = { configurationMode: "systemd" };
 const DAEMON = `DaemonSet ${NAMESPACE}/${CONFIG_DAEMON}`;
 const MACHINE = `MachineConfig ${MACHINE_CONFIG_NAME}`;
 
-/** A cluster with a config, and a controller that can be restarted with other inputs. */
+/**
+ * Starts a test cluster with a SriovOperatorConfig. Its controller can be restarted with other environment variables or
+ * templates.
+ */
 async function cluster(spec: JsonObject = {}) {
   const fixture = await OperatorFixture.start([INFRASTRUCTURES, MACHINE_CONFIGS]);
   const { client } = fixture.frame;

@@ -7,12 +7,12 @@ import { INPUTS_ANNOTATION, MANAGER } from "./identity.ts";
 import { type Inspection, type InspectOptions, inspectOperands, isForeign } from "./inspect.ts";
 import { bundlesToKeep } from "./webhooks.ts";
 
-/** Why an operand is not written: its change needs confirmation, or it could not be compared. */
+/** Why an operand is not applied: its change needs confirmation, or an error occurred while checking the live object. */
 export type Hold = Pick<Inspection, "change" | "error">;
 
 /**
- * The gate: blocks writes to operands whose changes need a user's confirmation. One instance lasts for one leadership term.
- * Every decision is based on the cluster state. The gate only remembers which operands it has already allowed, to avoid
+ * Blocks writes to operands whose changes need a user's confirmation. A new gate is created each time this replica becomes
+ * the leader. The gate decides from the live objects. It only remembers which operands it has already allowed, to avoid
  * reading them again.
  */
 export class OperandGate {

@@ -9,7 +9,10 @@ export const FINALIZER = "operatorconfig.finalizers.sriovnetwork.openshift.io";
 export const MANAGER = "keelson-sriov";
 /** Field manager of the upstream operator. */
 export const UPSTREAM_MANAGER = "sriov-network-operator";
-/** On DaemonSets and the MachineConfig: a digest of the templates and variables that they were rendered from. */
+/**
+ * The annotation that contains a digest of the templates and variables that an object was rendered from. It is set on
+ * DaemonSets and the MachineConfig.
+ */
 export const INPUTS_ANNOTATION = "keelson.dev/inputs";
 /** Name of the config daemon's DaemonSet. */
 export const CONFIG_DAEMON = "sriov-network-config-daemon";
@@ -50,7 +53,10 @@ export const WEBHOOK_CONFIGURATIONS: readonly { readonly resource: ApiResource; 
   { resource: MUTATING, name: INJECTOR_WEBHOOK },
 ];
 
-/** Changing a MachineConfig reboots nodes. This kind is read only by name, never listed or watched. */
+/**
+ * The MachineConfig kind. Changing such an object reboots nodes. Keelson reads it only by name, and never lists or watches
+ * it.
+ */
 export const MACHINE_CONFIG: GroupKind = { group: "machineconfiguration.openshift.io", kind: "MachineConfig" };
 /** Name of the only MachineConfig among the operands. */
 export const MACHINE_CONFIG_NAME = "sriov-config-service";
@@ -87,7 +93,7 @@ export const CLUSTER_KINDS: ReadonlySet<string> = new Set([
 const OF_THE_SET: readonly string[] = [SET_LABEL];
 const NOT_OF_THE_SET: readonly string[] = [];
 
-/** The labels and field managers by which the engine finds operands and proves their ownership. */
+/** The labels and field managers that the reconciliation engine uses to find operands and to verify that Keelson owns them. */
 export function sriovIdentity(namespace: string): SetIdentity {
   return {
     manager: MANAGER,

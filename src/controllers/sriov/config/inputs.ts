@@ -72,7 +72,10 @@ export function unsupportedInputs(config: OperatorConfig, { text, isPost16 }: Op
   ];
 }
 
-/** Returns a warning if the config daemon and the device plugin are certain to block each other (see {@link gateMismatch}). */
+/**
+ * Returns a warning if the config daemon and the device plugin are certain to wait for each other, because they disagree on
+ * the feature gate `blockDevicePluginUntilConfigured` (see {@link gateMismatch}).
+ */
 export function gateWarnings(context: RenderContext): readonly string[] {
   const mismatch = gateMismatch({
     featureGates: context.config.spec.featureGates,

@@ -21,7 +21,7 @@ import { webhooksOf, withConfigFailingOpen, withLiveBundles } from "./webhooks.t
 
 /** One write to an operand, as `keelson sriov plan` shows it. */
 export interface OperandChange {
-  /** Such as `DaemonSet sriov/sriov-device-plugin`. */
+  /** The object's kind and name, such as `DaemonSet sriov/sriov-device-plugin`. */
   readonly object: string;
   /** `adopt`: only labels, annotations and field ownership change. */
   readonly action: "create" | "configure" | "delete" | "adopt";
@@ -70,7 +70,10 @@ export async function inspectOperands(
   return holdFirstMachineConfig(found, options.config);
 }
 
-/** Whether Keelson has never applied the object, or the upstream operator has written it again after a rollback. */
+/**
+ * Whether Keelson has yet to adopt the object: either Keelson has never applied it, or the upstream operator has updated it
+ * after a rollback to that operator.
+ */
 export function isForeign(live: KubeObject): boolean {
   return entryOf(live, MANAGER, "Apply") === undefined || entryOf(live, UPSTREAM_MANAGER, "Update") !== undefined;
 }
@@ -196,9 +199,9 @@ function held(change: OperandChange, live: KubeObject | undefined, config: Opera
 }
 
 /**
- * During a migration, requires confirmation before Keelson creates a MachineConfig that the upstream operator failed to
- * create, because creating it reboots the pool's nodes. Adopting the config daemon's DaemonSet waits for the same
- * confirmation: if Keelson restarts, the unadopted DaemonSet is how it detects that the migration is unfinished.
+ * Handles a migration in which the upstream operator failed to create the MachineConfig. Creating it reboots the pool's
+ * nodes, so the user must confirm first. Until then, Keelson also does not adopt the config daemon's DaemonSet. After a
+ * restart, Keelson detects the unfinished migration from that unadopted DaemonSet.
  */
 function holdFirstMachineConfig(found: readonly Inspection[], config: OperatorConfig): readonly Inspection[] {
   const daemon = found.find(({ desired }) => desired.kind === "DaemonSet" && desired.metadata.name === CONFIG_DAEMON);

@@ -31,14 +31,18 @@ export interface OperandSetOptions {
 export interface ActiveOperands {
   readonly components: readonly RenderedComponent[];
   readonly generation: number;
-  /** The operands that must not be written, by key: their change needs confirmation, or they could not be compared. */
+  /**
+   * The operands that must not be applied, by key. Either the change needs confirmation, or checking the operand against
+   * the live object failed.
+   */
   readonly holds: ReadonlyMap<string, Hold>;
 }
 
 /**
- * The prune policy for operands. They are pruned without delay, because a removal comes from the config and not from files
- * that may be half written. Pruning is limited to the operator's namespace: elsewhere, anyone could put an operand's labels
- * on an object to get it deleted. Cluster-scoped operands are not pruned, but deleted by the names in the templates.
+ * The prune policy for operands. The usual prune delay is off: it guards against half-written manifest files, and operands
+ * come from the SriovOperatorConfig instead. Only the operator's namespace is pruned, because in other namespaces anyone
+ * could get an object deleted by giving it an operand's labels. Cluster-scoped operands are not pruned. They are deleted by
+ * the names that the templates give them.
  */
 const PRUNE: PrunePolicy = {
   kinds: OPERAND_KINDS.filter((kind) => !CLUSTER_KINDS.has(groupKindKey(kind))),
@@ -97,9 +101,9 @@ export class OperandSet {
   }
 
   /**
-   * Passes the desired operands to the engine, with writes paused. The engine can skip applying an unchanged object only if
-   * it knows the desired state by the time it lists that object. So call this before the engine's first list, and before
-   * {@link OperandGate} makes its requests.
+   * Passes the desired operands to the engine, with writes paused. Call this before the engine first lists objects, and
+   * before {@link OperandGate} makes its requests. The engine can skip applying an unchanged object only if it already knows
+   * the desired state when it lists that object.
    */
   async preload(context: RenderContext): Promise<void> {
     await this.#declarePaused(desiredOperands(this.#templates, context).input);
@@ -127,8 +131,8 @@ export class OperandSet {
     this.#componentOf = new Map(components.flatMap(({ name, keys }) => keys.map((key) => [key, name])));
     for (const key of this.#componentOf.keys()) this.#rendered.add(key);
     const declared = input.declared.filter(({ manifest }) => !holds.has(keyOf(manifest)));
-    // Disable pruning while an operand is blocked by the gate or a component fails to render. The running component may
-    // still use objects that are no longer rendered.
+    // Disable pruning while `OperandGate` blocks an operand or a component fails to render. The old version of the
+    // component keeps running, and may still use objects that are no longer rendered.
     const isComplete = holds.size === 0 && input.broken.length === 0;
     if (!isComplete) this.engine.setPrune(false);
     await this.engine.declare({ ...input, declared });
@@ -178,8 +182,8 @@ export class OperandSet {
   }
 
   /**
-   * Renders once and discards the result, so that the templates are parsed and the code is compiled before this instance
-   * becomes the leader.
+   * Renders the operands once and discards the result. This parses the templates and warms up the JIT compiler before this
+   * instance becomes the leader.
    */
   warmUp(context: RenderContext): void {
     desiredOperands(this.#templates, context);

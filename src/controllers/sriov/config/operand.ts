@@ -19,7 +19,7 @@ import { withConfigFailingOpen } from "./webhooks.ts";
 const ROLE_LABEL = "machineconfiguration.openshift.io/role";
 
 /**
- * Turns a rendered object into an operand. Adds the label that marks operands and the component's node selector. A
+ * Turns a rendered object into an operand. Sets the component's node selector, and adds the label that marks operands. A
  * namespaced object also gets an owner reference to the config. An empty caBundle is removed, because another controller
  * injects the bundle.
  *
@@ -64,8 +64,8 @@ export function runsOnNodes({ kind }: ManifestObject): boolean {
 }
 
 /**
- * Appends environment variables to the Pod's containers, sorted by name. They replace any variables with the same names in
- * the template.
+ * Sorts the environment variables by name and appends them to each of the Pod's containers. If the template already has a
+ * variable with the same name, that variable is replaced.
  */
 function withVariables(object: JsonObject, variables: Readonly<Record<string, string>> = {}): JsonObject {
   const added = Object.keys(variables)

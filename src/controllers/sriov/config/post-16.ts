@@ -1,5 +1,5 @@
-// The template variables that upstream introduced after 1.6. Unless SRIOV_COMPATIBILITY is `post-1.6`, they are omitted
-// rather than set to empty values, so that the digest of a component's inputs does not change.
+// The template variables that the upstream operator introduced after version 1.6. They are set only if SRIOV_COMPATIBILITY
+// is `post-1.6`. Otherwise they are omitted, because even empty values would change the digest of a component's inputs.
 import { BLOCK_GATE, lacksBlockGate, type OperatorEnvironment, parseTlsSettings } from "../api/index.ts";
 import type { ComponentName, RenderContext, Variables } from "./components.ts";
 
@@ -7,8 +7,9 @@ const DAEMON_IMAGE = "SRIOV_NETWORK_CONFIG_DAEMON_IMAGE";
 const SERVES_TLS: readonly ComponentName[] = ["injector", "operator-webhook", "metrics-exporter"];
 
 /**
- * Whether the device plugin gets an init container that waits for the config daemon. The feature gate defaults to on,
- * unless the daemon's image is too old to run the init container.
+ * Whether the device plugin gets an init container that waits for the config daemon. The feature gate
+ * `blockDevicePluginUntilConfigured` decides this. It defaults to on, unless the daemon's image is too old to run the init
+ * container.
  */
 export function blocksDevicePlugin({ environment, config }: RenderContext): boolean {
   return (
@@ -47,7 +48,7 @@ function upstreamData(component: ComponentName, context: RenderContext): Variabl
   };
 }
 
-/** Why a component's TLS settings are invalid. */
+/** Returns an error message if the component's TLS settings are invalid. */
 export function errorOfTls(component: ComponentName, { environment }: RenderContext): string | undefined {
   const fault = environment.isPost16 && SERVES_TLS.includes(component) ? tlsOf(environment).fault : undefined;
   return fault && `${fault}: correct the TLS_* variables in the environment of Keelson`;

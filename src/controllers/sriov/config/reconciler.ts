@@ -63,7 +63,7 @@ export interface SriovPorts {
 export interface SriovOptions {
   /** The interval of a full reconcile; default 5 minutes. */
   readonly resyncMs?: number;
-  /** The interval of the engine's self-check; default 5 minutes, 0 disables it. */
+  /** The interval between self-checks: dry-run applies that look for undetected drift. Default 5 minutes; 0 disables them. */
   readonly selfCheckMs?: number;
 }
 
@@ -110,8 +110,8 @@ export class SriovOperatorConfigController implements Runnable {
     this.#rollouts = new Informer({ resource: DAEMON_SETS, namespace: this.#namespace, project: rolloutOf });
     this.#rollouts.follow(({ before, after }) => {
       this.#writer.burst.changed();
-      // If a DaemonSet's spec changes while the gate blocks any operand, trigger a reconcile. The engine does not watch
-      // blocked DaemonSets, so it would miss the change.
+      // If a DaemonSet's spec changes while any operand is blocked by `OperandGate`, trigger a reconcile. The engine does
+      // not watch blocked DaemonSets, so it would miss the change.
       if (before?.generation !== after?.generation && (this.#operands.active?.holds.size ?? 0) > 0) this.rescan();
     });
     const changeLog = new ChangeLog(log);
@@ -145,7 +145,7 @@ export class SriovOperatorConfigController implements Runnable {
     this.informers = [...this.#reconciler.informers, this.#policies, this.#accounts, this.#rollouts];
   }
 
-  /** Rejects if the platform cannot be detected. */
+  /** Detects the platform and starts the reconciliation engine. Rejects if the platform cannot be detected. */
   async start(ports: RunnablePorts, signal: AbortSignal): Promise<void> {
     const { client, environment } = this.#ports;
     this.#platform = await detectPlatform(client, readEnvironment(environment()), signal);
@@ -167,13 +167,13 @@ export class SriovOperatorConfigController implements Runnable {
     this.gates.init(config?.spec.featureGates ?? {});
     const isAbsent = config === undefined || config.isDeleting;
     const declared = isAbsent ? this.#operands.declareNothing() : this.#operands.preload(this.#renderContext(config));
-    // Ignore errors here: the first reconcile as the leader declares the operands again and reports any error.
+    // Ignore errors here. The first reconcile as the leader passes the operands to the engine again and reports any error.
     declared.catch(() => {});
   }
 
   async lead(term: ManagedTerm): Promise<void> {
-    // Reset the operands, so that the gate checks each of them again. The upstream operator may have run since this
-    // instance was last the leader.
+    // Reset the operands, so that `OperandGate` checks each of them again. The upstream operator may have changed them
+    // since this instance was last the leader.
     if (this.#operands.active !== undefined) await this.#operands.declareNothing();
     this.#wasWithoutConfig = false;
     this.#isLeading = true;
@@ -183,7 +183,10 @@ export class SriovOperatorConfigController implements Runnable {
     await this.#writer.burst.drain();
   }
 
-  /** Makes the webhooks fail open, because no controller maintains them after the shutdown. */
+  /**
+   * Writes the status, and sets the webhooks' failure policy to Ignore, because no controller maintains the webhooks after
+   * the shutdown.
+   */
   async onStop(term: Term): Promise<void> {
     await Promise.all([this.#writer.write(term), ignoreFailures(term.client, this.#ports.log, term.signal)]);
   }

@@ -81,8 +81,8 @@ export class OperandReporter implements EngineListener {
   }
 
   /**
-   * Called if the cluster does not serve a kind. Does nothing, because the monitoring CRDs are optional. An operand that
-   * needs a missing CRD is reported separately.
+   * Called if the API server does not serve one of the operand kinds. Does nothing, because the monitoring CRDs are
+   * optional. An operand that needs a missing CRD is reported separately.
    */
   onUnserved(): void {}
 

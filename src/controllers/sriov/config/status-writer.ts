@@ -24,11 +24,14 @@ export interface ConfigStatusWriterOptions {
 const BATCH_MS = 150;
 /** While operands keep changing, a status write is delayed by at most this time. */
 const MAX_DELAY_MS = 3_000;
-/** Maximum time that a status write waits for the informers' initial lists. The limit is needed because a list may hang. */
+/** Maximum time that a status write waits for the informers to sync. The limit is needed because a list request may hang. */
 const MAX_SYNC_WAIT_MS = 30_000;
 const RETRY = { baseMs: 2_000, maxMs: 60_000 } as const;
 
-/** The status fields that each CRD accepts: Keelson's CRD, upstream's CRD after 1.6, and upstream's 1.6 CRD. */
+/**
+ * The status fields that each version of the CRD accepts, in this order: Keelson's CRD, upstream's CRD after 1.6, and
+ * upstream's 1.6 CRD.
+ */
 const SCHEMAS: readonly (readonly (keyof ConfigStatus)[])[] = [
   ["injector", "operatorWebhook", "conditions", "components", "observedGeneration"],
   ["injector", "operatorWebhook", "conditions"],
@@ -43,8 +46,9 @@ export class ConfigStatusWriter {
   readonly burst: Burst;
   readonly #options: ConfigStatusWriterOptions;
   /**
-   * Present while a write is delayed. If `isSynced` is false, the write waits for the initial lists, and otherwise for
-   * operand writes. `since` is the start of the wait, in monotonic milliseconds.
+   * Set while a status write is delayed. If `isSynced` is false, the write is waiting for the informers' initial lists. If
+   * it is true, the write is waiting for operand writes to finish. `since` is the start of the wait, in monotonic
+   * milliseconds.
    */
   #waiting: { readonly isSynced: boolean; readonly since: number } | undefined;
   /** Index in {@link SCHEMAS} of the first field list that the API server has not rejected. */
@@ -108,7 +112,10 @@ export class ConfigStatusWriter {
   }
 }
 
-/** Whether the object already has this status. Other writers' fields are ignored. Pure. */
+/**
+ * Whether the live status already has every field of `status`, with the same value. Other writers' fields are ignored.
+ * Pure.
+ */
 export function isWritten(live: JsonObject, status: JsonObject): boolean {
   return Object.entries(status).every(([field, value]) => equalJson(live[field], value));
 }

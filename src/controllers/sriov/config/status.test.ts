@@ -39,7 +39,7 @@ const conditions = (parts: Partial<ConfigStatusInput>) =>
     configStatus(input(parts)).conditions.map(({ type, status, reason }) => [type, `${status} ${reason}`]),
   );
 
-/** The DaemonSet has this status, and all other objects are in sync. */
+/** Builds an input in which the DaemonSet has the given status and all other objects are in sync. */
 const withDaemonStatus = (objectStatus: ObjectStatus): Partial<ConfigStatusInput> => ({
   statusOfObject: (key) => (key === "DaemonSet.apps/ns/d" ? objectStatus : { kind: "converged" }),
 });

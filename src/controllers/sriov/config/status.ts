@@ -41,13 +41,16 @@ export interface ConfigStatusInput {
   readonly engine: Pick<EngineStatus, "unavailable">;
   /** The status of one object, by its key. */
   readonly statusOfObject: (key: string) => ObjectStatus;
-  /** The operands that must not be written, by key: their change needs confirmation, or they could not be compared. */
+  /**
+   * The operands that must not be applied, by key. Either the change needs confirmation, or checking the operand against
+   * the live object failed.
+   */
   readonly holds?: ReadonlyMap<string, Hold>;
   /** Returns why the Pods of the operand with this key are not running. */
   readonly podProblemOf?: (key: string) => string | undefined;
   /** The namespace's ServiceAccounts; undefined if they are not known. */
   readonly accounts: ReadonlySet<string> | undefined;
-  /** Errors outside the components, such as a failed list of policies. */
+  /** Errors that belong to no component, such as a failure to list the policies. */
   readonly errors: readonly KeelsonError[];
   /** The config's live `status`. Unchanged conditions keep the `lastTransitionTime` that they have in this status. */
   readonly previous: JsonObject;

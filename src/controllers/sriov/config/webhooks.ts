@@ -14,9 +14,9 @@ export function caBundleOf(webhook: JsonObject | undefined): string {
 }
 
 /**
- * Moves the rule for SriovOperatorConfigs into a separate webhook entry that fails open. Otherwise, if the webhook had no
- * Pods or a bad certificate, the API server would reject the config edit that disables the webhook. The rules for policies
- * and pools still fail closed. Idempotent.
+ * Moves the rule for SriovOperatorConfigs into a separate webhook entry with `failurePolicy: Ignore`. Otherwise a user
+ * could not disable a broken webhook: if it had no Pods or a bad certificate, the API server would reject the edit to the
+ * config. The rules for policies and pools still fail closed. Idempotent.
  */
 export function withConfigFailingOpen<T extends JsonObject>(object: T): T {
   if (!Array.isArray(object.webhooks)) return object;
