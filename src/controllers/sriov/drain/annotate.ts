@@ -19,7 +19,8 @@ export interface Annotation {
 }
 
 /**
- * Writes only annotations, and fails if the object was recreated meanwhile. Returns the written object.
+ * Patches only the object's annotations, and returns the updated object. Fails if the object has been recreated since it
+ * was read.
  */
 export async function annotate(
   object: KubeObject,

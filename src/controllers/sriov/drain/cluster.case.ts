@@ -41,7 +41,7 @@ export interface NodeSnapshot {
   readonly isCordoned: boolean;
 }
 
-/** One leader process. `dieAfter` kills it after a number of writes. */
+/** A simulated leader process. `dieAfter` kills it after the given number of writes. */
 export interface Leader {
   readonly drainer: Drainer;
   /** Refreshes the leader's caches, as a watch would. */

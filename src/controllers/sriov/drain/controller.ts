@@ -45,8 +45,8 @@ export interface DrainControllerOptions {
 /** How many nodes are reconciled at once. */
 const CONCURRENCY = 8;
 /**
- * A special queue key that cannot be a Node's name. Queued when a drain slot may have become free, to reconcile every
- * waiting node.
+ * A special queue key that cannot be a Node's name. It is queued when a pool may have a free drain slot, which means that
+ * one more of its nodes may drain. Processing this key reconciles every waiting node.
  */
 const SLOTS = "";
 
@@ -106,7 +106,7 @@ function viewOf({ informers, namespace }: DrainControllerOptions): DrainView {
   });
 }
 
-/** The names of the nodes that have requested a drain and are waiting for a free drain slot. */
+/** The names of the nodes that have requested a drain and are waiting until their pool's `maxUnavailable` allows it. */
 function namesOfWaiting({ nodes, nodeStates }: DrainInformers): readonly string[] {
   const current = new Map([...nodeStates.values()].map((state) => [state.name, state.current]));
   return [...nodes.values()]

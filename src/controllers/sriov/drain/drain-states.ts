@@ -22,8 +22,8 @@ export interface LoadOptions extends Term {
 }
 
 /**
- * If the watch has not delivered a write within this time, assume that the watch is broken or that etcd was restored from a
- * backup, and list again.
+ * If the watch has not delivered a write within this time, the node states are listed again. The watch is probably broken,
+ * or etcd was restored from a backup.
  */
 const WATCH_LAG_MS = 10_000;
 
@@ -41,7 +41,7 @@ export class DrainStates {
     this.#clock = clock;
   }
 
-  /** Lists all node states, unless an earlier list is still valid. */
+  /** Lists all node states from the API server, unless the result of an earlier list request is still valid. */
   async load({ client, signal, namespace, view }: LoadOptions): Promise<void> {
     if (this.#isListed && !this.#isLate(view)) return;
     // Set the flag before listing, so that a write that fails during the list can clear it and cause another list.
@@ -67,12 +67,15 @@ export class DrainStates {
     this.#ahead.set(name, { slotState: slotAnswerOf(state), resourceVersion, since });
   }
 
-  /** Call after a failed write, because the server may still have applied it. The next {@link load} then lists again. */
+  /**
+   * Makes the next {@link load} list the node states again. Call this after a failed write, because the API server may have
+   * applied the write anyway.
+   */
   doubt(): void {
     this.#isListed = false;
   }
 
-  /** Call when the node state is deleted. */
+  /** Drops the node's recorded drain state. Call this when its node state is deleted. */
   forget(name: string): void {
     this.#ahead.delete(name);
   }

@@ -43,7 +43,7 @@ const moves: fc.Arbitrary<Move> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("recreate" as const), name }) },
 );
 
-/** Applies moves to a cluster, and checks the invariants after each. */
+/** Applies random actions (`Move`) to the test cluster, and checks the invariants after each action. */
 class Play {
   #leader: Leader = cluster.lead(POOLS);
   #last: ReadonlyMap<string, NodeSnapshot> = new Map();
@@ -131,8 +131,8 @@ class Play {
       const before = this.#last.get(each)?.current ?? "Idle";
       if (each !== recreated) expect(STEPS[before], `${each}: ${before} to ${current}`).toContain(current);
       if (current === "Idle") expect(isCordoned, `${each} is cordoned as before`).toBe(each === CORDONED);
-      // Check only nodes whose daemon is working. A daemon that requests Idle has finished, so its node may already be
-      // uncordoned.
+      // Skip the remaining checks unless the node's config daemon is configuring the node. A daemon that requests Idle has
+      // finished, so its node may already be uncordoned.
       if (current !== "DrainComplete" || request === "Idle") continue;
       expect(isCordoned, `${each} is cordoned while its daemon works`).toBe(true);
       expect(await cluster.countPods(each), `Pods on ${each}`).toBe(0);
@@ -141,7 +141,9 @@ class Play {
   }
 }
 
-/** The allowed transitions. A node never returns to Draining while its daemon is working. */
+/**
+ * The allowed transitions between drain states. A node never returns to Draining while its config daemon is configuring it.
+ */
 const STEPS: Readonly<Record<string, readonly string[]>> = {
   Idle: ["Idle", "Draining", "DrainComplete"],
   Draining: ["Draining", "DrainComplete", "Idle"],
@@ -159,8 +161,8 @@ describe("a drain with nothing in its way", () => {
     await leader.drainer.reconcile("n1");
 
     expect((await cluster.snapshot()).get("n1")).toMatchObject({ current: "DrainComplete", isCordoned: true });
-    // The six round trips: read the node and the slots; take a slot; cordon and list Pods; evict; list Pods again; write
-    // DrainComplete.
+    // The six round trips: (1) read the node and all drain states; (2) claim one of the pool's `maxUnavailable` drain
+    // slots; (3) cordon the node and list its Pods; (4) evict the Pods; (5) list the Pods again; (6) write DrainComplete.
     expect(leader.rounds()).toBe(6);
     for (const each of ["n1", "n2"]) await cluster.removeNode(each);
   });

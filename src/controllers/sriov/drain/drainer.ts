@@ -54,8 +54,8 @@ interface Running {
 }
 
 /**
- * Used in place of the drain slot check for a node that we have already cordoned. Such a node keeps its slot, even if its
- * node state was recreated.
+ * Replaces the `maxUnavailable` check for a node that we have already cordoned. Such a node still has its drain slot (one
+ * of the pool's `maxUnavailable` concurrent drains), even if its node state was recreated.
  */
 const FREE: Slot = { kind: "free" };
 const UNMARKED = { [RESTORED_ANNOTATION]: null };
@@ -67,7 +67,10 @@ const BUSY: Requeue = { requeueAfterMs: 5_000 };
  */
 export class Drainer {
   readonly #options: DrainerOptions;
-  /** Serializes counting and taking slots, and pausing and resuming MachineConfigPools. */
+  /**
+   * Locked while a node claims a drain slot, from the `maxUnavailable` check to the write. Also locked during a call
+   * that pauses or resumes MachineConfigPools.
+   */
   readonly #lock: Limiter = new Limiter(1);
   readonly #running: Map<string, Running> = new Map();
   readonly #slots: SlotLedger;
@@ -148,8 +151,8 @@ export class Drainer {
   async #take(step: DrainStep, subject: Subject): Promise<Requeue | undefined> {
     switch (step.kind) {
       case "rest":
-        // If the node has a drain slot but is Idle again, free the slot. This happens if its node state was recreated
-        // before the node was cordoned.
+        // If the node has a drain slot but its drain state is Idle again, free the slot. This happens if the node state was
+        // recreated after the slot was taken, but before the node was cordoned.
         if (marksOf(subject).current === IDLE && this.#slots.holders.delete(subject.name)) await this.#resumePools();
         return undefined;
       case "initialise":
@@ -201,7 +204,8 @@ export class Drainer {
     if (subject === undefined) return undefined;
     const step = this.#stepOf(subject);
     if (step.kind === "claim" && !isRaised(subject.node, CORDON)) this.#slots.holders.delete(name);
-    // Take no slot if the fresh read shows that the drain request has changed, or that the node already has a slot.
+    // Take no drain slot if the objects just read show that the drain request has changed, or that the node already has a
+    // slot.
     if (step.kind !== "claim") return { subject, slot: FREE };
     const slot = isRaised(subject.node, CORDON) ? FREE : this.#slots.judge(name);
     if (slot.kind !== "free") return { subject, slot };
@@ -244,8 +248,8 @@ export class Drainer {
   }
 
   async #complete({ name, state }: Subject): Promise<undefined> {
-    // Write as the field manager that began the drain, which may be a previous operator. When the drain ends, this
-    // annotation's field manager shows whose cordon to remove.
+    // Write the annotation as the field manager that began the drain, which may be a previous operator. When the drain
+    // ends, Keelson looks up the annotation's field manager and removes the cordon that this manager set.
     const manager = writerOf(state, CURRENT_ANNOTATION);
     // Make the write fail if the node state has changed. The daemon may have requested a reboot since the Pods to evict
     // were chosen.
@@ -307,7 +311,10 @@ export class Drainer {
     }
   }
 
-  /** Ends the drain of a node that has no node state. Uncordons last, because the cordon is the only record of the drain. */
+  /**
+   * Ends the drain of a node that has no node state. Uncordons last: the cordon is the only record of the drain, so it must
+   * remain if an earlier step fails.
+   */
   async #abandon(name: string, request: string | undefined): Promise<void> {
     const node = await findObject(this.#options.client, NODES, { namespace: "", name });
     if (node === undefined || node.metadata.annotations?.[REQUEST_ANNOTATION] !== request) return;

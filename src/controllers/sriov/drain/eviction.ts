@@ -19,8 +19,8 @@ export interface RemainingPod {
 }
 
 /**
- * Drains one node over several reconciles. Evicts only the Pods that exist when the node is cordoned. A Pod that is
- * scheduled later must tolerate the cordon, so evicting it is futile: it would come back to the node.
+ * Drains one node over several reconciles. Evicts only the Pods that are on the node at the time it is cordoned. A Pod that
+ * arrives later evidently tolerates the cordon, so it would come back to the node after an eviction.
  */
 export class Eviction {
   readonly #options: EvictionOptions;
@@ -62,7 +62,10 @@ export class Eviction {
     return this.#ask(await this.#podsInScope(term), { isCordoned: true, term });
   }
 
-  /** Evicts the Pods and returns those that remain. Set `isCordoned` if the node was cordoned before `pods` was listed. */
+  /**
+   * Evicts the Pods and returns those that remain. `isCordoned` must be true if `pods` was listed after the node was
+   * cordoned.
+   */
   async #ask(
     pods: readonly KubeObject[],
     { isCordoned, term }: { readonly isCordoned: boolean; readonly term: Term },

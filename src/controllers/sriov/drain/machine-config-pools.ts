@@ -32,7 +32,8 @@ export async function pausePoolOf(node: KubeObject, term: Term): Promise<boolean
     return true;
   }
   if (!isSettled(pool)) return false;
-  // Annotate before pausing. In the other order, a crash in between would leave a pause that is never lifted.
+  // Annotate the pool before pausing it, because Keelson unpauses only annotated pools. In the opposite order, a crash
+  // between the two writes would leave the pool paused forever.
   await mark(pool, PAUSED, term);
   const paused = await raiseFlag(pool, PAUSE, term);
   if (isSettled(paused)) return true;
@@ -41,8 +42,8 @@ export async function pausePoolOf(node: KubeObject, term: Term): Promise<boolean
 }
 
 /**
- * Unpauses each MachineConfigPool that was paused for a drain, once none of its nodes requests a drain or its nodes are
- * gone. Ignores the request of a node for which `isAbandoned` is true, because that node will never be drained.
+ * Unpauses each MachineConfigPool that was paused for a drain, unless one of its nodes still requests a drain. Ignores the
+ * request of a node for which `isAbandoned` is true, because that node will never be drained.
  */
 export async function resumePools(term: Term, isAbandoned: (node: string) => boolean = () => false): Promise<void> {
   const pools = await listObjects(term.client, MACHINE_CONFIG_POOLS, { signal: term.signal });
@@ -65,7 +66,7 @@ async function resume(pool: KubeObject, term: Term): Promise<void> {
   await mark(pool, IDLE, term);
 }
 
-/** The field manager that paused the pool for a drain, identified as the writer of the pool's annotation. */
+/** The field manager that paused the pool for a drain. This is the manager that wrote the pool's drain annotation. */
 function raiserOf(pool: KubeObject): string {
   return writerOf(pool, REQUEST_ANNOTATION);
 }

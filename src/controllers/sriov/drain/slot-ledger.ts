@@ -13,13 +13,14 @@ interface Options extends Term {
 }
 
 /**
- * Tracks which nodes occupy a drain slot, that is, count toward their pool's `maxUnavailable`. One instance lasts for one
- * leadership term. Stays correct even if the informer caches lag.
+ * Tracks which nodes occupy a drain slot, that is, count toward their pool's `maxUnavailable`. The count stays correct even
+ * if the informer caches lag. A new ledger is created each time this replica becomes the leader.
  */
 export class SlotLedger {
   /**
-   * The nodes that have taken a slot in this leadership term. A node in this set still counts as unavailable if its node
-   * state is deleted before the informer cache shows our cordon.
+   * The nodes that have started a drain since this replica became the leader, and still occupy a drain slot. They count
+   * toward `maxUnavailable` even if the caches show no sign of their drain. That happens if a node state is deleted before
+   * the informer cache shows our cordon.
    */
   readonly holders: Set<string> = new Set();
   readonly #options: Options;
@@ -36,19 +37,19 @@ export class SlotLedger {
   }
 
   /**
-   * Call with a node's record from the informer cache. Once the cache reflects our last write of the drain state, the local
-   * copy of that write is dropped.
+   * Drops the local copy of the drain state that we last wrote for a node, once the informer cache reflects that write.
+   * `record` is the node's record from the cache.
    */
   confirm(record: DrainRecord): void {
     this.#answers.confirm(record);
   }
 
-  /** Call when a node state is deleted. */
+  /** Drops the local copy of the node's drain state. Call this when its node state is deleted. */
   forget(name: string): void {
     this.#answers.forget(name);
   }
 
-  /** Like {@link judge}, but uses only the informer caches. Use it to decide that a node must wait, never to grant a slot. */
+  /** Like {@link judge}, but uses only the informer caches. Use it to decide that a node must wait, never to allow a drain. */
   estimate(name: string): Slot {
     const { view } = this.#options;
     return judgeSlot(name, view.groupOf(name), (other) =>
@@ -56,7 +57,7 @@ export class SlotLedger {
     );
   }
 
-  /** Whether the node's pool has a free slot. */
+  /** Whether the `maxUnavailable` of the node's pool allows the node to be drained now. */
   judge(name: string): Slot {
     const { view } = this.#options;
     return judgeSlot(name, view.groupOf(name), (other) =>

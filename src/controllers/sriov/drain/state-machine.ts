@@ -17,9 +17,9 @@ export interface DrainMarks {
   /** Another controller drains the node. */
   readonly isExternal?: boolean;
   /**
-   * Present if the spec that caused the drain request is being replaced by a spec that needs no work. `due`: the new spec
-   * is about to be written. `done`: it has been written. `outdated`: the `spec-restored` annotation is present but no
-   * longer valid, because the daemon's sync is over or work remains.
+   * Present if the spec that caused the drain request is being replaced by a spec that requires no change on the node.
+   * `due`: the new spec is about to be written. `done`: it has been written. `outdated`: the `spec-restored` annotation is
+   * present but no longer valid, because the config daemon has finished its sync or still has changes to make.
    */
   readonly restoration?: "due" | "done" | "outdated" | undefined;
 }
@@ -83,7 +83,8 @@ function mayBeRebooting({ current, restoration, isDown = false }: DrainMarks): b
 function answerTo(request: string, marks: DrainMarks, settings: DrainSettings): DrainStep {
   const { current, desired, restoration } = marks;
   const { isDisabled, isOnlyNode, usesSystemd = false } = settings;
-  // The Node and the node state are read at slightly different times, so honour a reboot request on either object.
+  // Honour a reboot request on either the Node or the node state. They can disagree, because they are read at slightly
+  // different times.
   const requested = request === DRAIN_REQUIRED && desired === REBOOT_REQUIRED ? desired : request;
   // Never skip the drain before a reboot. A daemon that has requested a reboot may already have changed the host, and
   // reboots even if the spec has changed since.
@@ -96,8 +97,8 @@ function answerTo(request: string, marks: DrainMarks, settings: DrainSettings): 
   if (canSkip) return { kind: "skip" };
   if (isRestorable && restoration === "due" && !isDisabled) return { kind: "wait" };
   if (current === IDLE) return { kind: isDisabled ? "rest" : "claim" };
-  // Here the drain state is Draining or an unknown value. With disableDrain, set DrainComplete, because the daemon still
-  // waits for the state to change.
+  // At this point the drain state is Draining or an unknown value. If `disableDrain` is set, end the drain with
+  // DrainComplete, because the config daemon is still waiting for the state to change.
   if (isDisabled) return { kind: "complete" };
   return { kind: "drain", scope: isOnlyNode && scope === "node" ? "nothing" : scope };
 }

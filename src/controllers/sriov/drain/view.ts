@@ -34,7 +34,7 @@ export interface DrainNode {
   readonly isDown: boolean;
 }
 
-/** The cached fields of a node state. */
+/** The cached fields of a SriovNetworkNodeState. */
 export interface DrainNodeState
   extends ConditionedRef,
     Omit<DrainMarks, "request" | "isCordoned" | "isDown" | "hasLeft"> {
@@ -43,11 +43,14 @@ export interface DrainNodeState
   readonly slotState: string | undefined;
   /** A SriovOperatorConfig owns the node state, which means that the config selects the node or once did. */
   readonly isOwned: boolean;
-  /** The node state's generation, if the drain state is DrainComplete and every reported NIC in the spec is configured. */
+  /**
+   * The node state's generation. Set only if the drain state is DrainComplete and the config daemon has nothing to
+   * configure: every NIC that is in both the spec and the status already matches the spec.
+   */
   readonly settledGeneration: number | undefined;
 }
 
-/** A Node together with its node state. */
+/** The cached fields of a Node and of its SriovNetworkNodeState. */
 export interface DrainRecord extends DrainNodeState, DrainMarks {}
 
 /** The informer caches that a {@link DrainView} reads. */
@@ -56,11 +59,11 @@ export interface DrainSources {
   readonly nodes: () => Iterable<DrainNode>;
   readonly state: (name: string) => DrainNodeState | undefined;
   readonly pools: () => Iterable<NodePool>;
-  /** `disableDrain` of the config. */
+  /** Whether the SriovOperatorConfig has `disableDrain: true`. */
   readonly isDisabled: () => boolean;
-  /** Whether the config has `configurationMode: systemd`. */
+  /** Whether the SriovOperatorConfig has `configurationMode: systemd`. */
   readonly usesSystemd?: () => boolean;
-  /** Whether the config runs a config daemon on the node. */
+  /** Whether the SriovOperatorConfig selects this node to run a config daemon. */
   readonly hasDaemon: (node: DrainNode) => boolean;
 }
 
