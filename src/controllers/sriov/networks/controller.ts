@@ -19,15 +19,18 @@ export interface NetworkControllerOptions extends RenderSettings {
   readonly recorder: EventRecorder;
 }
 
-/** A special queue key for reporting the networks outside the operator's namespace. It cannot be a network's name. */
+/**
+ * A special queue key that cannot be a network's name. When it is processed, the controller reports networks outside the
+ * operator's namespace as unsupported.
+ */
 const ELSEWHERE = "";
 const AT_ONCE = 16;
 /** Namespaces are watched because a network's target namespace may be created after the network. */
 export const NAMESPACES: ApiResource = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
 
 /**
- * Creates the controller that turns networks into NetworkAttachmentDefinitions. Networks with the same name are reconciled
- * together, because networks of different kinds may claim the same NetworkAttachmentDefinition.
+ * Creates the controller that generates a NetworkAttachmentDefinition for each SriovNetwork, SriovIBNetwork and OVSNetwork.
+ * Networks with the same name are reconciled together, because they may compete for one NetworkAttachmentDefinition.
  */
 export function createNetworkController(options: NetworkControllerOptions): Controller {
   const caches = networkCaches(options);
@@ -50,7 +53,6 @@ export function createNetworkController(options: NetworkControllerOptions): Cont
   });
 }
 
-/** The informer caches. */
 interface NetworkCaches {
   readonly networks: readonly Informer<Network>[];
   readonly definitions: Informer<Definition>;
@@ -126,8 +128,8 @@ class NetworkKeeper {
       await writeStep(step, { client: term.client, fieldManager: managerOf(this.#options.namespace) });
     } catch (error) {
       const owner = "content" in step ? step.content.owner : undefined;
-      // Report the error in the network's condition, except for Conflict and AlreadyExists. Those two come from a stale
-      // cache and are only retried.
+      // Report the error in the network's condition, unless it is Conflict or AlreadyExists. Those two errors are caused by
+      // a stale cache, so a retry is enough.
       if (owner !== undefined && !isKeelsonError(error, "Conflict", "AlreadyExists"))
         await this.#ready?.set(owner, { reason: "InvalidNetwork", note: messageOf(error) }, term);
       throw error;

@@ -9,16 +9,19 @@ export const DEFINITIONS: ApiResource = defineResource(
   "network-attachment-definitions",
 );
 
-/** On a NetworkAttachmentDefinition: the device plugin resource that provides its VFs. */
+/** The annotation on a NetworkAttachmentDefinition that names the device plugin resource for the network's VFs. */
 export const RESOURCE_NAME = "k8s.v1.cni.cncf.io/resourceName";
 
-/** On a NetworkAttachmentDefinition: names the network that owns the object. Upstream introduced this annotation after 1.6. */
+/**
+ * The annotation that records which network owns a NetworkAttachmentDefinition. The upstream operator introduced this
+ * annotation after version 1.6.
+ */
 export const OWNER_REF = "sriovnetwork.openshift.io/owner-ref";
 
 const SPEC: ManagedPath = ["f:spec", "."];
 const CONFIG: ManagedPath = ["f:spec", "f:config"];
 const CONTENT_FIELDS: readonly ManagedPath[] = [CONFIG, ["f:metadata", "f:annotations", `f:${RESOURCE_NAME}`]];
-/** The fields that we own in a NetworkAttachmentDefinition that we have created. */
+/** The fields that Keelson's field manager owns if Keelson created the NetworkAttachmentDefinition. */
 export const OWNED_FIELDS: readonly ManagedPath[] = [SPEC, ...CONTENT_FIELDS];
 
 /** The fields of a live NetworkAttachmentDefinition that are needed to compare it with its network. */

@@ -25,7 +25,7 @@ export function layOutJson(text: string): string {
   return out;
 }
 
-/** Why a text is not JSON; undefined if it is. */
+/** Returns the syntax error's message if the text is not valid JSON. */
 export function jsonError(text: string): string | undefined {
   try {
     JSON.parse(text);

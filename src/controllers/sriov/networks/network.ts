@@ -14,13 +14,16 @@ import { managerOf } from "./definition.ts";
 
 /** The finalizer that blocks the deletion of a network until its NetworkAttachmentDefinition is deleted. */
 export const FINALIZER = "netattdef.finalizers.sriovnetwork.openshift.io";
-/** On a network: the namespace in which its NetworkAttachmentDefinition was last created. */
+/** The annotation on a network that records the namespace in which its NetworkAttachmentDefinition was last created. */
 export const LAST_NAMESPACE = "operator.sriovnetwork.openshift.io/last-network-namespace";
 
 /** The condition that reports whether a network's NetworkAttachmentDefinition is in sync. */
 export const READY = "Ready";
 
-/** The kinds of networks. If two conflicting networks were created at the same time, the kind listed first wins. */
+/**
+ * The kinds of networks. If two networks of the same age want the same NetworkAttachmentDefinition, the kind listed first
+ * wins.
+ */
 export const NETWORK_KINDS: readonly ApiResource[] = [SRIOV_NETWORKS, IB_NETWORKS, OVS_NETWORKS];
 
 /** A SriovNetwork, SriovIBNetwork or OVSNetwork. */
@@ -46,7 +49,7 @@ export interface Network extends ConditionedRef {
   readonly spec: JsonObject;
 }
 
-/** Reads a network of any of the three kinds. Never throws. */
+/** Parses a SriovNetwork, SriovIBNetwork or OVSNetwork. Never throws. */
 export function parseNetwork(resource: ApiResource, object: KubeObject, operatorNamespace: string): Network {
   const { metadata, spec } = object;
   const edits = (metadata.managedFields ?? []).filter(

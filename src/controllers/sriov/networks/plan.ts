@@ -54,7 +54,7 @@ export interface NetworkPlan {
   readonly unconfirmed: readonly Overwrite[];
 }
 
-/** Plans the writes for the networks of one name and their NetworkAttachmentDefinitions. Pure. */
+/** Plans the writes for all networks and NetworkAttachmentDefinitions that share a name. Has no side effects. */
 export function planNetworks(same: Namesakes, options: PlanOptions): NetworkPlan {
   const live = same.networks.filter(({ isDeleting }) => !isDeleting);
   const dying = same.networks.filter((network) => network.isDeleting && isHeld(network));
@@ -65,8 +65,9 @@ export function planNetworks(same: Namesakes, options: PlanOptions): NetworkPlan
   ]).filter((definition) => !isOfUnknownNetwork(definition, same, options));
   const steps = plans.flatMap((plan) => plan.steps);
   return {
-    // The order matters, because a failed write stops the remaining writes. The old NetworkAttachmentDefinition is deleted
-    // only after the new one exists. The annotation that records the old namespace is overwritten after that.
+    // The order matters, because a failed write stops the remaining writes. If a network's target namespace changes, first
+    // create the new NetworkAttachmentDefinition, then delete the old one. Update the last-namespace annotation only after
+    // that, because a retry needs the annotation to find the old object.
     steps: [
       ...live
         .filter((network) => !isHeld(network) && !network.isOutside)
@@ -101,9 +102,9 @@ interface Leaving {
 }
 
 /**
- * The NetworkAttachmentDefinitions to delete: those whose network is terminating or has moved to another target namespace,
- * and those that Keelson wrote for a network that no longer exists. A SriovNetwork can disappear without cleanup, because
- * it has no finalizer while the operator is stopped.
+ * Returns the NetworkAttachmentDefinitions to delete. An object is deleted if its network is terminating or has a new
+ * target namespace. It is also deleted if Keelson wrote it and its network no longer exists. That can happen because a
+ * SriovNetwork has no finalizer while the operator is stopped.
  */
 function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): readonly Definition[] {
   const wanted = new Set<string>();
@@ -127,8 +128,8 @@ interface NetworkDecision {
 }
 
 /**
- * Makes all writes for a network wait for `keelson sriov confirm` if any of them would change or delete a
- * NetworkAttachmentDefinition that the previous operator wrote.
+ * Checks whether the plan for a network would change or delete a NetworkAttachmentDefinition that the previous operator
+ * wrote. If so, all writes for the network are postponed until the user runs `keelson sriov confirm`.
  */
 function gate(network: Network, decision: NetworkDecision, same: Namesakes): NetworkDecision {
   if (decision.complaint !== undefined) return decision;
@@ -211,8 +212,8 @@ function correction({ network, definition, content }: Comparison): readonly Netw
   if (definition.claim !== "ours") return [{ kind: "adopt", definition }];
   if (content.owner !== undefined && definition.owner !== ownerRefOf(network))
     return [{ kind: "correct", definition, content, keeps: true }];
-  // Annotate the network with the target namespace if that is still missing. The operator may have stopped after creating
-  // the NetworkAttachmentDefinition but before annotating the network.
+  // Write the network's last-namespace annotation if it does not name the target namespace yet. The operator may have
+  // stopped after creating the NetworkAttachmentDefinition but before annotating the network.
   return !isNoted && (definition.isAdopted || network.lastNamespace !== "") ? [{ kind: "note", network }] : [];
 }
 
@@ -228,7 +229,10 @@ function isOnlyRespaced({ network, definition, content }: Comparison): boolean {
   return withoutBlanks(definition.config) === withoutBlanks(content.config);
 }
 
-/** Reports a network outside the operator's namespace, which only upstream versions after 1.6 reconcile. */
+/**
+ * Builds the warning for a network outside the operator's namespace. The upstream operator supports such networks only in
+ * versions after 1.6.
+ */
 export function unsupportedNamespace(network: Network, operatorNamespace: string): Complaint {
   const note = `networks outside ${operatorNamespace} are not reconciled: create ${network.name} there, with networkNamespace: ${network.target}, or set ${COMPATIBILITY}=${POST_16}`;
   return { network, reason: "UnsupportedNamespace", note };

@@ -9,7 +9,10 @@ export type Rendering =
       readonly kind: "rendered";
       readonly resourceName: string;
       readonly config: string;
-      /** The network to record as the owner of the NetworkAttachmentDefinition. Set only in post-1.6 mode. */
+      /**
+       * The network to record as the owner of the NetworkAttachmentDefinition. Set only if `isPost16` is true, that is, if
+       * Keelson behaves like upstream versions after 1.6.
+       */
       readonly owner?: Network;
     }
   /** A field of the network is invalid. */
@@ -120,8 +123,8 @@ export function renderNetwork(network: Network, { namespace, resourcePrefix, isP
 
 const NAMESPACE_NAME = /^(?:[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?)?$/;
 /**
- * Matches a valid `resourceName` in a network. Less strict than the rule for policies, because a network may use another
- * device plugin's resource.
+ * Matches a valid `resourceName` in a network. This is less strict than the rule for a policy's `resourceName`, because a
+ * network may use a resource of another device plugin.
  */
 const RESOURCE = /^[-\w.]{1,63}$/;
 

@@ -106,9 +106,9 @@ function annotationsOf({ resourceName, owner }: Content): Readonly<Record<string
 }
 
 /**
- * The owner references of a NetworkAttachmentDefinition. References to earlier networks are removed. A reference to the
- * current network is added only if both objects are in the same namespace, because owner references cannot cross
- * namespaces.
+ * Computes the owner references of a NetworkAttachmentDefinition. Removes references to networks that owned it earlier.
+ * Adds a reference to the current network only if both objects are in the same namespace, because owner references cannot
+ * cross namespaces.
  */
 function ownersOf({ owner }: Content, live: readonly OwnerReference[] = []): object {
   if (owner === undefined) return {};
