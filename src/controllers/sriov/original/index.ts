@@ -1,8 +1,8 @@
 /**
  * # controllers/sriov/original: yields to the upstream operator
  *
- * The upstream SR-IOV Network Operator takes no Lease. A {@link YieldingElector} does not lead while any Pod of that
- * operator runs, whoever started the Pod.
+ * The upstream SR-IOV Network Operator does not use a Lease for leader election. So a {@link YieldingElector} does not act
+ * as the leader while any Pod of the upstream operator is running, regardless of who started the Pod.
  *
  * This module never stops the upstream operator, and writes nothing to the cluster.
  */

@@ -28,7 +28,10 @@ export function originalPods(namespace: string): Informer<OriginalPod> {
   return new Informer({ resource: PODS, namespace, labelSelector: SELECTOR, project: projectPod });
 }
 
-/** Whether the Pod still renders operands, and so would conflict with Keelson's config controller. */
+/**
+ * Whether the upstream operator's Pod can still read any of its templates. If so, it deploys operands and would conflict
+ * with Keelson's config controller.
+ */
 export function hasOwnTemplates({ covered }: OriginalPod): boolean {
   return !RENDERED.every((folder) => covered.includes(folder));
 }

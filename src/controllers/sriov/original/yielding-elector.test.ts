@@ -25,7 +25,7 @@ beforeEach(async () => {
   fixture = await runtimeFixture();
 });
 
-/** Returns the states that the elector reports, oldest first. */
+/** Starts a YieldingElector. Returns a list that collects the states that it reports, oldest first. */
 async function run(client: KubeClient = fixture.client): Promise<readonly LeaderState["kind"][]> {
   const { elector } = fixture;
   const states: LeaderState["kind"][] = [];
