@@ -3,8 +3,8 @@ import { equalJson } from "../../../object/index.ts";
 import { type Informer, type Watch, watch } from "../../../runtime/index.ts";
 
 /**
- * Changes within this interval are batched, because each write to a node state's spec makes the config daemon check its
- * NICs.
+ * Input changes within this interval are batched into one reconcile. This saves writes to node state specs, each of which
+ * makes a config daemon check its NICs.
  */
 const BATCH_MS = 60;
 const MAX_BATCH_WAITS = 15;

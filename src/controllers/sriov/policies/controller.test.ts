@@ -63,7 +63,7 @@ const createPolicy = (name: string, spec: JsonObject = {}) =>
     spec: { resourceName: name, nodeSelector: {}, numVfs: 4, nicSelector: { pfNames: ["ens0"] }, ...spec },
   });
 
-/** Reports NICs as the node's config daemon does. */
+/** Writes the NICs to the node state's status, as the node's config daemon does. */
 async function report(interfaces: readonly JsonObject[] = INTERFACES): Promise<void> {
   const patch = { type: "merge", body: JSON.stringify({ status: { interfaces } }) } as const;
   const options = { fieldManager: "daemon", subresource: "status" };

@@ -55,7 +55,10 @@ export interface PolicyControllerOptions {
 const NODES = "nodes";
 const PLUGINS = "plugins";
 
-/** The controller that turns policies into node states and the device plugin's configuration. */
+/**
+ * Creates the controller that generates SriovNetworkNodeState specs and the device plugin's configuration from
+ * SriovNetworkNodePolicies.
+ */
 export function createPolicyController(options: PolicyControllerOptions): Controller {
   const { informers, clock, namespace } = options;
   const changes = new Changes(clock);
@@ -114,8 +117,8 @@ function watchesOf(informers: PolicyInformers, changes: Changes): readonly Watch
 }
 
 /**
- * Collects the planning inputs from the informer caches. Returns undefined if the config is missing or being deleted, in
- * which case the controller writes and deletes nothing.
+ * Collects the planning inputs from the informer caches. Returns undefined if the SriovOperatorConfig is missing or being
+ * deleted. The controller then writes and deletes nothing.
  */
 function clusterOf(
   { informers, namespace, isPost16 }: ClusterOptions,

@@ -16,7 +16,7 @@ import { named } from "./lists.ts";
 import type { PolicySurvey } from "./survey.ts";
 import { DAEMON, type Workloads } from "./workloads.ts";
 
-/** Present on a device plugin Pod until the config daemon allows the plugin to start. */
+/** An annotation that a device plugin Pod has until the config daemon allows the plugin to start. */
 const WAIT_ANNOTATION = `${SRIOV_GROUP}/device-plugin-wait-config`;
 
 /** Describes the config daemons in a snapshot of the cluster. Pure. */
@@ -133,9 +133,9 @@ export class DaemonNotes {
   }
 
   /**
-   * Reports the entries of `supported-nic-ids` that a config daemon may not have read, because they were written after it
-   * started. managedFields has only one timestamp per field manager. So if a manager has written since the daemon started,
-   * all ConfigMap entries that the manager owns are reported.
+   * Reports the entries of `supported-nic-ids` that may have been written after a config daemon started. A daemon reads
+   * them only at startup. managedFields has one timestamp per field manager, not per entry. So if a manager has written
+   * since the daemon started, all entries that the manager owns are reported.
    */
   #unreadEntries(): readonly string[] {
     const edits = (this.#survey.nicList?.metadata.managedFields ?? []).flatMap(({ time = "", fieldsV1 }) => {

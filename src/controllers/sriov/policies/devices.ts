@@ -27,13 +27,14 @@ interface OfferedVf extends PlannedVf {
 }
 
 /**
- * Returns a function that checks whether a policy's VFs will be advertised under the policy's resource name, and reports
- * the first node on which they will not. Pure.
+ * Returns a function that checks whether the device plugin will advertise a policy's VFs under the policy's resource name.
+ * The function returns a message about the first node on which the check fails. Pure.
  */
 export function deviceRemarks(
   nics: SupportedNics,
 ): (policy: NodePolicy, nodes: readonly NodePlan[]) => ConditionText | undefined {
-  // Cache the offered VFs by spec. Nodes with the same policies and NICs share one spec object.
+  // For each node state spec, cache the VFs and the resource names under which they are advertised. Nodes with the same
+  // policies and NICs share one spec object.
   const offers = new Map<JsonObject, readonly OfferedVf[]>();
   return (policy, nodes) => {
     // Skip policies that create no VFs. That includes policies for virtual machines (`netFilter`), where the plugin

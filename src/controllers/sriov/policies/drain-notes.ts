@@ -31,7 +31,7 @@ import type { Workloads } from "./workloads.ts";
 /** The description of a node's drain. */
 export interface DrainNote {
   readonly text: string;
-  /** True if the config daemon is waiting for the operator. Its InProgress status is then expected. */
+  /** True if the config daemon is waiting for the operator to drain the node. The sync status InProgress is then normal. */
   readonly isAwaited: boolean;
 }
 
@@ -75,7 +75,10 @@ export class DrainNotes {
     };
   }
 
-  /** The note for a node that the config no longer selects. Undefined if the node has no leftover drain request. */
+  /**
+   * The note for a node that `configDaemonNodeSelector` no longer selects. Undefined if the node has no leftover drain
+   * request.
+   */
   ofUnselected({ metadata: { name = "", annotations } }: KubeObject): string | undefined {
     if ((this.#requests.get(name) ?? IDLE) === IDLE) return undefined;
     const cause = "has no config daemon, because configDaemonNodeSelector does not select it";
@@ -90,7 +93,10 @@ export class DrainNotes {
     return `to end the drain, add replicas or delete the Pods that block it${this.#revert(state)}; ${lastResort}`;
   }
 
-  /** Suggests reverting the edit if that would end the drain, or explains why the drain cannot be skipped. */
+  /**
+   * Suggests reverting the change that caused the drain, if that would end the drain. Otherwise explains why the drain
+   * cannot be skipped.
+   */
   #revert({ metadata, spec, status }: KubeObject): string {
     if (this.#requests.get(metadata.name) !== DRAIN_REQUIRED || this.#usesSystemd) return "";
     const differences = nicDifferences({ spec, status });

@@ -1,13 +1,15 @@
 /**
  * # controllers/sriov/policies: turns policies into node configuration
  *
- * SriovNetworkNodePolicies become the spec of each node's SriovNetworkNodeState, which its config daemon applies, and
- * the device plugin's configuration, a ConfigMap with an entry for each node. `plan.ts` plans all nodes in one pure
- * function, and `pass.ts` writes the differences.
+ * The controller generates two things from SriovNetworkNodePolicies. One is the spec of each node's SriovNetworkNodeState,
+ * which the node's config daemon applies. The other is the device plugin's ConfigMap, which has an entry for each node.
+ * `plan.ts` plans all nodes in one pure function, and `pass.ts` writes the differences.
  *
- * Invariants: only differences are written, because a new generation makes the config daemon check its NICs; an invalid
- * policy keeps its existing configuration and does not block other policies; changes to a node that another program
- * configured wait for confirmation; every decision is based on the cluster state, never on in-memory state.
+ * Invariants:
+ * - Only differences are written, because a new generation makes the config daemon check its NICs.
+ * - An invalid policy keeps its existing configuration and does not block other policies.
+ * - If another program configured a node, changes to that node wait for confirmation.
+ * - Every decision is based on the cluster state, never on in-memory state.
  *
  * This controller does not configure NICs or drain nodes.
  */

@@ -5,7 +5,7 @@ import { type NodePolicy, parseInterface, sortPolicies } from "../api/index.ts";
 import { computeInterfaces } from "./interfaces.ts";
 import { NODE_NICS, pf, policy } from "./samples.case.ts";
 
-/** For example, `ens0: 8 VFs, mtu 9000 [b 0-3, a 4-7]`. */
+/** Summarizes a NIC's spec entry in one line, for example `ens0: 8 VFs, mtu 9000 [b 0-3, a 4-7]`. */
 function outlineOf(entry: JsonObject): string {
   const groups = (entry.vfGroups as readonly JsonObject[]).map(({ policyName, vfRange }) => `${policyName} ${vfRange}`);
   const mtu = entry.mtu === undefined ? "" : `, mtu ${entry.mtu}`;
@@ -16,7 +16,8 @@ function outline(...policies: readonly NodePolicy[]): readonly string[] {
   return computeInterfaces(sortPolicies(policies), NODE_NICS).map(outlineOf);
 }
 
-// Recorded from the SR-IOV Network Operator 1.6. A different result would reconfigure nodes during a migration.
+// The expected results were recorded from the SR-IOV Network Operator 1.6. A different result would reconfigure nodes
+// during a migration.
 describe("the NICs of a node", () => {
   it.each<{ name: string; policies: readonly NodePolicy[]; expected: readonly string[] }>([
     { name: "no policy", policies: [], expected: [] },

@@ -5,7 +5,10 @@ export function objectsOf(value: unknown): readonly JsonObject[] {
   return Array.isArray(value) ? value.filter(isJsonObject) : [];
 }
 
-/** Sorts items in the order of the live list, with new items last. A change of order alone would restart the device plugin. */
+/**
+ * Sorts items in the order of the `live` list, with new items last. This keeps a mere change of order from restarting the
+ * device plugin.
+ */
 export function inLiveOrder(
   items: readonly JsonObject[],
   live: readonly JsonObject[],
@@ -18,7 +21,7 @@ export function inLiveOrder(
 
 const MAX_NAMED = 5;
 
-/** Names for a message: the first few, and how many more there are. */
+/** Formats a list of names for a message. Shows the first few, followed by "and N more". */
 export function named(names: readonly string[]): string {
   const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "";
   return `${names.slice(0, MAX_NAMED).join(", ")}${more}`;

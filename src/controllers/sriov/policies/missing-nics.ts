@@ -11,8 +11,8 @@ interface Input extends Pick<NodeSpecInput, "policies" | "nodeNics" | "managesBr
 }
 
 /**
- * Copies the live spec entries and bridges of NICs that are no longer reported into `desired`, as long as a policy still
- * selects those NICs. Pure.
+ * Returns `desired` with the live spec entries and bridges of missing NICs added. A NIC is missing if the config daemon no
+ * longer reports it, but a policy still selects it. Pure.
  */
 export function retainMissingNics(desired: JsonObject, input: Input): JsonObject {
   const { live, managesBridges } = input;

@@ -49,7 +49,7 @@ export class PolicyPass {
     // Write the device plugin's configuration before the node states, because a config daemon restarts the plugin right
     // after its sync.
     await this.#writePlugins(cluster, { plan, held }, term).catch((error: unknown) => {
-      // These errors mean that the cache is stale, so abort the pass. It will be retried.
+      // Abort the reconcile on these two errors, because they mean that the cache is stale. The reconcile is then retried.
       if (isKeelsonError(error, "Conflict", "AlreadyExists")) throw error;
       failures.push(error);
     });
@@ -69,8 +69,8 @@ export class PolicyPass {
     const waits = await Promise.all(
       tasks.map((task) => this.#limiter.run(task).catch((error: unknown) => void failures.push(error))),
     );
-    // Throw a transient error if there is one. The thrown error decides when the pass is retried, and a permanent error
-    // would delay the retry.
+    // If several writes failed, prefer to throw a transient error. The thrown error determines the retry delay, which is
+    // longer for a permanent error.
     if (failures.length > 0) throw failures.find(isTransient) ?? failures[0];
     const next = Math.min(...waits.filter((ms) => ms !== undefined));
     return Number.isFinite(next) ? { requeueAfterMs: next } : undefined;
@@ -134,8 +134,8 @@ function isTransient(error: unknown): boolean {
 }
 
 /**
- * Whether the desired spec is known, so that it can be compared with the live spec. It is known once the node has reported
- * its NICs, or if it is empty.
+ * Whether the desired spec is known, so that it can be compared with the live spec. True if the node has reported its NICs,
+ * or if the desired spec is empty.
  */
 function isCompared({ state, spec }: NodePlan): boolean {
   return state?.nodeNics !== undefined || Object.keys(spec).length === 0;

@@ -49,7 +49,7 @@ export interface NodePlan {
   readonly plugin: PluginConfig | undefined;
   /** Why a part of the spec cannot be computed; undefined if there is no problem. The affected part keeps its live value. */
   readonly problem: string | undefined;
-  /** Whether the config selects the node. If not, the device plugin is removed from the node. */
+  /** Whether the SriovOperatorConfig selects the node. If not, the device plugin is removed from the node. */
   readonly isSelected: boolean;
   /** The node's entry in the device plugin's ConfigMap, and who manages it. */
   readonly livePlugin: string | undefined;
@@ -64,13 +64,16 @@ export interface PolicyError {
 
 /** The desired configuration of all nodes. */
 export interface PolicyPlan {
-  /** The nodes that the config selects. */
+  /** The nodes that the SriovOperatorConfig selects. */
   readonly nodes: readonly NodePlan[];
   /** Unselected nodes that still have a device plugin label or configuration. */
   readonly departing: readonly NodePlan[];
-  /** A message about invalid settings in the config, which are not applied. Undefined if there are none. */
+  /**
+   * A message about invalid settings in the SriovOperatorConfig. Those settings are not applied. Undefined if there are
+   * none.
+   */
   readonly configError: string | undefined;
-  /** Valid policies whose VF device ID cannot be looked up, because the NIC list is missing or malformed. */
+  /** Valid policies whose VF device ID cannot be looked up, because the list of supported NICs is missing or malformed. */
   readonly unresolved: readonly NodePolicy[];
   readonly faults: readonly PolicyError[];
   readonly nics: SupportedNics;
@@ -164,7 +167,7 @@ function cachedComputation({
   };
 }
 
-/** The plan of a node that the config does not select: its spec stays as it is. */
+/** The plan for a node that the SriovOperatorConfig does not select. The node state's spec is left unchanged. */
 export function unselected(node: PolicyNode, { states, pluginMap }: PolicyCluster): NodePlan {
   const state = states.get(node.name);
   const livePlugin = pluginMap?.texts[node.name];
@@ -201,8 +204,8 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
   }
   if (plugin?.hasResources === false) {
     // The node has no valid resources. Write the resources of policies with an invalid resource name into its ConfigMap
-    // entry, so that the entry matches what upstream writes. This is harmless, because the device plugin does not run on
-    // this node.
+    // entry anyway, so that the entry matches the upstream operator's. This is harmless, because the device plugin does not
+    // run on a node without valid resources.
     const misnamed = inputs.invalid.filter(
       (each) => selects(each) && errorOfResourceName(each.resourceName) !== undefined,
     );
@@ -214,8 +217,9 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
 }
 
 /**
- * Whether a policy that is now invalid may have configured the node earlier. Also looks for the policy in the node's VF
- * groups, because the invalid edit may have changed the nodeSelector.
+ * Whether a policy that is now invalid may have configured the node earlier. That is the case if the policy was edited and
+ * selects the node, or if one of the node's VF groups names the policy. The second check is needed because the edit may
+ * also have changed the nodeSelector.
  */
 function mayHaveConfigured({ name, isEdited, nodeSelector }: NodePolicy, { node, spec }: NodePlan): boolean {
   if (isEdited && matchLabelSelector({ matchLabels: nodeSelector }, node.labels) !== false) return true;

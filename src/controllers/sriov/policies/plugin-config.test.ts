@@ -12,8 +12,8 @@ function textOf(...policies: readonly NodePolicy[]): string | undefined {
 
 const NIC = { nicSelector: { vendor: "8086", deviceID: "158b" } };
 
-// Recorded from the SR-IOV Network Operator 1.6, byte for byte. A different text would restart the device plugin during
-// a migration.
+// The expected texts were recorded from the SR-IOV Network Operator 1.6, byte for byte. A different text would restart the
+// device plugin during a migration.
 describe("the device plugin's configuration", () => {
   it.each<{ name: string; policies: readonly NodePolicy[]; text: string }>([
     { name: "nothing", policies: [], text: '{"resourceList":null}' },

@@ -14,7 +14,7 @@ export interface PluginInput {
   /** The node's NICs. Undefined until the config daemon has reported them. */
   readonly nodeNics: readonly NodeInterface[] | undefined;
   readonly nics: SupportedNics;
-  /** If true, omit the driver selector and duplicate `pfNames`, as upstream does after 1.6. */
+  /** If true, omit the driver selector and remove duplicates from `pfNames`, as upstream versions after 1.6 do. */
   readonly isPost16?: boolean | undefined;
 }
 
@@ -119,7 +119,7 @@ function escapeHtml(text: string): string {
   return text.replace(/[<>&\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
-/** The same configuration without empty fields, which halves its size. Pure. */
+/** Removes the null and false fields from a device plugin configuration, which halves its size. Pure. */
 export function compactPluginText(text: string): string {
   const isHeld = (value: unknown): boolean => value !== null && value !== false;
   return escapeHtml(JSON.stringify(JSON.parse(text), (_key, value) => (isHeld(value) ? value : undefined)));

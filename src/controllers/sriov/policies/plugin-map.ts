@@ -108,7 +108,7 @@ interface PluginWrite {
   readonly restarting: readonly string[];
 }
 
-/** Creates or patches the device plugin's ConfigMap with the changes, and makes the config its owner. */
+/** Creates or patches the device plugin's ConfigMap with the changes, and makes the SriovOperatorConfig its owner. */
 export async function writePluginMap(
   { client }: Term,
   config: OperatorConfig,
@@ -127,8 +127,8 @@ export async function writePluginMap(
   const { uid, resourceVersion } = map;
   const restarts = restartsOf(map);
   for (const node of restarting) restarts.set(node, resourceVersion);
-  // Add the resourceVersion as a precondition. The resources that are kept for invalid policies were copied from the cached
-  // ConfigMap, which may be stale.
+  // Add the resourceVersion as a precondition, so that the patch fails if the cache was stale. This matters because the
+  // entries may contain data from the cached ConfigMap: the existing resources of invalid policies are copied from it.
   const guard = restarting.length === 0 ? { resourceVersion } : restartsPatch(map, restarts);
   const metadata = { uid, ...guard, ...(isOwned ? {} : { ownerReferences }) };
   const body = stringifyJson({ metadata, ...(changes.size === 0 ? {} : { data }) });

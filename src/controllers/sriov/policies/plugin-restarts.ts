@@ -9,12 +9,15 @@ import { PLUGIN_MAP, type PluginMap, restartsOf, restartsPatch } from "./plugin-
 /** The label of the device plugin's Pods. */
 const PLUGIN_PODS = "app=sriov-device-plugin";
 /**
- * Restart at most 1/SHARE of the device plugins at a time (but at least one), because a node advertises no VFs during the
- * restart.
+ * At most 1/SHARE of the device plugins restart at a time (but at least one). The limit is needed because a node advertises
+ * no VFs during the restart.
  */
 const SHARE = 3;
 const POLL_MS = 1_000;
-/** How long to wait for a restarted device plugin's Pod to come back. After that, it no longer delays the other restarts. */
+/**
+ * How long to wait for a restarted device plugin's Pod to come back. After this time, the restart no longer counts toward
+ * the limit on concurrent restarts.
+ */
 const GIVE_UP_MS = 120_000;
 
 interface Restart {

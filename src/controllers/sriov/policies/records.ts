@@ -34,7 +34,7 @@ export interface PolicyNode {
 /** The condition that reports whether a node state is in sync with its policies. */
 export const CONDITION = "PoliciesApplied";
 
-/** The cached fields of a node state. */
+/** The cached fields of a SriovNetworkNodeState. */
 export interface PolicyNodeState {
   readonly name: string;
   readonly uid: string;
@@ -45,7 +45,7 @@ export interface PolicyNodeState {
   readonly spec: JsonObject;
   /** The node's NICs. Undefined until the config daemon has reported them. */
   readonly nodeNics: readonly NodeInterface[] | undefined;
-  /** The config's uid if the config is the node state's only owner; otherwise "". */
+  /** The uid of the SriovOperatorConfig if it is the node state's only owner; otherwise "". */
   readonly owner: string;
   /** The time after which the node state is deleted, as unparsed text. Undefined if the node is selected. */
   readonly keepUntil: string | undefined;
@@ -55,8 +55,8 @@ export interface PolicyNodeState {
   /** The node reports a VF that is bound to vfio-pci. */
   readonly hasVfio?: boolean;
   /**
-   * The state of the config daemon's current sync. Omitted between syncs and if an external drainer is used, because it
-   * includes the full status with its large lists of VFs.
+   * The state of the config daemon's current sync, including the node state's full status with its large lists of VFs. To
+   * save memory, this field is unset between syncs, and always if an external drainer is used.
    */
   readonly sync?: RunningSync;
 }

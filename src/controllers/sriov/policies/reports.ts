@@ -31,7 +31,10 @@ export interface SriovNodeChange {
   readonly node: string;
   /** `confirm`: another program configured the node, so the change waits for `keelson sriov confirm`. */
   readonly action: "create" | "configure" | "confirm";
-  /** Changes of the node state's `spec`, and of `devicePlugin.config` and `devicePlugin.label`. */
+  /**
+   * Changes to the node state's `spec`, the node's device plugin configuration (`devicePlugin.config`) and its device
+   * plugin label (`devicePlugin.label`).
+   */
   readonly diff: readonly FieldChange[];
 }
 

@@ -1,6 +1,7 @@
 // Lets the drain controller skip a drain that has become unnecessary. A config daemon requests a drain for the spec that it
-// has read, even if that spec is replaced a moment later. If the new spec needs no work, it is written together with the
-// `spec-restored` annotation. The drain controller then sets DrainComplete without evicting Pods.
+// has read, even if that spec is replaced a moment later. If the node already matches the new spec, the policy controller
+// writes that spec together with the `spec-restored` annotation. The drain controller then sets DrainComplete without
+// evicting Pods.
 import type { JsonObject } from "../../../object/index.ts";
 import {
   CURRENT_ANNOTATION,
@@ -14,8 +15,8 @@ import {
 import type { NodePlan } from "./plan.ts";
 
 /**
- * Whether the live spec needs work but the planned spec does not. If so, any drain that the config daemon has requested, or
- * is about to request, is unnecessary. Pure.
+ * Whether the config daemon would have to reconfigure the node for the live spec, but not for the planned spec. If so, any
+ * drain that the daemon has requested, or is about to request, is unnecessary. Pure.
  */
 export function restoresSpec(plan: NodePlan): boolean {
   const { state } = plan;
@@ -40,8 +41,8 @@ function withdrawal(plan: NodePlan): JsonObject {
       ? {}
       : { [RESTORED_ANNOTATION]: null, ...(sync.isDrained && { [CURRENT_ANNOTATION]: IDLE }) };
   }
-  // If the daemon has finished and the node is about to be uncordoned, set Draining. The daemon then waits for the uncordon
-  // before it applies the new spec.
+  // If the config daemon has finished and the node is about to be uncordoned, change the drain state from DrainComplete to
+  // Draining. This makes the daemon wait for the uncordon before it applies the new spec.
   return sync?.isDrained === true && !sync.isRequesting ? { [CURRENT_ANNOTATION]: DRAINING } : {};
 }
 

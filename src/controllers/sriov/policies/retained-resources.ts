@@ -17,7 +17,10 @@ export interface ResourceRetention {
   readonly unresolved: readonly NodePolicy[];
 }
 
-/** Returns `desired` plus the live resources of the invalid and unresolved policies, which must be kept. Pure. */
+/**
+ * Returns `desired` plus the live device plugin resources that must be kept. A resource is kept if its policy is invalid,
+ * or if the policy's VF device ID cannot be looked up. Pure.
+ */
 export function retainResources(desired: PluginConfig, retention: ResourceRetention): PluginConfig {
   const { groups, invalid, unresolved } = retention;
   const live = resourcesOf(retention.live);
@@ -58,8 +61,8 @@ export function resourcesOf(text: string | undefined): ReadonlyMap<string, JsonO
 }
 
 /**
- * Adds the entries of valid policies to the selector lists of a kept resource with the same name. Only existing lists are
- * extended, because a new list would narrow the selection.
+ * Adds the selector entries of `desired` to the resource `kept`. `desired` is the resource of the same name that the valid
+ * policies produce. Only existing selector lists are extended, because a new list would narrow the selection.
  */
 function widen(kept: JsonObject, desired: JsonObject | undefined): JsonObject {
   if (desired === undefined || !isJsonObject(kept.selectors)) return kept;

@@ -1,5 +1,6 @@
-// Decides which nodes need `keelson sriov confirm` before Keelson changes them. A node's node state, device plugin
-// configuration and label are treated as a unit: they all wait for confirmation, or are all adopted.
+// Decides which nodes need `keelson sriov confirm` before Keelson changes them. A node's configuration has three parts: its
+// node state, its entry in the device plugin's ConfigMap and its device plugin label. The parts either all wait for
+// confirmation, or are all adopted.
 import { KeelsonError } from "../../../errors/index.ts";
 import { fencedClient, type KubeClient, type RequestOptions } from "../../../kube/index.ts";
 import { equalJson, fieldOf } from "../../../object/index.ts";
@@ -28,7 +29,7 @@ export function isHeldBack(plan: NodePlan): boolean {
   return isDifferent(plan) || isPluginDifferent(plan) || losesPlugin(plan);
 }
 
-/** The nodes that wait for confirmation, including those that the config does not select. */
+/** The nodes that wait for `keelson sriov confirm`, including nodes that the SriovOperatorConfig does not select. */
 export function heldNodes({ nodes, departing }: PolicyPlan): readonly NodePlan[] {
   return [...nodes, ...departing].filter(isHeldBack);
 }
@@ -83,8 +84,8 @@ export async function confirmNodes(
   const confirmed = held.filter(({ node }) => nodes.length === 0 || nodes.includes(node.name));
   const writer = fencedClient(client, () => {}, signal);
   const { namespace } = cluster.config;
-  // Adopt only the objects that block each node's change. A running controller starts to write to the node's other objects
-  // as soon as the change is unblocked.
+  // Adopt only the objects that block each node's change. Leave the node's other objects to the controller, because a
+  // running controller starts writing to them as soon as the change is unblocked.
   const entries = confirmed.filter(({ state, pluginClaim }) => pluginClaim === "upstream" || state === undefined);
   await adoptPluginEntries(writer, namespace, entries);
   for (const plan of confirmed) {

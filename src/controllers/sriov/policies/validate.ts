@@ -10,7 +10,10 @@ import { errorOfBridge } from "./bridges.ts";
 
 const PCI_ID = /^[0-9a-f]{4}$/;
 const PCI_ADDRESS = /^[0-9a-f]{4,}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7]$/;
-/** Linux allows no whitespace, slash or colon in an interface name. A comma suggests a list mistakenly written as one item. */
+/**
+ * Matches a valid interface name. Linux allows no whitespace, slash or colon in it. A comma is rejected too, because it
+ * suggests that a list was written as one item by mistake.
+ */
 const INTERFACE_NAME = /^[^\s/:,]+$/;
 
 /** Why a policy is invalid; undefined if it is valid. Checked here because the admission webhook may be disabled. Pure. */
@@ -21,8 +24,8 @@ export function errorOfPolicy(policy: NodePolicy, gates: { readonly managesBridg
     errorOfResourceName(policy.resourceName) ??
     errorOfLabels("nodeSelector", policy.nodeSelector) ??
     (gates.managesBridges ? errorOfBridge(policy) : undefined) ??
-    // Check the NIC selector only if the policy has been edited. In a new policy, a bad selector is harmless, because the
-    // policy has configured nothing that could be removed. Upstream accepts such a selector too.
+    // Check the NIC selector only if the policy has been edited. After an edit, a bad selector would remove the VFs that
+    // the policy has configured. A new policy has no VFs to lose, so Keelson accepts its bad selector, as upstream does.
     (policy.isEdited ? errorOfNicSelector(policy) : undefined)
   );
 }

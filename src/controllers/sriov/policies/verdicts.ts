@@ -12,8 +12,8 @@ import type { NodePlan, PolicyPlan } from "./plan.ts";
 import { contradictionsOf } from "./plugin-config.ts";
 
 /**
- * The condition reasons for a valid policy that selects no node or no NIC. The user may intend that, because nodes and NICs
- * can be added later.
+ * The condition reasons for a valid policy that selects no node or no NIC. These cause no warning, because the user may
+ * plan to add the nodes or NICs later.
  */
 export const IDLE_REASONS: ReadonlySet<string> = new Set(["NoNodeSelected", "NoCardSelected"]);
 

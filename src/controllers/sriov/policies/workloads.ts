@@ -15,7 +15,7 @@ const BUDGETS = defineResource("policy/v1", "PodDisruptionBudget", "poddisruptio
 export interface Workloads {
   readonly daemonPods: readonly KubeObject[];
   readonly pluginPods: readonly KubeObject[];
-  /** The Pods of the nodes that are being drained, or are drained. */
+  /** The Pods on the nodes whose drain is in progress or complete. */
   readonly pods: readonly KubeObject[];
   readonly budgets: readonly KubeObject[];
   readonly daemonImage: string | undefined;
