@@ -28,7 +28,10 @@ export interface OffloadControllerOptions {
   readonly recorder: EventRecorder;
   /** The operator's namespace. */
   readonly namespace: string;
-  /** Whether the cluster has a Machine Config Operator. If not, the controller only adds the finalizer to a pool config. */
+  /**
+   * Whether the cluster has a Machine Config Operator. If not, the controller only adds its finalizer to
+   * SriovNetworkPoolConfigs.
+   */
   readonly hasMachineConfigs: boolean;
 }
 

@@ -12,7 +12,7 @@ const SYSTEMD: JsonObject = {
   units: [{ name: "ovs-vswitchd.service", dropins: [{ name: "10-hw-offload.conf", contents: DROP_IN }] }],
 };
 
-/** The name of the MachineConfig that enables hardware offload for a pool. */
+/** The name of the MachineConfig that enables hardware offload for a MachineConfigPool. */
 export function machineConfigName(pool: string): string {
   return `00-${pool}-ovs-hw-offload`;
 }

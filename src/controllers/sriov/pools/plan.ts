@@ -15,7 +15,7 @@ import {
 } from "../api/index.ts";
 import { differenceOf, MANAGER, machineConfigName, withOffload } from "./machine-config.ts";
 
-/** The finalizer that blocks the deletion of a pool config until its MachineConfig is deleted. */
+/** The finalizer that blocks the deletion of a SriovNetworkPoolConfig until its MachineConfig is deleted. */
 export const FINALIZER: FinalizerOptions = {
   resource: POOLS,
   finalizer: "poolconfig.finalizers.sriovnetwork.openshift.io",
@@ -55,11 +55,14 @@ export interface OffloadWrite {
   readonly live: KubeObject | undefined;
   /** The MachineConfig to write; undefined to delete it. */
   readonly desired: KubeObject | undefined;
-  /** True if the write waits for `keelson sriov confirm`, because it is a write that the previous operator had not made. */
+  /**
+   * True if the write waits for `keelson sriov confirm`. That is the case if the MachineConfig exists and Keelson has not
+   * adopted it, or if it is missing and the previous operator should have created it.
+   */
   readonly isHeld: boolean;
 }
 
-/** Reads a pool config. Never throws. */
+/** Parses a SriovNetworkPoolConfig. Never throws. */
 export function parseOffloadPool(object: KubeObject): OffloadPool {
   const {
     namespace = "",
@@ -126,8 +129,8 @@ export async function adoptOffload(
       verb: "patch",
     });
   } catch (error) {
-    // Ignore Conflict and NotFound if there is a MachineConfig. Adopting it has already unblocked the write, so a running
-    // controller may have changed the pool config or let its deletion finish.
+    // If there is a MachineConfig, ignore Conflict and NotFound for the pool config. Adopting the MachineConfig above has
+    // already unblocked a running controller, which may since have changed the pool config or removed its finalizer.
     if (live === undefined || !isKeelsonError(error, "Conflict", "NotFound")) throw error;
   }
 }
