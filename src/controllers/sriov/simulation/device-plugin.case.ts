@@ -3,8 +3,8 @@ import { itemsOf, numberOf, textOf } from "../api/index.ts";
 import type { Nic } from "./node.ts";
 
 /**
- * The VFs (`NIC#ID`) that upstream's device plugin advertises for a node's configuration, by resource name. Each VF is
- * assigned to the first resource whose selectors all match.
+ * Returns the VFs (`NIC#ID`) that upstream's device plugin would advertise with this `config`, grouped by resource name.
+ * Each VF is assigned to the first resource whose selectors all match it.
  */
 export function offeredDevices(config: string, nics: readonly Nic[]): ReadonlyMap<string, readonly string[]> {
   const resources = itemsOf(JSON.parse(config), "resourceList");

@@ -1,12 +1,17 @@
 /**
  * # controllers/sriov/simulation: nodes with simulated SR-IOV NICs
  *
- * For the sandbox, the demo and tests, where no config daemon can run. `config-daemon.ts` follows the protocol of upstream's
- * daemon, `node.ts` is the hardware, and `device-plugin.case.ts` has the device plugin's matching rule. The simulation shares
- * no comparison logic with the controllers, so that tests can use it as their oracle.
+ * The sandbox, the demo and the tests use this simulation, because they cannot run a real config daemon.
+ * - `config-daemon.ts` follows the protocol of upstream's config daemon.
+ * - `node.ts` simulates the hardware.
+ * - `device-plugin.case.ts` assigns VFs to resources as the device plugin does.
  *
- * Differences from a real node: there are no bridges; `supported-nic-ids` is not read; the reboot that systemd mode
- * requires does not restart the simulated daemon; and the 1.6 daemon's bugs must be enabled through `DaemonTraits`. With
- * `simulateNodes`, a reboot takes half a second.
+ * The simulation shares no comparison logic with the controllers, so that tests can use it as an independent reference.
+ *
+ * Differences from a real node:
+ * - There are no bridges, and the ConfigMap `supported-nic-ids` is not read.
+ * - The reboot that systemd mode requires does not restart the simulated daemon.
+ * - The bugs of the 1.6 daemon occur only if they are enabled through `DaemonTraits`.
+ * - With `simulateNodes`, a reboot takes half a second.
  */
 export { type SimulationOptions, simulateNodes } from "./daemon.ts";

@@ -65,7 +65,7 @@ export class SimulatedHost {
     return { interfaces: this.#nics, system: { rdmaMode: this.#kernel.rdmaMode || "shared" } };
   }
 
-  /** Whether the running kernel lacks the arguments for this spec. */
+  /** Whether this spec needs different kernel arguments than the running kernel has. */
   lacksKernelArguments(spec: unknown, wantsIommu: boolean): boolean {
     const { hasIommu, rdmaMode } = this.#kernel;
     return this.#isKernelFixed && (rdmaMode !== rdmaModeOf(spec) || (wantsIommu && !hasIommu));
