@@ -17,7 +17,7 @@ import {
 
 /** The cluster state that the validation rules read. */
 export interface AdmissionCluster {
-  /** The stored config; undefined if there is none. */
+  /** Reads the SriovOperatorConfig. Returns undefined if there is none. */
   config(): Promise<KubeObject | undefined>;
   policies(): Promise<readonly KubeObject[]>;
   nodeStates(): Promise<readonly KubeObject[]>;

@@ -17,17 +17,17 @@ export function mutatePolicy({ metadata, spec }: KubeObject): readonly MutationO
   const operations: MutationOperation[] = [];
   if (fieldOf(spec, "priority") === undefined) operations.push(add("priority", LOWEST_PRIORITY));
   if (fieldOf(spec, "isRdma") === undefined) operations.push(add("isRdma", false));
-  // Set `isRdma` for InfiniBand, which implies RDMA. The exception is vfio-pci, with which the host has no RDMA device
-  // (sriov-network-operator#1030).
+  // Set `isRdma` for InfiniBand, which implies RDMA. Skip this for vfio-pci, because a VF bound to that driver has no RDMA
+  // device on the host (sriov-network-operator#1030).
   const isInfiniBand = String(fieldOf(spec, "linkType") ?? "").toLowerCase() === "ib";
   if (isInfiniBand && fieldOf(spec, "deviceType") !== "vfio-pci") operations.push(add("isRdma", true));
   return operations;
 }
 
-/** The inputs of the validation rules that do not depend on nodes. */
+/** The inputs of policy validation that are the same for all nodes. */
 export interface PolicyRules {
   readonly nics: SupportedNics;
-  /** True if DEV_MODE is TRUE. Every NIC then counts as supported. */
+  /** True if the environment variable DEV_MODE is "TRUE". Every NIC is then treated as supported. */
   readonly isDevMode: boolean;
 }
 

@@ -17,7 +17,7 @@ export interface MutationOperation {
   readonly value: unknown;
 }
 
-/** The result of a review. */
+/** The webhook's decision on one admission request. */
 export type AdmissionVerdict =
   | { readonly kind: "allowed"; readonly warnings?: readonly string[]; readonly patch?: readonly MutationOperation[] }
   /** A rule is violated; `reason` says which. */
@@ -32,8 +32,8 @@ export type Reviewer = (request: AdmissionRequest) => Promise<AdmissionVerdict>;
 export const ALLOWED: AdmissionVerdict = { kind: "allowed" };
 
 /**
- * The response to a request body; undefined if the body is not an AdmissionReview (HTTP 400). Never throws: an error
- * becomes a denial.
+ * Builds the AdmissionReview response for a request body. Returns undefined if the body is not an AdmissionReview; the
+ * server then responds with HTTP 400. Never throws: an error becomes a denial.
  */
 export async function respondToReview(body: string, review: Reviewer): Promise<JsonObject | undefined> {
   const request = requestIn(body);

@@ -6,7 +6,7 @@ import { errorOfPolicy, mutatePolicy, type PolicyRules } from "./policy.ts";
 import { reviewPool } from "./pool.ts";
 import { type AdmissionRequest, type AdmissionVerdict, ALLOWED, type Reviewer } from "./review.ts";
 
-/** The inputs of all reviewers. */
+/** The dependencies that all admission request handlers share. */
 export interface AdmissionContext extends Omit<PolicyRules, "nics"> {
   /** Reads the current list of supported NICs. */
   readonly readNics: () => Promise<PolicyRules["nics"]>;
