@@ -6,7 +6,10 @@ import { createClient, type KubeClient, withToken } from "../kube/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import type { Connection } from "./connect-when-configured.ts";
 
-/** The dashboard for the add-ons, the SR-IOV operator or both; undefined if neither runs or HTTP is disabled. */
+/**
+ * Builds the dashboard for the add-on controller, the SR-IOV operator or both. Returns undefined if neither is enabled, or
+ * if the HTTP server is disabled.
+ */
 export function buildDashboard(
   settings: Settings,
   io: OperationIo,

@@ -95,7 +95,7 @@ function dashboardOf({ httpAddress, httpTlsCert }: Settings): { readonly dashboa
   return { dashboard: `${scheme}://${host.includes(":") ? `[${host}]` : host}:${port}` };
 }
 
-/** Describes this instance's leader election for the status. */
+/** Describes how this instance elects a leader. The result appears in the reported status. */
 function leaderOf({ leaderElect, set }: Settings): LeaderReport {
   switch (leaderElect) {
     case "lease":

@@ -3,7 +3,7 @@
  *
  * Wires controllers, metrics, dashboard and HTTP server into the long-running process (`keelson run`).
  *
- * This folder makes no decisions about objects; the engine and the controllers do.
+ * This folder does not decide how Kubernetes objects are reconciled. The engine and the controllers do that.
  */
 
 export { run } from "./run.ts";

@@ -24,7 +24,10 @@ import type { RunnableController } from "./runnable-controller.ts";
 /** The dependencies of the HTTP server. */
 export interface Served {
   readonly log: Logger;
-  /** Sends the TokenReviews and SubjectAccessReviews. On loopback, only requests that carry a token are reviewed. */
+  /**
+   * Sends the TokenReviews and SubjectAccessReviews. If the server listens on a loopback address, they are sent only for
+   * requests that carry a token.
+   */
   readonly client: KubeClient;
   readonly controllers: readonly RunnableController[];
   readonly watchdog: Watchdog;

@@ -10,7 +10,7 @@ export interface WebhookServer {
   /** PEM files; read again when they change. */
   readonly certFile: string;
   readonly keyFile: string;
-  /** The raw flag values; empty means the default. */
+  /** The unparsed values of the `--tls-*` flags. An empty string selects the default. */
   readonly tls?: Readonly<Record<"ciphers" | "minVersion" | "curves", string>>;
 }
 

@@ -43,9 +43,9 @@ import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
 import { countFunctions, sriovMetrics } from "./sriov-metrics.ts";
 
 /**
- * Runs only the SriovOperatorConfig controller, which deploys the operands, such as the config daemon. In this mode the
- * upstream operator keeps running the other controllers. An empty volume hides the upstream templates, so that upstream
- * deploys no operands.
+ * Builds only the SriovOperatorConfig controller, which deploys the operands, such as the config daemon. In this mode the
+ * upstream operator keeps running the other controllers. It deploys no operands itself, because an empty volume is mounted
+ * over the templates in its Pod.
  */
 export function buildSriovConfig(settings: Settings, shared: SharedPorts): RunnableController {
   const config = buildConfig(settings, shared);
@@ -58,7 +58,7 @@ export function buildSriovConfig(settings: Settings, shared: SharedPorts): Runna
   };
 }
 
-/** The whole SR-IOV operator, under one leader election. */
+/** Builds the whole SR-IOV operator. All its controllers share one leader election. */
 export function buildSriov(settings: Settings, shared: SharedPorts): RunnableController {
   const { client, io } = shared;
   const config = buildConfig(settings, shared);
