@@ -11,7 +11,7 @@ const LONGEST_PAUSE_MS = 31 * 24 * 3_600_000;
 /** Parses a client's request. Returns undefined if it is not a valid action. */
 export function parseActionRequest(body: unknown): ActionRequest | undefined {
   if (!isJsonObject(body)) return undefined;
-  // Reject a malformed `addon`. Ignoring it would apply the action to the whole set.
+  // Reject a malformed `addon`. Ignoring the field would apply the action to all add-ons instead of one.
   if (body.addon !== undefined && !isText(body.addon)) return undefined;
   const addon = isText(body.addon) ? { addon: body.addon } : {};
   switch (body.kind) {

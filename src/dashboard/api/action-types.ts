@@ -28,7 +28,10 @@ export interface PlannedStep {
 export interface ActionPreview {
   /** The effect of the action, in one sentence. */
   readonly summary: string;
-  /** The effect on each object: the first 200 entries, plus all later deletions. `more` is the number of omitted entries. */
+  /**
+   * What the action does to each object. The list is cut after 200 entries, except that deletions are always included.
+   * `more` is the number of omitted entries.
+   */
   readonly steps: readonly PlannedStep[];
   readonly more: number;
   /** Side effects to consider, such as data that is deleted with an object, or changes that will wait. */
@@ -47,7 +50,6 @@ export interface ActionOrder {
   readonly digest: string;
 }
 
-/** The result of an action. */
 export interface ActionResult {
   readonly message: string;
 }

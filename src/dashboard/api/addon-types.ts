@@ -7,15 +7,15 @@ import type { FieldChangeView, ObjectName, ObjectRowView, OverriddenView } from 
 import type { ObjectState, ReadinessView } from "./state-types.ts";
 
 /**
- * An add-on: a package, top-level folder or top-level file. The inherited `path` is the add-on's name, and the inherited
- * `state` and `message` are derived from `status`.
+ * An add-on: a top-level file, a top-level folder, or a package (a folder with a `keelson.yaml`). The inherited field
+ * `path` is the add-on's name. The inherited fields `state` and `message` are derived from `status`.
  */
 export interface Addon extends AddonFile {
   /** The same entry as in `keelson status -o json`. */
   readonly status: AddonStatusView;
   /** Sorted by path. If the add-on is a single file, only that file. */
   readonly files: readonly AddonFile[];
-  /** Only for a package: `coredns 1.46.2 (app 1.13.1)`. */
+  /** The Helm chart's name and versions, such as `coredns 1.46.2 (app 1.13.1)`. Absent if the add-on has no chart. */
   readonly chart?: string;
   readonly warnings?: readonly string[];
   readonly lastChange?: string;
@@ -39,13 +39,13 @@ export interface Cause extends CauseText {
 /** The page of one add-on. */
 export interface AddonDetail extends Addon {
   readonly source: SourceView;
-  /** The pin that keeps this add-on at a revision: its own pin, or else the pin of the whole set. */
+  /** The pin that keeps this add-on at a revision. If it has no pin of its own, this is the pin that covers all add-ons. */
   readonly pin?: PinView;
   /** The add-on's objects, at most 500. Objects that need attention come first. */
   readonly rows: readonly (ObjectRowView & { readonly hasPods: boolean })[];
   /** The Helm hooks from the add-on's newest render, in execution order. */
   readonly hooks: readonly HookView[];
-  /** Overrides that patch the package descriptor. They may contain secrets, so only their field paths are shown. */
+  /** The user's patches to the add-on's `keelson.yaml`. They may contain secrets, so only their field paths are shown. */
   readonly descriptorOverrides: readonly {
     readonly file: string;
     readonly line: number;
@@ -57,7 +57,7 @@ export interface AddonDetail extends Addon {
   readonly pending?: readonly PendingView[];
   /** The number of entries omitted from `values` and `pending` because of their size limits. */
   readonly leftOut?: { readonly values: number; readonly pending: number };
-  /** The object fields that overrides change; at most 200. */
+  /** The object fields that are changed by overrides (the user's patches to the add-on); at most 200. */
   readonly overridden: readonly (OverriddenView & { readonly key: string; readonly object: ObjectName })[];
   /** The add-on with all its dependencies and dependents; empty if it has neither. */
   readonly graph: readonly DependencyNode[];
@@ -73,14 +73,14 @@ export interface PendingView {
   readonly moreFields: number;
 }
 
-/** The source of an add-on. */
+/** Where an add-on's files come from. */
 export interface SourceView {
-  /** The directory or artifact of the set. */
+  /** The directory or OCI artifact that contains all add-ons. */
   readonly root: string;
   readonly artifact?: ArtifactView;
   /** Relative to the root; absent if the add-on was removed. */
   readonly path?: string;
-  /** The type of the source. `package` means a package whose descriptor cannot be read. */
+  /** The type of the source. `package` means that the add-on has a `keelson.yaml`, but that file cannot be read. */
   readonly kind: "chart" | "kustomize" | "manifests" | "package" | "folder" | "file";
   /** The paths of the chart, kustomization or manifests, and of any values files. Relative to `path`. */
   readonly inputs: readonly string[];
@@ -118,7 +118,7 @@ export interface AddonStatusView {
   readonly name: string;
   readonly kind: "package" | "folder" | "file";
   readonly state: "broken" | "failed" | "progressing" | "waiting" | "ready";
-  /** Why the add-on runs its active version, such as `current`, `pinned` or `rolled-back`. */
+  /** Why this version of the add-on is the active one. Examples: `current`, `pinned`, `rolled-back`. */
   readonly stage?: string;
   readonly asDeclared: boolean;
   readonly healthy: boolean;
@@ -150,7 +150,7 @@ export interface CauseText {
 
 /** The status of one source file, or of a group of files. */
 export interface AddonFile {
-  /** Relative to the directory; `dns/` for a folder. */
+  /** Relative to the add-on directory. A folder's path ends with a slash, as in `dns/`. */
   readonly path: string;
   readonly objects: number;
   /** The state that `keelson status` reports, mapped to an object state: `failed`, `pending` or `converged`. */
@@ -163,7 +163,7 @@ export interface AddonFile {
   /** The first reason why the objects are not all in sync and ready. */
   readonly message?: string;
   readonly problems: readonly ProblemView[];
-  /** A pause that covers the whole file. */
+  /** Set if reconciliation is paused for the whole file. */
   readonly pause?: PauseView;
 }
 

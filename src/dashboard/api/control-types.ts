@@ -1,6 +1,6 @@
-// Pauses and pins, as the API reports them.
+// API types for pausing reconciliation, and for pinning add-ons to a revision.
 
-/** A pause: Keelson does not revert drift in `target` before the time `until`. */
+/** A pause: Keelson does not revert drift in the objects of `target` until the time given in `until`. */
 export interface PauseView {
   readonly target: PauseTargetView;
   readonly until: string;
@@ -8,15 +8,15 @@ export interface PauseView {
   readonly reason?: string;
 }
 
-/** One object by its key, or all objects of an add-on or a file. */
+/** The objects to pause: one object, identified by its key, or all objects of an add-on or a file. */
 export type PauseTargetView =
   | { readonly kind: "addon"; readonly addon: string }
   | { readonly kind: "object"; readonly key: string }
   | { readonly kind: "file"; readonly file: string };
 
-/** A pin: the set or add-on stays at a revision, and changes in the source are not applied. */
+/** A pin keeps one add-on, or all add-ons, at a revision. While it exists, changes in the source are not applied. */
 export interface PinView {
-  /** Absent if the whole set is pinned. */
+  /** Absent if the pin covers all add-ons. */
   readonly addon?: string;
   readonly revision: number;
   readonly since?: string;

@@ -9,13 +9,19 @@ export interface HeldObjectView extends ObjectName {
   readonly reason: string;
   /** Whether confirming the prune would delete this object. */
   readonly confirmable: boolean;
-  /** Listed for information only: Keelson never deletes this object without a confirmation. */
+  /**
+   * Set if the object is listed only for information and does not count as an error. Keelson deletes such an object only if
+   * a user confirms it.
+   */
   readonly leftOver?: true;
   /** Set if Keelson never applied this object. */
   readonly foreign?: true;
 }
 
-/** The held prunes. `digest` is the value that confirms exactly the confirmable objects, and is absent if there are none. */
+/**
+ * The prunes that are held. To confirm the deletion of the listed objects, a user passes `digest` to `keelson prune
+ * --confirm`. `digest` is absent if no object is confirmable.
+ */
 export interface HeldList {
   readonly digest?: string;
   /**
@@ -26,7 +32,10 @@ export interface HeldList {
   /** CRD changes that wait for a confirmation, because they would drop stored values. */
   readonly changes?: readonly { readonly name: string; readonly reason: string; readonly digest: string }[];
   readonly objects: readonly HeldObjectView[];
-  /** Why objects are not deleted: `reasons` for the set's own objects, `foreignReasons` for those Keelson never applied. */
+  /**
+   * Why objects are not deleted. `reasons` is for objects that were applied from this add-on directory. `foreignReasons` is
+   * for objects that Keelson never applied.
+   */
   readonly reasons?: readonly RemovalReasonView[];
   readonly foreignReasons?: readonly RemovalReasonView[];
   /** The total number of confirmable objects; `objects` may be truncated. */

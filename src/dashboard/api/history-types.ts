@@ -10,7 +10,7 @@ export interface ArtifactView {
   readonly source?: string | undefined;
 }
 
-/** One revision of the set. */
+/** A summary of one revision. A revision is a stored copy of the objects that Keelson applied. */
 export interface RevisionView {
   readonly revision: number;
   readonly at: string;
@@ -19,12 +19,12 @@ export interface RevisionView {
   readonly added: number;
   readonly changed: number;
   readonly removed: number;
-  /** `applied`, `partial`, …; absent if no result was recorded. */
+  /** The result of applying the revision, such as `applied` or `partial`. Absent if no result was recorded. */
   readonly result?: string;
   readonly artifact?: ArtifactView;
   /** The add-on's chart version in this revision. Set only in the history of a single add-on. */
   readonly version?: string;
-  /** The add-ons whose version from this revision was later rolled back automatically. */
+  /** The add-ons whose version in this revision was later undone by an automatic rollback. */
   readonly rejected?: readonly string[];
 }
 

@@ -9,8 +9,8 @@ const HEARTBEAT_MS = 4_000;
 /** How long to wait after a change before sending the rows and the overview, so that a burst of changes becomes one update. */
 const TOGETHER_MS = 250;
 /**
- * If an update took N ms, the next one waits at least N times this factor. This limits updates to a tenth of the elapsed
- * time.
+ * If an update took N ms, the next one waits at least N times this factor. The hub therefore spends at most about a tenth
+ * of the time on updates.
  */
 const SHARE = 10;
 /** If more rows than this have changed, the client reloads the whole list. */
@@ -59,7 +59,7 @@ export class LiveHub {
     }
   }
 
-  /** The number of open pages. */
+  /** The number of connected browser pages. */
   get size(): number {
     return this.#pages.size;
   }

@@ -15,7 +15,7 @@ export interface ObjectName {
 export interface ObjectRowView extends ObjectName {
   /** Identifies the object in this API. */
   readonly key: string;
-  /** `Reconcile` or `EnsureExists`; absent if the object is not in the source. */
+  /** The add-on manager mode: `Reconcile` or `EnsureExists`. Absent if the object is not in the source. */
   readonly mode?: string;
   readonly state: ObjectState;
   readonly readiness: ReadinessView;
@@ -23,7 +23,7 @@ export interface ObjectRowView extends ObjectName {
   readonly message?: string;
   /** The name of the object's add-on, such as `calico`, `dns/` or `web.yaml`. */
   readonly addon?: string;
-  /** Path relative to the directory. */
+  /** The manifest's file, relative to the source directory. */
   readonly file?: string;
   /** 1-based. */
   readonly line?: number;
@@ -45,7 +45,7 @@ export interface TimelineEntry {
   readonly at: string;
   /** How often the event has happened, and since when; absent if it happened only once. */
   readonly repeated?: { readonly times: number; readonly since: string };
-  /** The object; absent if the entry is about the whole set. */
+  /** The object's key; absent if the entry is not about a single object. */
   readonly key?: string;
   readonly object?: ObjectName;
   /**
@@ -55,7 +55,7 @@ export interface TimelineEntry {
    * - `action`: a user requested an action.
    */
   readonly kind: "drift" | "write" | "failed" | "action";
-  /** `created`, `configured`, `deleted`, `released`, `failed`; the action's name for an action. */
+  /** For a user's action, its name. Otherwise `created`, `configured`, `deleted`, `released` (orphaned) or `failed`. */
   readonly outcome: string;
   /** A human-readable reason. */
   readonly reason: string;
@@ -79,7 +79,10 @@ export interface FieldView {
   readonly isOurs: boolean;
 }
 
-/** A field that an override changes. `file` and `line` locate the override, and `before` is the value without the override. */
+/**
+ * A field that is changed by an override (a user's patch to an add-on). `file` and `line` locate the override. `before` is
+ * the value without the override.
+ */
 export interface OverriddenView extends FieldChangeView {
   readonly file: string;
   readonly line: number;
@@ -116,7 +119,7 @@ export interface ObjectDetail {
   /** The number of omitted fields. */
   readonly moreFields: number;
   readonly manifest?: ManifestView;
-  /** The fields of the manifest that overrides change; absent if there are none. */
+  /** The manifest fields that are changed by overrides (the user's patches); absent if there are none. */
   readonly overridden?: readonly OverriddenView[];
   /** Whether the object's kind runs Pods. If so, the route `pods?key=` returns them. */
   readonly hasPods: boolean;

@@ -13,7 +13,7 @@ export interface Overview {
   /** The controllers that run in this process and have dashboard pages. */
   readonly controllers: readonly ("addon" | "sriov")[];
   readonly version: string;
-  /** The set's name; "" for the default set. */
+  /** The name that `--set` gives to this directory of add-ons; "" by default. */
   readonly set: string;
   /** The source directory. */
   readonly path: string;
@@ -35,7 +35,7 @@ export interface Overview {
   readonly pins?: readonly PinView[];
   readonly pauses: readonly PauseView[];
   readonly counts: Counts;
-  /** Absent before the cluster has responded. */
+  /** Absent until the API server has responded. */
   readonly addons?: AddonsSummary;
   readonly problems: readonly ProblemView[];
   readonly held: HeldList;
@@ -77,7 +77,7 @@ export interface Counts {
   readonly paused: number;
   /** Prunes that wait for a confirmation. */
   readonly held: number;
-  /** Removed objects that a prune rule protects. A confirmation does not delete them. */
+  /** Objects that were removed from the source, but are protected from pruning. Even a confirmation does not delete them. */
   readonly kept: number;
   readonly ready: number;
   readonly notReady: number;

@@ -27,7 +27,6 @@ export interface KeptPods {
   readonly pods: readonly { readonly pod: string; readonly message: string; readonly log?: string }[];
 }
 
-/** One Pod. */
 export interface PodView {
   readonly name: string;
   /** "" until the Pod is scheduled. */
@@ -44,7 +43,6 @@ export interface PodView {
   readonly restarts: number;
 }
 
-/** One Event. */
 export interface EventView {
   readonly at: string;
   readonly isWarning: boolean;

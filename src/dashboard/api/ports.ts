@@ -14,7 +14,7 @@ export interface DashboardListener {
   onStatus(): void;
 }
 
-/** A user who requests data that requires their own RBAC permissions. */
+/** The user behind a request for data that is read with the user's own RBAC permissions, such as Pod logs. */
 export interface Viewer {
   /** The user's bearer token. The API server decides what this user may read. */
   readonly token: string;
@@ -60,6 +60,9 @@ export interface Actor {
 export interface DashboardActions {
   /** Returns the effects of an action, or why it is not possible. Writes nothing. */
   preview(request: ActionRequest, actor: Actor): Promise<Omit<ActionPreview, "digest">>;
-  /** Runs the action and records the user in the journal. Rejects with `Refused` or `NotFound` if it is not possible. */
+  /**
+   * Runs the action, and records the user in the audit journal. Rejects with `Refused` or `NotFound` if the action is not
+   * possible.
+   */
   act(request: ActionRequest, actor: Actor): Promise<ActionResult>;
 }

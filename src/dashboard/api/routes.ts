@@ -73,7 +73,8 @@ function asViewer(path: string, read: (query: RouteRequest["query"], viewer: Vie
     const { query, signal } = request;
     const token = bearerToken(request.header("authorization"));
     if (token === undefined) return errorAnswer(401, "Pods, Events and logs are read with your own RBAC permissions.");
-    // Map `Forbidden` to 403, because here it means that the user lacks a permission. Elsewhere it concerns the daemon.
+    // Map `Forbidden` to 403, because here the user lacks a permission. On other routes, `Forbidden` means that the daemon
+    // lacks one.
     return answering(request, () => read(query, { token, signal }), { Forbidden: 403 });
   };
   return { path: `${API_PATH}${path}`, respond };

@@ -1,6 +1,6 @@
 // The states that the API reports, and how a state is displayed.
 
-/** The state of the whole set. `unhealthy` means in sync but not healthy; `converged` means in sync and healthy. */
+/** The overall state of all add-ons. `unhealthy` means in sync but not healthy; `converged` means in sync and healthy. */
 export type PhaseView = "starting" | "waiting" | "progressing" | "degraded" | "unhealthy" | "converged" | "paused";
 
 /**
@@ -9,8 +9,8 @@ export type PhaseView = "starting" | "waiting" | "progressing" | "degraded" | "u
  * - `blocked`: waits for something else.
  * - `fighting`: has a field manager conflict.
  * - `paused`: a user has paused its reconciliation.
- * - `held`: its prune needs confirmation.
- * - `kept`: a prune rule protects it.
+ * - `held`: was removed from the source, and is deleted only after a user confirms it.
+ * - `kept`: was removed from the source, but is protected from pruning.
  * - `leaving`: will be deleted soon.
  */
 export type ObjectState = (typeof OBJECT_STATES)[number];
@@ -31,7 +31,10 @@ export const OBJECT_STATES = [
 /** The object's readiness, as in kstatus. `Unknown` until it has been observed. */
 export type ReadinessView = "Current" | "InProgress" | "Failed" | "Terminating" | "NotFound" | "Unknown";
 
-/** The colour of a state: green, blue, yellow, red, purple or grey, in this order. Each tone also has its own icon shape. */
+/**
+ * The colour of a state: `good` is green, `busy` blue, `warn` yellow, `bad` red, `hold` purple and `quiet` grey. Each tone
+ * also has its own icon shape.
+ */
 export type Tone = "good" | "busy" | "warn" | "bad" | "hold" | "quiet";
 
 /** How a state is shown. */

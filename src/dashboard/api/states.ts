@@ -28,7 +28,7 @@ export const READINESS: Readonly<Record<ReadinessView, Appearance>> = {
   Unknown: { tone: "quiet", label: "Unknown" },
 };
 
-/** Labels and colours of the phases of the whole set. */
+/** Labels and colours for the overall state of all add-ons. */
 export const PHASES: Readonly<Record<PhaseView, Appearance>> = {
   starting: { tone: "busy", label: "Starting" },
   waiting: { tone: "busy", label: "Waiting" },
@@ -47,7 +47,7 @@ const ADDON_STATES: Readonly<Record<string, Appearance>> = {
   ready: READINESS.Current,
 } satisfies Record<AddonStatusView["state"], Appearance>;
 
-/** Labels for the add-on stages whose name would be unclear. Every other stage is shown as its capitalised name. */
+/** Labels for the values of an add-on's `stage` that would be unclear to users. Any other value is just capitalised. */
 const STAGE_LABELS: Readonly<Record<string, string>> = {
   "control-error": "Failed",
   "rolled-back": "Rolled back",

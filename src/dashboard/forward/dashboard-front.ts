@@ -32,9 +32,9 @@ export interface DashboardAddress {
 }
 
 /**
- * Serves a port-forwarded dashboard as plain HTTP on this machine until the signal aborts, because browsers would reject
- * the Pod's self-signed certificate. The proxy need not verify that certificate: the tunnel to the Pod goes through the
- * authenticated API server.
+ * Starts a local proxy that serves a port-forwarded dashboard as plain HTTP until the signal aborts. The proxy is needed
+ * because browsers would reject the Pod's self-signed certificate. It need not verify that certificate: the tunnel to the
+ * Pod goes through the authenticated API server.
  */
 export async function startProxy(forwarded: Forwarded, options: ProxyOptions): Promise<DashboardAddress> {
   const { context, token, signal } = options;

@@ -17,7 +17,7 @@ import { type DashboardPod, dashboardPod, directionsTo } from "./dashboard-pod.t
 export interface OpenDashboardOptions {
   /** The local port; 0 for any free port. */
   readonly port: number;
-  /** Opens the SR-IOV operator's dashboard, even if there is an add-on leader. */
+  /** If true, opens the SR-IOV operator's dashboard, even if the add-on controller is also running. */
   readonly isSriov: boolean;
   /** The ServiceAccount to sign in as. If undefined, the kubeconfig's token is used, if it has one. */
   readonly account: { readonly namespace: string; readonly name: string } | undefined;
@@ -64,8 +64,8 @@ export async function openDashboard(settings: Settings, options: OpenDashboardOp
 }
 
 /**
- * Returns the instance names of the add-on leader and the SR-IOV leader, in that order. With `isSriov`, returns only the
- * SR-IOV leader.
+ * Returns the instance names of the add-on controller's leader and the SR-IOV operator's leader, in that order. With
+ * `isSriov`, returns only the SR-IOV leader.
  *
  * @throws KeelsonError NotFound if there is no leader
  */
@@ -78,7 +78,7 @@ async function findLeaders(
   const lease = kubeLease({ client, clock: systemClock, namespace, name: SRIOV_LEASE });
   const answers = await Promise.allSettled([
     isSriov ? undefined : readStatus(client, settings, io).then(({ instance }) => instance),
-    // Skip the SR-IOV leader if a named set is selected, because only add-ons have named sets.
+    // Skip the SR-IOV leader if `--set` is given, because that flag applies only to add-ons.
     settings.set === "" ? lease.get(io.signal).then((held) => held?.holderIdentity) : undefined,
   ]);
   const leaders = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value ?? ""] : []));

@@ -45,7 +45,10 @@ export interface ActionPorts {
   readonly note: (entry: NewEntry) => void;
 }
 
-/** The dashboard's actions. They write the same control ConfigMap as the corresponding commands. */
+/**
+ * The dashboard's actions. Like the equivalent CLI commands, they write the user's request to a ConfigMap that the leader
+ * reads.
+ */
 export class DashboardControls implements DashboardActions {
   readonly #ports: ActionPorts;
 
@@ -141,8 +144,8 @@ export class DashboardControls implements DashboardActions {
   }
 
   /**
-   * Writes a journal entry if this instance is the leader. Most actions do not call this method, because the leader already
-   * records the requests that it reads from the control ConfigMap.
+   * Writes an entry to the audit journal if this instance is the leader. Most actions do not need this: they write a
+   * request to a ConfigMap, and the leader records the request when it reads it.
    */
   #journal(action: string, cause: string, at: number): void {
     if (this.#view().leader.kind === "leading") this.#ports.journal.append({ at, action, cause, result: "accepted" });

@@ -1,11 +1,12 @@
-// Explains why an add-on is not in sync and ready, and what to do. The state itself comes from the status. Pure.
+// Explains why an add-on is not in sync and ready, and what to do. The add-on's state is read from the status report, not
+// computed here. Pure.
 import type { AddonDetails, AddonStatus, StatusReport } from "../../controllers/addon/index.ts";
 import { confirmationOf, describeItems, explainRemovals, sizeOf } from "../../controllers/addon/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import type { Cause } from "../api/addon-types.ts";
 import { shortText } from "./texts.ts";
 
-/** One add-on, and the status filtered to that add-on. */
+/** One add-on, and (in `own`) the status report filtered to that add-on. */
 export interface CauseInput extends Pick<AddonDetails, "descriptor" | "hooks"> {
   readonly addon: AddonStatus;
   readonly own: StatusReport;
@@ -55,8 +56,8 @@ function errors(input: CauseInput): readonly Cause[] {
   const isOfHook = (message: string): boolean =>
     hooks.some(({ failure }) => failure && message.includes(failure.slice(0, 200)));
   const problems = own.problems.filter(({ file }) => file !== "");
-  // If a failed add-on lists no problems, use its status message. This happens for an error in an override, which is listed
-  // under the override's file instead of under the add-on.
+  // If a failed add-on has no entries in `problems`, use its status message as the cause. This happens if the error is in
+  // an override (a user's patch to the add-on). Such an error is listed under the override's file, not under the add-on.
   const found = problems.length === 0 && addon.stage === "failed" ? [{ message: addon.message ?? "" }] : problems;
   const isPackage = addon.kind === "package";
   const running = isPackage ? stillRunning(addon, "The last good render") : "Its valid documents are still applied.";
@@ -74,7 +75,7 @@ function errors(input: CauseInput): readonly Cause[] {
 
 /**
  * Returns a sentence that says which version is still running. For an add-on without objects, it says "Keelson has not
- * applied it" rather than "not running", because the tool that Keelson takes over from may have installed the add-on.
+ * applied it" rather than "not running", because another tool may have installed the add-on before Keelson took over.
  */
 function stillRunning({ objects }: AddonStatus, version: string): string {
   return objects === 0 ? "Keelson has not applied it." : `${version} still runs.`;

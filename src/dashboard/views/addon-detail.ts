@@ -62,8 +62,8 @@ function previewOf(
   details: AddonDetails,
   { stage = "current" }: AddonStatus,
 ): Pick<AddonDetail, "values" | "pending" | "leftOut"> {
-  // Show no pending changes if the add-on is `current` or `lagging`. `lagging` means that this node's files are older than
-  // the cluster's or unreadable, so they will not be applied.
+  // Show no pending changes if the add-on is `current` or `lagging`. `lagging` means that this node's source files are
+  // unreadable or older than the version in the cluster, so Keelson will not apply them.
   const [values, pending] = [details.values(), stage === "current" || stage === "lagging" ? [] : details.pending()];
   return {
     ...(values && {
@@ -84,7 +84,10 @@ function previewOf(
   };
 }
 
-/** Finds the hook with this key. Hooks are not objects of the set, so they are not in the object rows. */
+/**
+ * Finds the Helm hook with this object key. Hooks need their own lookup, because they are not in the list of managed
+ * objects.
+ */
 export function findHook(view: AddonView | undefined, key: string): ObjectRef | undefined {
   const packages = view?.status().addons?.filter(({ kind }) => kind === "package") ?? [];
   const hooks = packages.flatMap(({ name }) => view?.details(name).hooks ?? []);

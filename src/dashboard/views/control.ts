@@ -5,13 +5,13 @@ import { refKey } from "../../object/index.ts";
 import type { PauseTargetView, PauseView, PinView } from "../api/control-types.ts";
 import { shortText } from "./texts.ts";
 
-/** The active pin and pauses. */
+/** The active pauses of reconciliation, and the pin (`hold`) that keeps all add-ons at a revision, if there is one. */
 export interface ControlView {
   readonly hold: PinView | undefined;
   readonly pauses: readonly PauseView[];
 }
 
-/** Extracts the pin and the pauses from a status. */
+/** Extracts the pinned revision and the reconciliation pauses from a status report. */
 export function controlOf({
   suspended,
   hold = suspended,
@@ -20,7 +20,7 @@ export function controlOf({
   return { hold: hold === undefined ? undefined : holdOf(hold), pauses: pauses.flatMap(pauseFrom) };
 }
 
-/** Converts a pin for the UI. */
+/** Converts the report of a pinned revision to its UI view. */
 export function holdOf({ addon, revision, since, by, reason, waiting, refused, automatic }: PinReport): PinView {
   const why = refused ?? reason;
   return {
@@ -41,7 +41,7 @@ function pauseFrom({ addon, object, file, until, by, reason }: PauseReport): rea
   return file === undefined ? [] : [{ target: { kind: "file", file }, ...fields }];
 }
 
-/** The pause that covers an object, if any. */
+/** Returns the pause that applies to an object, if any. */
 export function pauseOf({ pauses }: ControlView, desired: DesiredObject): PauseView | undefined {
   return pauses.find(({ target }) => isTargeted(desired, target));
 }

@@ -99,7 +99,10 @@ function manifestOf({ manifest, origin }: DesiredObject): ManifestView {
   };
 }
 
-/** js-yaml cannot serialise a bigint, so integers beyond 2^53 are converted to strings. */
+/**
+ * Returns a copy of `value` that js-yaml can serialise. js-yaml does not support bigints (integers beyond 2^53), so they
+ * become strings.
+ */
 function plain(value: unknown): unknown {
   if (typeof value === "bigint") return String(value);
   if (Array.isArray(value)) return value.map(plain);

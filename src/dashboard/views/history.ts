@@ -15,10 +15,10 @@ import { holdOf } from "./control.ts";
 import { nameOf } from "./rows.ts";
 import { changeOf, shortText } from "./texts.ts";
 
-/** Locates a set's revisions. */
+/** Where the revision history is stored in the cluster. */
 export interface HistoryPlace {
   readonly client: KubeClient;
-  /** The set's name; "" for the default set. */
+  /** The name that `--set` gives to this directory of add-ons; "" by default. */
   readonly set: string;
   readonly revisionNamespace: string;
 }
@@ -26,7 +26,7 @@ export interface HistoryPlace {
 const MAX_OBJECTS = 200;
 const MAX_FIELDS = 40;
 
-/** Reads the set's revisions from the cluster, only when a dashboard page needs them. */
+/** Reads the revision history from the cluster, but only when a dashboard page needs it. */
 export class DashboardHistory {
   readonly #place: HistoryPlace;
   /** The newest revision that has been read. */
@@ -37,7 +37,7 @@ export class DashboardHistory {
     this.#place = place;
   }
 
-  /** The client, set and namespace, in the form that the history functions take. */
+  /** Builds the argument that the history functions take: the history's location, a client and `signal`. */
   ports(signal: AbortSignal): HistoryPorts {
     return { ...this.#place, signal };
   }
@@ -112,8 +112,8 @@ type Overviewed = Pick<RevisionView, "revision"> & Partial<RevisionView>;
 const LOOK_UP_WITHIN_MS = 10_000;
 
 /**
- * The default rollback target: the newest revision before the active one, skipping revisions with an add-on version that
- * was rolled back automatically.
+ * Returns the default rollback target: the newest revision before the active one. Skips a revision if one of its add-on
+ * versions was rolled back automatically.
  */
 function previousOfSet(newestFirst: readonly RevisionView[], pin?: { readonly revision: number }): number | undefined {
   const active = pin?.revision ?? newestFirst[0]?.revision ?? 0;

@@ -99,12 +99,12 @@ function isUnhealthy({ mode, readiness }: ObjectRowView): boolean {
   return mode !== undefined && readiness !== "Current" && readiness !== "Unknown";
 }
 
-/** The phase of a status. An unknown phase is shown as `degraded`. */
+/** Returns the status report's `phase`, or `degraded` if the value is not recognised. */
 export function phaseOf({ phase }: Pick<StatusReport, "phase">): PhaseView {
   return PHASES.has(phase) ? (phase as PhaseView) : "degraded";
 }
 
-/** Converts the held prunes of a status for the UI. The status may be filtered to one add-on. */
+/** Builds the UI's list of held (blocked) prunes from a status report. The report may be filtered to one add-on. */
 export function heldOf({ held }: StatusReport): HeldList {
   const { digest, foreignDigest, objects, changes } = held;
   const { released = [], more = [] } = confirmationsOf(held)[0] ?? {};

@@ -43,8 +43,8 @@ export async function readPods(
     orNote("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
     worst === undefined ? undefined : orNote("log", readLog(client, worst, { signal, isHook })),
   ]);
-  // Pass `whyUnready` either the Events or the log, whichever `nextEvidence` selects. With both, it could state the cause
-  // twice.
+  // Pass `whyUnready` either the Events or the log, whichever `nextEvidence` selects. With both, it could state the same
+  // cause twice.
   const next = nextEvidence({ workload, pods })?.kind;
   const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
   const why = whyUnready({ workload, pods, ...more });
@@ -100,7 +100,7 @@ async function readLog(
   { pod, view, problem }: ProjectedPod,
   { signal, isHook }: { readonly signal: AbortSignal; readonly isHook: boolean },
 ): Promise<LogView | undefined> {
-  // For a hook, default to the first container, so that its log is shown even if the hook is still running or has
+  // For a Helm hook, default to the first container, so that its log is shown even if the hook is still running or has
   // succeeded.
   const first = isHook ? fieldOf([fieldOf(pod.spec, "containers")].flat()[0], "name") : undefined;
   const { name: container = first, isPrevious = false } = problem?.container ?? {};

@@ -32,8 +32,8 @@ export function refusal(refused: string): Preview {
 }
 
 /**
- * Previews the deletions or CRD changes that confirming `digest` would allow. Shows every deletion that is listed in the
- * status, without truncating the list any further. Pure.
+ * Previews the deletions or CRD changes that a user would allow by confirming `digest`. Unlike other previews, this one is
+ * not truncated: it includes every affected deletion in the status report. Pure.
  */
 export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: string): Preview {
   const { kept, failures, waiting } = engine.status();
@@ -101,7 +101,10 @@ export function previewRollback(diff: RevisionDiff, unserved: readonly string[],
   return { ...preview, refused: `The API server does not serve ${kinds}, so the revision cannot be applied.` };
 }
 
-/** Previews a resume: the objects whose manifest in the source differs from the pinned revision. Pure. */
+/**
+ * Previews unpinning a revision (`resume`). Lists the objects whose manifest in the source differs from that revision.
+ * Pure.
+ */
 export function previewResume(hold: PinReport | undefined): Preview {
   if (hold === undefined) return refusal("No revision is pinned.");
   const { objects = [], added = 0, changed = 0, removed = 0 } = hold.waiting ?? {};
@@ -116,7 +119,7 @@ export function previewResume(hold: PinReport | undefined): Preview {
 
 const ACTIONS = { added: "create", changed: "apply", removed: "delete" } as const;
 
-/** Previews a retry. Pure. */
+/** Previews retrying an add-on's failed step. Pure. */
 export function previewRetry(addon: { readonly name: string } | undefined): Preview {
   if (addon === undefined) return refusal("The set has no such add-on.");
   const summary = `The failed step of ${addon.name} runs again now. Hooks that have succeeded are not repeated, and no generated value changes.`;

@@ -4,8 +4,8 @@ import type { RemovalReasonView } from "../api/held-types.ts";
 import { shortText } from "./texts.ts";
 
 /**
- * Converts the reasons why removed objects are not deleted to their UI views, with at most `limit` objects per outcome. The
- * text of a warning is never truncated.
+ * Builds the UI views that explain why objects were not deleted after their removal from the source. Each outcome lists at
+ * most `limit` objects. The text of a warning is never truncated.
  */
 export function reasonViews(
   { reasons }: Explanation,

@@ -35,7 +35,7 @@ export interface DashboardPorts {
   /** Whether the SR-IOV operator behaves like upstream operator builds newer than 1.6. */
   readonly isSriovPost16?: boolean;
   readonly version: string;
-  /** Fallback values for the overview: it shows `path`, `instance` and `set` until the controller has its first status. */
+  /** The overview shows `path`, `instance` and `set` until the add-on controller reports its first status. */
   readonly path: string;
   readonly instance: string;
   readonly set: string;
@@ -43,7 +43,7 @@ export interface DashboardPorts {
   readonly health: { readonly isAnswering: boolean };
   /** Creates a client that authenticates only with the given token. */
   readonly clientOf: (token: string) => KubeClient;
-  /** Returns the add-on controller's state; undefined until the cluster has responded. */
+  /** Returns the add-on controller's state; undefined until the API server has responded. */
   readonly view: () => AddonView | undefined;
   readonly history: DashboardHistory;
 }
@@ -202,7 +202,7 @@ export class DashboardData implements DashboardSource, AddonObserver {
     return controlOf(view.status());
   }
 
-  /** The overview that is shown until the cluster has responded. */
+  /** The overview that is shown until the API server has responded. */
   #startingOverview(): Overview {
     const { cluster, controllers, version, path, instance, set, clock, health } = this.#ports;
     const none = { desired: 0, converged: 0, pending: 0, failed: 0, blocked: 0, fighting: 0 };

@@ -21,7 +21,10 @@ export type NewEntry = Omit<TimelineEntry, "id" | "repeated">;
 export class Timeline {
   /** Oldest first. */
   readonly #entries: Set<TimelineEntry> = new Set();
-  /** The newest entry of each object. This index avoids a search for each of the thousands of entries in the first sync. */
+  /**
+   * The newest entry of each object, by object key. Without this index, adding an entry would search the whole timeline,
+   * and the first sync adds thousands of entries.
+   */
   readonly #newest: Map<string | undefined, TimelineEntry> = new Map();
   #bytes = 0;
   #last = 0;
