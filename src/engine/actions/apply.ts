@@ -48,14 +48,14 @@ interface Attempt {
   readonly isAdopted: boolean;
   /** The uid that the object must have; undefined if it may be created. */
   readonly uid: string | undefined;
-  /** The first write succeeds only on this resourceVersion. Undefined if any version is accepted, or after that write. */
+  /** The resourceVersion that the first write requires. Undefined if any version will do, and after the first write. */
   onlyAt: string | undefined;
   readonly mayRecreate: boolean;
   /** Whether the live object must be read first, because the request body depends on it. */
   readonly needsLive: boolean;
   readonly remarks: string[];
   readonly warnings: Set<string>;
-  /** Fields that lost their managedFields entry in a take-over. After the apply, those without an owner are removed. */
+  /** Fields whose managedFields entry `takeOver` removed. After the apply, those without an owner are deleted. */
   readonly orphaned: FieldSet[];
 }
 
@@ -96,7 +96,8 @@ export async function applyObject(
 
 /** Edits managedFields so that the apply drops the fields that were removed from the manifest, and no others. */
 async function prepareOwnership(attempt: Attempt, { live, desired, reason }: ApplyStep): Promise<void> {
-  // Also take over fields if the object has moved into or out of a package: `needsTakeover` may predate that move.
+  // An object's field manager changes when it moves into or out of a package (an add-on with a `keelson.yaml`). Take over
+  // the fields in that case too. `needsTakeover` does not cover it, because it was computed earlier.
   const hasMoved = live.hasApplyEntry && (live.package === undefined) !== (desired.manifest.package === undefined);
   if (live.needsTakeover || hasMoved) await takeOver(attempt);
   if (!live.isTrackingReliable) await migrateVersions(attempt);
@@ -110,8 +111,8 @@ async function prepareOwnership(attempt: Attempt, { live, desired, reason }: App
 const SCALED: ReadonlySet<string> = new Set(["Deployment", "ReplicaSet", "ReplicationController", "StatefulSet"]);
 
 /**
- * Gives up ownership of ignored fields, and of `spec.replicas` if the manifest omits it, so that they keep their values.
- * Returns the object if it was patched. Pass `applied` if the object was just applied with its ignored fields included.
+ * Gives up ownership of ignored fields, and of `spec.replicas` if the manifest omits it, so that an apply without them
+ * keeps their values. Returns the object if patched. Pass `applied` after an apply that included the ignored fields.
  */
 async function giveUp(attempt: Attempt, applied?: KubeObject): Promise<KubeObject | undefined> {
   const {
@@ -130,8 +131,8 @@ async function giveUp(attempt: Attempt, applied?: KubeObject): Promise<KubeObjec
 }
 
 /**
- * Whether the object existed before an add-on declared it, and so must not be deleted with the add-on. An object does not
- * count as adopted if it already had the set's labels, or if a Keelson set or this set's predecessor wrote it.
+ * Whether the object existed before an add-on declared it, and so must not be deleted with the add-on. That is not the case
+ * if it already had our labels, or if it was written by Keelson or by a program that Keelson replaces.
  */
 function isAdoption({ live, reason }: ApplyStep, { predecessors = [] }: SetIdentity): boolean {
   if (live.isAdopted) return true;
@@ -247,12 +248,12 @@ async function completeAdoption(
   return isFirst && !result.created && compute(result.object) !== undefined ? patchLive(attempt, compute) : undefined;
 }
 
-/** Whether our managedFields entry is missing although the annotation shows that we applied the object. */
+/** Whether our managedFields entry is missing, although `keelson.dev/applied` shows that we applied the object. */
 function wasWiped(step: ApplyStep | CreateStep): boolean {
   return step.kind === "apply" && !step.live.hasApplyEntry && step.live.applied !== undefined;
 }
 
-/** Fixes field ownership after an apply. For an uncached object, ownership problems first show in the apply's response. */
+/** Fixes field ownership after an apply. If the object is not cached, only the response reveals ownership problems. */
 async function finish(attempt: Attempt, step: ApplyStep | CreateStep, first: WriteResult): Promise<Executed> {
   const { cluster, desired } = attempt;
   let result = first;
@@ -356,10 +357,10 @@ async function migrateStored(attempt: Attempt): Promise<undefined> {
 }
 
 /**
- * Repairs a rejected apply: replaces the whole list item or struct around each invalid field with a patch, applies again,
- * and drops the patch's Update entry from managedFields. If the patch is rejected, the next patch replaces a larger part.
- * The same happens if the apply is rejected again, but only for the fields named in the first error. If all attempts fail,
- * rejects with the apply's error, because errors of our own patches mean nothing to the user.
+ * Repairs a rejected apply. Patches the whole list item or struct that contains each invalid field, applies again, and
+ * removes the patch's Update entry from managedFields. After each rejection, the next patch replaces a larger part. If it
+ * was the apply that was rejected, only the parts around the fields in the first error grow. If all attempts fail, throws
+ * the apply's error, because the errors of our own patches mean nothing to the user.
  */
 async function replaceParents(attempt: Attempt, first: KeelsonError): Promise<WriteResult> {
   const repair = new ParentRepair(attempt.tree, first.causes);

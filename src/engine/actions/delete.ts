@@ -7,8 +7,8 @@ import type { DeleteStep, ReleaseStep } from "../step.ts";
 const NOTHING: Pick<Executed, "remarks" | "warnings"> = { remarks: [], warnings: [] };
 
 /**
- * Deletes an object with background propagation, using the checked uid and resourceVersion as preconditions. If the object
- * has changed, throws `Conflict`, and the engine reads and checks the object again.
+ * Deletes an object with background propagation. The uid and resourceVersion that the engine last checked are sent as
+ * preconditions. If the object has changed since, throws `Conflict`, and the engine reads and checks it again.
  */
 export async function deleteObject(cluster: Cluster, step: DeleteStep, signal: AbortSignal): Promise<Executed> {
   const { live } = step;

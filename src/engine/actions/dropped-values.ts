@@ -25,8 +25,9 @@ const PAGE = 100;
 /**
  * Checks whether applying a CRD would drop values from stored custom resources. Returns a deterministic message that names
  * the affected resources and fields, or says that they cannot be checked. Returns undefined if nothing is lost, or if the
- * object is not a CRD. If a package takes over a CRD from another tool, removing any version or field also counts as a
- * loss. Custom resources are listed only if the schema change could drop values.
+ * object is not a CRD. Custom resources are listed only if the schema change could drop values. The check is stricter if
+ * another tool installed the CRD and a package (an add-on with a `keelson.yaml`) now declares it. In that case, removing
+ * any version or field counts as a loss.
  */
 export async function droppedValues(
   cluster: Pick<Cluster, "client" | "identity">,
@@ -57,8 +58,8 @@ export async function droppedValues(
     for (const [from, to] of lostConversions(live, wanted))
       for await (const [object, paths] of converted(read(from), read(to))) noteLoss(lost, object, paths);
   } catch (error) {
-    // If the objects cannot be listed, report a possible loss instead of failing. A user can then confirm the change, which
-    // may be the fix for a broken conversion webhook.
+    // If the custom resources cannot be listed, report a possible loss instead of failing, so that a user can still confirm
+    // the change. Listing may fail because a conversion webhook is broken, and this CRD change may be the fix.
     if (!isKeelsonError(error, "Forbidden", "NoMatch", "ServerError", "TooManyRequests", "Timeout")) throw error;
     const why = error.code === "Forbidden" ? "Keelson has no permission to list them" : "listing them fails";
     return `the change may drop stored values of ${ref.name}, which cannot be checked: ${why}`;
@@ -69,8 +70,8 @@ export async function droppedValues(
 }
 
 /**
- * Describes the versions and fields that a take-over would remove from a CRD. The tool that installed the CRD may need
- * them, even if no object uses them yet.
+ * For a CRD that another tool installed, describes the versions and fields that our first apply would remove. That tool may
+ * need them, even if no object uses them yet.
  */
 function narrowedTakeOver(live: KubeObject, wanted: KubeObject): string | undefined {
   if (live.metadata.annotations?.[APPLIED_ANNOTATION] !== undefined) return undefined;
@@ -97,8 +98,9 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
   if (oldStorage === undefined || newStorage === undefined) return found;
   for (const version of new Set([oldStorage, newStorage, ...storedVersions(live)])) {
     const isKept = after.has(version);
-    // Assume that a conversion webhook preserves the values; a storage migration keeps the old webhook until it is done.
-    // The exception is the removal of the current storage version: values that no other version can express are then lost.
+    // Assume that a conversion webhook preserves the values. If this version is being removed, the webhook may be in either
+    // the desired or the live CRD, because the storage migration keeps the live webhook until it finishes. The exception is
+    // the removal of the current storage version: even with a webhook, values that no other version can express are lost.
     const isConverted = isKept ? hasWebhook(wanted) : version !== oldStorage && [live, wanted].some(hasWebhook);
     const isMoved = (!isKept || oldStorage !== newStorage || hasWebhook(live)) && !isConverted;
     const targets = new Set([...(isKept ? [version] : []), ...(isMoved ? [newStorage] : [])]);
@@ -110,9 +112,9 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
 }
 
 /**
- * If the change removes the conversion webhook, returns the pairs of API versions to compare. Each pair is a remaining
- * version that may have stored objects, and the storage version. Without the webhook, those objects are no longer
- * converted, so they can lose values even if the schemas prune nothing.
+ * If the change removes the conversion webhook, returns the pairs of API versions in which to compare the objects. `from`
+ * is a version that stays in the CRD and may have stored objects; `to` is the new storage version. Without the webhook,
+ * objects stored in `from` are no longer converted, so they can lose values even if the schemas prune nothing.
  */
 function lostConversions(live: KubeObject, wanted: KubeObject): readonly (readonly [from: string, to: string])[] {
   const [storage, kept] = [storageOf(wanted), schemasOf(wanted)];

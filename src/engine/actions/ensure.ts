@@ -29,8 +29,8 @@ export async function ensureObject(cluster: Cluster, step: EnsureStep, signal: A
 }
 
 /**
- * Updates the mode label of an object that became EnsureExists. Uses a merge patch, because a server-side apply of only the
- * label would remove all the other fields that we own, including the object's data.
+ * Updates the mode label after an object's mode has changed to EnsureExists. Uses a merge patch, because a server-side
+ * apply of only the label would remove all the other fields that we own, including the object's data.
  */
 export async function relabelObject(cluster: Cluster, step: RelabelStep, signal: AbortSignal): Promise<Executed> {
   const { client, identity } = cluster;

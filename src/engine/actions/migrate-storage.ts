@@ -23,7 +23,7 @@ export interface StorageMigration {
   readonly resource: ApiResource;
 }
 
-/** How long other API servers may take to notice the new storage version. */
+/** How long to wait for the cluster's other API servers to notice the new storage version. */
 const NOTICED_MS = 5_000;
 /** Objects rewritten concurrently. */
 const PARALLEL = 8;

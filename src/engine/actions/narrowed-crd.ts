@@ -2,7 +2,7 @@ import { fieldOf, formatPath, isJsonObject, type KubeObject } from "../../object
 import { versionsOf } from "./migrate-storage.ts";
 import { removedFields, rootSchema } from "./schema-loss.ts";
 
-/** Describes each version and field that the live CRD serves and the wanted CRD does not. Pure. */
+/** Describes each version and field that the live CRD serves but the desired CRD (`wanted`) does not. Pure. */
 export function removedFromCrd(live: KubeObject, wanted: KubeObject): readonly string[] {
   const schemaOf = (version: unknown) => rootSchema(fieldOf(fieldOf(version, "schema"), "openAPIV3Schema"));
   return versionsOf(live)

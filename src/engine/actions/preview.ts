@@ -26,7 +26,10 @@ export interface Previewed {
   readonly live: KubeObject | undefined;
 }
 
-/** Uses dry runs to predict the object after its apply or create. Rejects with the error that the first write would get. */
+/**
+ * Uses dry runs to predict the object's state after it is applied or created. Rejects with the error that the first real
+ * write would get.
+ */
 export async function previewWrite(
   cluster: Pick<Cluster, "client" | "identity"> & { readonly onWarning?: (text: string) => void },
   { desired, resource, live }: Previewed,
@@ -58,8 +61,9 @@ export async function previewWrite(
   rejectIfHeadless(applied, desired);
   if (prepared === live) return applied;
 
-  // Simulate the take-over by removing the fields that it would drop, because a dry run cannot use the managedFields that
-  // the take-over would write. Then send a second dry run, so that the server fills in the defaults of the removed fields.
+  // A real write would first patch managedFields to take over fields from other managers, and the apply would then drop
+  // some of those fields. A dry run cannot build on such a patch, so remove those fields from the result here. Then send a
+  // second dry run, so that the server fills in their defaults.
   const kept = withGivenUp(prepared, manager, { desired: initial ?? tree, initial: undefined });
   const rest = withoutTakenFields(applied, { prepared, kept, manager });
   const patch = { type: "json", body: replacement(live, rest) } as const;
@@ -78,8 +82,9 @@ function migrated(live: KubeObject, migration: Pick<ManagersMigration, "managedF
 }
 
 /**
- * Simulates the fields that a take-over drops. Removes a field from `applied` if Keelson is its only owner in `prepared`,
- * and `kept` does not contain it.
+ * Returns `applied` without the fields that an apply would drop after Keelson takes them over from other field managers.
+ * `prepared` is the live object with its managedFields as they would be after that transfer. A field is dropped if Keelson
+ * is its only owner in `prepared`, and `kept` does not contain it.
  */
 function withoutTakenFields(
   applied: KubeObject,

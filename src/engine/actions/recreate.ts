@@ -13,7 +13,7 @@ import { type Cluster, targetOf } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
 import { bodyOf } from "../desired-tree.ts";
 
-/** Kinds whose deletion destroys other objects or data. They are never recreated, even with the annotation. */
+/** Kinds whose deletion destroys other objects or data. They are never recreated, even with the recreate annotation. */
 const NEVER_RECREATED: ReadonlySet<string> = new Set([
   "Namespace",
   "CustomResourceDefinition.apiextensions.k8s.io",
@@ -49,8 +49,8 @@ export async function recreate(
   const live = await client.get(resource, targetOf(ref), { signal });
   const trial = bodyOf(withoutClaimsOf(live, tree), undefined);
   await client.create(resource, targetOf(ref), trial, { ...options, dryRun: true }).catch((error: unknown) => {
-    // Ignore `AlreadyExists`. It proves the object valid, because the API server checks the name after validation and
-    // admission.
+    // Ignore `AlreadyExists`. That error shows that the new object is valid, because the API server checks for a name
+    // conflict only after validation and admission.
     if (!isKeelsonError(error, "AlreadyExists")) throw error;
   });
   const { uid, resourceVersion } = live.metadata;
@@ -64,7 +64,8 @@ export async function recreate(
   const deadline = clock.monotonic() + GONE_TIMEOUT_MS;
   for (;;) {
     const result = await client.apply(resource, targetOf(ref), bodyOf(tree, undefined), options).catch(ignoreImmutable);
-    // Accept the result only once the old object is gone: an apply to a terminating object is deleted along with it.
+    // Repeat the apply until the old object is gone. Until then, the apply only updates the terminating object, and that
+    // update is lost when the deletion completes.
     if (result !== undefined && result.object.metadata.deletionTimestamp === undefined)
       return { ...result, created: true };
     if (clock.monotonic() > deadline) {
@@ -105,8 +106,9 @@ function ignoreImmutable(error: unknown): undefined {
 
 /**
  * Whether an object may be deleted and recreated when an immutable field changes. This normally needs the recreate
- * annotation. A package's finished Job does not need it, because users cannot annotate an upstream release manifest, and
- * the Jobs in such a manifest change with every version. A running Job still needs the annotation.
+ * annotation. The exception is a finished Job in a package (an add-on with a `keelson.yaml`). Packages contain upstream
+ * release manifests, which users cannot annotate and whose Jobs change with every version. A running Job still needs the
+ * annotation.
  */
 export function mayRecreate(
   { mayRecreate: isAllowed, manifest, ref }: DesiredObject,

@@ -27,7 +27,8 @@ export function mayLose({ from, to }: SchemaChange): boolean {
   if (to === undefined) return true;
   const types = typesOf(from);
   if (!types.every((type) => typesOf(to).includes(type))) return true;
-  // Check fields before items. An untyped schema is its own item schema, so checking items first could recurse forever.
+  // Check object fields before array items. For a schema without a type, `itemSchema` can return that same schema, so
+  // checking items first could recurse forever.
   if (types.includes("object") && mayLoseFields(from, to)) return true;
   return types.includes("array") && mayLose({ from: itemSchema(from), to: itemSchema(to) });
 }
@@ -39,7 +40,7 @@ function mayLoseFields(from: JsonObject, to: JsonObject): boolean {
   return [...names].some((name) => mayLose({ from: fieldSchema(from, name), to: fieldSchema(to, name) }));
 }
 
-/** The paths of the declared fields that the new schema prunes, whether or not any object has them. */
+/** The paths of the fields that the old schema declares and the new schema prunes, whether or not any object uses them. */
 export function removedFields(
   { from, to }: SchemaChange,
   path: readonly string[] = [],
@@ -53,7 +54,10 @@ export function removedFields(
   return [...named, ...removedFields({ from: otherFieldSchema(from), to: otherFieldSchema(to) }, [...path, "*"])];
 }
 
-/** The paths in `value` that the new schema would prune, or reject for their type. Skips values that equal their default. */
+/**
+ * The paths in `value` that the new schema would prune, or would reject because of their type. Skips values that equal
+ * their default.
+ */
 export function lostPaths(
   value: unknown,
   { from, to }: SchemaChange,

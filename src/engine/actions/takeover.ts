@@ -16,11 +16,13 @@ type Owning = Pick<ObjectIdentity, "manager" | "predecessors" | "sibling">;
 
 /**
  * Computes the managedFields entries to merge into our Apply entry, so that an apply deletes the fields that were removed
- * from the manifest. Always merges our own Update entry (from EnsureExists), the entries of the set's other field manager
- * (after a move into or out of a package), and the entries of the set's predecessors. Merges the entries of client-side
- * tools only if the object has kubectl's last-applied annotation. Without that annotation, fields from `kubectl create` and
- * similar tools belong to the user and stay, as they would under `kubectl apply`. Returns undefined if there is nothing to
- * merge.
+ * from the manifest. Returns undefined if there is nothing to merge. The merged entries are:
+ * - Our own Update entry, written while the object was in EnsureExists mode.
+ * - Those of our other field manager (`sibling`). Objects of packages (add-ons with a `keelson.yaml`) have a separate field
+ *   manager, so these entries exist after an object moves into or out of a package.
+ * - Those of the program that Keelson replaces (`predecessors`).
+ * - Those of client-side tools, but only if the object has kubectl's last-applied annotation. Without that annotation, fields
+ *   from `kubectl create` and similar tools belong to the user and stay, as they would under `kubectl apply`.
  */
 export function takeoverOf(live: KubeObject, identity: Owning): ManagersMigration | undefined {
   const { manager, predecessors = [], sibling } = identity;
@@ -46,7 +48,7 @@ const INSTALLERS: ReadonlySet<string> = new Set(["kubectl", "kubectl-create", "k
 
 /**
  * Whether an installer owns fields of the object. An installer is one of {@link INSTALLERS}, or a backup tool that restored
- * the object and therefore owns Keelson's annotation.
+ * the object. A field manager counts as a backup tool if it owns the `keelson.dev/applied` annotation through an Update.
  */
 export function hasInstaller({ metadata }: KubeObject): boolean {
   return metadata.managedFields?.some(isOfInstaller) === true;
@@ -61,10 +63,11 @@ function isOfInstaller(entry: ManagedFieldsEntry): boolean {
 const APPLIED_PATH = ["metadata", "annotations", APPLIED_ANNOTATION];
 
 /**
- * Computes the managedFields change that makes Keelson the only owner of the fields that it applied. On adoption, the
- * fields are taken from every manager except other Keelson sets. On a later manifest change, they are taken only from
- * installers (see {@link hasInstaller}), which may still own fields if an older Keelson release adopted the object. Returns
- * undefined for a set with predecessors, because {@link takeoverOf} handles that case.
+ * Computes the managedFields change that makes Keelson the only owner of the fields that it applied. When an existing
+ * object is adopted, the fields are taken from every manager except those that Keelson uses for other sets of objects. On a
+ * later manifest change, they are taken only from installers (see {@link hasInstaller}). Those may still own fields if an
+ * older Keelson release adopted the object. Returns undefined if Keelson replaces another program
+ * (`identity.predecessors`), because {@link takeoverOf} handles that case.
  */
 export function soleOwnershipOf(
   live: KubeObject,
