@@ -8,7 +8,10 @@ import type { Step } from "./step.ts";
 /** The result of a step, which is one action on one object, such as an apply or a delete. */
 export type Outcome = "created" | "configured" | "unchanged" | "deleted" | "released" | "skipped" | "failed";
 
-/** The record of one executed step: the input for logs, Events, the journal, metrics and status. */
+/**
+ * The record of one executed action on an object. Logs, Events, the audit journal, metrics and the status are built from
+ * it.
+ */
 export interface Change {
   readonly key: string;
   readonly ref: ObjectRef;
@@ -32,7 +35,7 @@ export interface Change {
   readonly at: number;
 }
 
-/** The result that a step returns to the engine: the outcome, and the object's new state if known. */
+/** The result of one action on an object: the outcome, and the object's new state if known. */
 export interface Executed {
   readonly outcome: Outcome;
   /** State after the write; undefined if the object is gone or unknown. */

@@ -16,8 +16,9 @@ export interface ChangedField {
 const NOTHING: readonly ChangedField[] = [];
 
 /**
- * The fields that a step changes; empty for creates and deletes. They are computed without requests, from the drift or from
- * `former`, which is the JSON of the previously applied manifest (undefined if unknown). Pure.
+ * Returns the fields that `step` changes; empty for creates and deletes. Sends no requests: the fields come from the
+ * detected drift, or from a comparison with `former`. `former` is the JSON of the previously applied manifest, or undefined
+ * if that is unknown. Pure.
  */
 export function changedFields(step: Step, former: string | undefined): readonly ChangedField[] {
   if (step.kind !== "apply") return NOTHING;

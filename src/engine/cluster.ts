@@ -6,7 +6,7 @@ import { observe } from "./live/observe.ts";
 import type { LiveRecord } from "./live/record.ts";
 import type { SetIdentity } from "./set.ts";
 
-/** The context of every engine action: one cluster, one set and a clock. */
+/** The context of every engine action: a cluster's client, the identity of the managed set of objects, and a clock. */
 export interface Cluster {
   readonly client: KubeClient;
   readonly identity: SetIdentity;
@@ -16,9 +16,9 @@ export interface Cluster {
   /** Receives the heartbeats of the engine's loops. */
   readonly watchdog?: Watchdog | undefined;
   /**
-   * Looks for an existing record of the object that a write returned. Such a record exists if a watch event delivered the
-   * same state before the response arrived, and that state matched `desired`. Reusing the record avoids comparing thousands
-   * of objects twice. Default: no record is reused.
+   * Given the metadata from a write's response, returns the cached summary of that object, if there is one. This avoids
+   * comparing thousands of objects with their manifests twice. There is one if the watch delivered the written object
+   * before the response arrived, and the object matched `desired`. By default, no summary is reused.
    */
   readonly seen?: (desired: DesiredObject, state: KubeObject["metadata"]) => LiveRecord | undefined;
   /** Masks Secret values in messages taken from an object's status. */
@@ -30,8 +30,8 @@ export function targetOf(ref: ObjectRef): Target {
 }
 
 /**
- * Builds the record of an object that the API server just returned. The object is compared with the manifest in `desired`,
- * not with the result of an earlier apply.
+ * Builds the summary (`LiveRecord`) of an object that the API server just returned. Drift is computed against the manifest
+ * in `desired`, not against the result of an earlier apply.
  */
 export async function recordOf(cluster: Cluster, object: KubeObject, desired?: DesiredObject): Promise<LiveRecord> {
   const { identity, client, maskSecrets } = cluster;
@@ -44,7 +44,7 @@ export async function recordOf(cluster: Cluster, object: KubeObject, desired?: D
   return observe(object, { identity, desired, baseline: undefined, servedVersions, isSelected: true, maskSecrets });
 }
 
-/** The resource of an object that is no longer desired, in the API server's preferred version. */
+/** Returns the API resource, in the API server's preferred version, for an object that is no longer desired. */
 export async function resourceOf(cluster: Cluster, ref: ObjectRef): Promise<ApiResource | undefined> {
   return cluster.client.discovery.preferred(ref);
 }

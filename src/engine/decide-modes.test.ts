@@ -15,7 +15,8 @@ describe("decide, for a Reconcile object", () => {
   });
 
   it("finds it converged where the record equals what our last apply left", () => {
-    // Only the baseline is compared, because live values may differ from the manifest's text, e.g. a normalised quantity.
+    // The live object is compared only with the result of the last apply (the baseline). Live values may differ from the
+    // manifest's text, for example if the API server normalises a quantity.
     const record = live({}, { holdsDesired: false, resourceVersion: "99" });
 
     expect(decide(key, planInput({ desired: [desired({})], live: [record], baselines: [record] }))).toEqual({
@@ -57,7 +58,7 @@ describe("decide, for a Reconcile object", () => {
   it.each([
     { name: "adopted", change: { hasApplyEntry: false, applied: undefined, holdsDesired: false } },
     { name: "changed", change: { applied: digest(0), holdsDesired: false } },
-    // This record was computed before the manifest changed.
+    // Here `holdsDesired` is stale: it was computed before the manifest changed.
     { name: "changed", change: { applied: digest(0), holdsDesired: true } },
     { name: "unverified", change: { holdsDesired: false } },
   ] as const)("says of an object without baseline that it is $name", ({ name, change }) => {

@@ -22,14 +22,15 @@ export interface ObjectFacts {
   readonly pausedUntil: number | undefined;
 }
 
-// Shared constants, because thousands of rows have the same decision.
+// Shared constants, because thousands of objects have the same decision.
 const UNKNOWN: Decision = { kind: "unknown" };
 const CONVERGED: Decision = { kind: "converged" };
 const IGNORED: Decision = { kind: "ignored" };
 
 /**
- * Decides what to do about one object, from that object's facts alone. One-shot runs, the daemon, `plan` and the
- * sandbox all use this function. Removals are decided together, by `judgeRemovals`. Pure.
+ * Decides what to do about one object, using only the facts about that object. One-shot runs, the daemon, `plan` and the
+ * sandbox all use this function. It does not decide on pruning: `judgeRemovals` does that for all removed objects together.
+ * Pure.
  */
 export function decide(facts: ObjectFacts): Decision {
   const { desired, pausedUntil } = facts;
@@ -40,8 +41,9 @@ export function decide(facts: ObjectFacts): Decision {
 }
 
 function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
-  // Treat a package's object as a removal candidate regardless of its mode, because it must be orphaned if the package
-  // becomes `Unmanaged`.
+  // If the object came from a package (an add-on with a `keelson.yaml`), make it a candidate for removal whatever its mode.
+  // The package may have switched to `mode: Unmanaged`. Its objects must then be orphaned, and only candidates can be
+  // orphaned.
   if (live?.package !== undefined && live.terminating === undefined)
     return isKnown ? { kind: "candidate", live } : UNKNOWN;
   if (live === undefined || live.classLabels.length === 0) return IGNORED;
@@ -49,7 +51,7 @@ function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
   // its Service's labels, and a ControllerRevision copies its DaemonSet's last-applied annotation.
   if (!live.hasApplyEntry && (!(live.hasLastApplied || live.isRestored) || live.hasController)) return IGNORED;
   if (live.terminating === undefined) return isKnown ? { kind: "candidate", live } : UNKNOWN;
-  // Report a removed object that this set owns for as long as finalizers block its deletion.
+  // If we own the removed object and finalizers block its deletion, report it as blocked.
   return live.isProven && live.terminating.length > 0
     ? { kind: "blocked", detail: `it was removed from the set, and ${deletingDetail(live.terminating)}` }
     : IGNORED;
@@ -58,7 +60,7 @@ function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
 function decideDesired(desired: DesiredObject, facts: ObjectFacts): Decision {
   const { live, isKnown } = facts;
   if (desired.resource === undefined) {
-    // An object in Absent mode is in sync, because no object of an unserved kind can exist.
+    // Treat an object in Absent mode as in sync: the API server does not serve its kind, so the object cannot exist.
     if (desired.mode === "Absent") return CONVERGED;
     return { kind: "blocked", detail: "the API server does not serve its kind" };
   }
@@ -93,7 +95,8 @@ function decideAbsence(desired: DesiredObject, { wasThere }: ObjectFacts): Decis
 
 function decideReconcile(desired: DesiredObject, live: LiveRecord, facts: ObjectFacts): Decision {
   const { key } = desired;
-  // Ignore a baseline from an earlier manifest if another leader has already applied the current manifest.
+  // The baseline is the result of this process's last apply. Ignore it if it is from an earlier manifest and another leader
+  // has since applied the current manifest.
   const isSuperseded = facts.baseline?.digest !== desired.digest && live.applied === desired.digest;
   const baseline = isSuperseded ? undefined : facts.baseline;
   if (isConverged(desired, live, baseline, facts.isVerified)) return CONVERGED;
@@ -121,8 +124,8 @@ function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baselin
   if (baseline !== undefined && baseline.digest !== desired.digest) return changed;
   if (baseline === undefined && !live.hasApplyEntry) return { kind: "adopted" };
   if (baseline === undefined && live.applied !== desired.digest) return changed;
-  // Report drift only if the record was compared with the current manifest. A follower may see the leader's write before
-  // the follower has loaded the new manifest.
+  // Report drift only if the live object was compared with the current manifest. An instance that is not the leader may see
+  // the leader's write before it has loaded the new manifest. It then compares the object with the old manifest.
   const isCompared = (live.comparedWith ?? desired.digest) === desired.digest;
   if (baseline === undefined && (!isCompared || live.drift.length === 0)) return { kind: "unverified" };
   return {
@@ -136,8 +139,8 @@ function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baselin
 
 function decideEnsure(desired: DesiredObject, live: LiveRecord): Decision {
   const { key } = desired;
-  // Relabel the object only if its mode used to be Reconcile. Our Apply entry then still owns the old mode label, which
-  // would allow the object to be pruned.
+  // Relabel the object only if its mode used to be Reconcile. In that case our Apply entry in managedFields still owns the
+  // old mode label, and that label would allow the object to be pruned.
   if (!live.ownsModeLabel && !live.isProven) return CONVERGED;
   return { kind: "step", step: { kind: "relabel", key, desired, live, reason: { kind: "mode-changed" } } };
 }

@@ -1,12 +1,12 @@
 import type { WorkQueue } from "../async/index.ts";
 import type { DesiredInput } from "./desired.ts";
 
-/** Activates desired sets one at a time, in the order in which they were declared. */
+/** Queues the desired sets that are passed to `declare`, and activates them one at a time, in order. */
 export class Declarations {
   readonly #adopt: (input: DesiredInput) => Promise<void>;
   #input: DesiredInput | undefined;
   #turn: Promise<void> = Promise.resolve();
-  /** The promise for the latest declared set while that set is waiting for its turn; otherwise undefined. */
+  /** The promise for the newest desired set while that set is still waiting in the queue; otherwise undefined. */
   #queued: Promise<void> | undefined;
 
   constructor(adopt: (input: DesiredInput) => Promise<void>) {
@@ -25,12 +25,12 @@ export class Declarations {
     return turn;
   }
 
-  /** Declares the latest desired set again. If that set is still queued, waits for it instead of queueing it twice. */
+  /** Activates the newest desired set again. If that set is still queued, waits for it instead of queueing it twice. */
   async redeclare(): Promise<void> {
     if (this.#input !== undefined) await (this.#queued ?? this.declare(this.#input));
   }
 
-  /** Resolves when no set is being declared and `queue` is idle. */
+  /** Resolves when no desired set is queued or being activated, and `queue` is idle. */
   async whenIdle(queue: WorkQueue): Promise<void> {
     for (;;) {
       const turn = this.#turn;

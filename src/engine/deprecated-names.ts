@@ -1,5 +1,5 @@
-// The engine's interfaces as the library exports them. Library users both call and implement these interfaces. For
-// compatibility, a renamed member therefore stays required under its old name, and is optional under its new name. The
+// The engine's interfaces as the library exports them. If a member has been renamed, its old name stays required, so that
+// library users can still call it. Its new name is optional, so that their existing implementations still compile. The
 // engine itself uses only the new names.
 import type { ObjectRef } from "../object/index.ts";
 import type * as current from "./engine-types.ts";
@@ -28,7 +28,10 @@ interface RemovalSource
 /** Options of an {@link Engine}. */
 export interface EngineOptions extends Omit<current.EngineOptions, "listener" | "source"> {
   readonly listener: EngineListener;
-  /** Checks the manifest source again before a removed object is deleted. Default: only the desired sets are used. */
+  /**
+   * Checks the manifest source again before a removed object is deleted. Without it, the engine relies on the desired sets
+   * that were passed to `declare`.
+   */
   readonly source?: RemovalSource;
 }
 
@@ -40,7 +43,10 @@ export interface EngineStatus
 /** Engine options in which the listener and the source may use either the new or the deprecated method names. */
 export interface AcceptedOptions extends Omit<current.EngineOptions, "listener" | "source"> {
   readonly listener: current.EngineListener | EngineListener;
-  /** Checks the manifest source again before a removed object is deleted. Default: only the desired sets are used. */
+  /**
+   * Checks the manifest source again before a removed object is deleted. Without it, the engine relies on the desired sets
+   * that were passed to `declare`.
+   */
   readonly source?: CurrentSource | RemovalSource;
 }
 

@@ -4,11 +4,14 @@ import type { PendingVersion, RemovalPolicies } from "./removal-policy.ts";
 
 /** @deprecated The state of a package that is in the source. A removed package has no entry. */
 interface PackageFacts {
-  /** The input digest of the package's files. */
+  /** The digest of the data that rendering reads from the package's files. */
   readonly input: Digest;
   /** The digest of the overrides that are merged into rendered objects; absent if there are none. */
   readonly overrides?: Digest | undefined;
-  /** The input digest of the active render. Undefined if there is no render; the package's objects are then unknown. */
+  /**
+   * The value of `input` when the active manifests were rendered. Undefined if the package has not been rendered; its
+   * objects are then unknown.
+   */
   readonly rendered: Digest | undefined;
   /**
    * - `current`: the active render matches the package's files.
@@ -20,7 +23,10 @@ interface PackageFacts {
   readonly state: "current" | "rendering" | "progressing" | "failed" | "unmanaged";
   /** The package's error, or what the package is waiting for. */
   readonly message?: string | undefined;
-  /** The next render, which is waiting for its pre hooks, adds objects. They may have moved from another add-on. */
+  /**
+   * True if the package's next version adds objects and is still waiting for its pre-install or pre-upgrade hooks. The
+   * added objects may have moved to this package from another add-on.
+   */
   readonly isGrowing?: boolean;
   /** The package's new version is waiting for a dependency. */
   readonly isWaiting?: boolean;
@@ -31,14 +37,14 @@ interface PackageFacts {
 /** Blocks the deletion of a package's objects until a user confirms it. */
 interface PackageHold {
   readonly reason: string;
-  /** The condition that confirmed deletions still wait for. */
+  /** What must still happen before the objects are deleted, even after a user has confirmed the deletion. */
   readonly waitsFor?: string;
 }
 
-/** Keeps the objects that an upgrade has removed until that upgrade is healthy. */
+/** Delays the deletion of objects that an upgrade removed from an add-on, until the new version is healthy. */
 interface UpgradeHold {
   readonly reason: string;
-  /** No automatic rollback will happen, so a user has to decide whether to delete the objects. */
+  /** True if no automatic rollback will happen, so that a user has to decide whether to delete the objects. */
   readonly isConfirmable: boolean;
 }
 

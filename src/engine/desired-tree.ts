@@ -30,7 +30,10 @@ export function desiredTree(desired: DesiredObject, identity: SetIdentity, isAdo
   return identity.decorate === undefined ? tree : (identity.decorate(tree) as KubeObject);
 }
 
-/** The object to create, including its ignored fields. Undefined if the manifest sets no ignored fields. */
+/**
+ * The object to create, including the fields that `keelson.dev/ignore-fields` lists. Undefined if the manifest sets none of
+ * those fields.
+ */
 export function initialTree(desired: DesiredObject, identity: SetIdentity): KubeObject | undefined {
   const { initial } = desired.manifest;
   if (initial === undefined) return undefined;
@@ -38,9 +41,10 @@ export function initialTree(desired: DesiredObject, identity: SetIdentity): Kube
 }
 
 /**
- * Builds the object to apply over `live`. It differs from {@link desiredTree} in two ways. It includes the live values of
- * ignored fields that the apply would otherwise erase. For a package, it omits the fields that are left to other managers
- * until the manifest changes.
+ * Builds the object to apply over `live`. It differs from {@link desiredTree} in two ways. First, fields listed in
+ * `keelson.dev/ignore-fields` get their live values if the apply would otherwise erase them. Second, a package's object
+ * omits the fields that Keelson leaves to other managers, such as autoscaled replicas. Those fields are applied again when
+ * the manifest changes.
  */
 export function treeOnto(
   live: KubeObject,
@@ -60,7 +64,7 @@ function withLiveValues(desired: DesiredObject, live: KubeObject): DesiredObject
   return { ...desired, manifest: { ...manifest, body: stringifyJson(withLiveIgnoredFields(whole, live)) } };
 }
 
-/** Whether the manifest leaves fields to other managers. */
+/** Whether the manifest uses `keelson.dev/ignore-fields` to leave fields to other field managers. */
 export function ignoresFields({ manifest }: DesiredObject): boolean {
   return manifest.initial !== undefined || manifest.annotations[IGNORE_FIELDS_ANNOTATION] !== undefined;
 }

@@ -52,7 +52,10 @@ export interface SetRemark {
   readonly key: string;
 }
 
-/** A chart's current installation or upgrade. As in Helm, every new release creates the chart's missing Jobs. */
+/**
+ * Identifies a chart's current installation or upgrade. As in Helm, each new release creates any of the chart's Jobs that
+ * do not exist.
+ */
 export interface ChartRelease {
   readonly id: string;
   /** The Jobs that had already been deleted when Keelson took over the Helm release, as `NAMESPACE/NAME`. */
@@ -70,7 +73,7 @@ export interface DesiredSet extends DeprecatedAddons {
    * are never pruned.
    */
   readonly mentioned: ReadonlySet<string>;
-  /** Keys of the problems in the source, such as unreadable files, because of which objects may be missing from this set. */
+  /** The ids of errors in the source, such as unreadable files. While there are any, this set may be incomplete. */
   readonly broken: readonly string[];
   /** The source is missing, or declares no object at all. */
   readonly isEmpty: boolean;
@@ -88,7 +91,7 @@ export interface DesiredSet extends DeprecatedAddons {
    * applied, if that version is known.
    */
   readonly delayed?: ReadonlyMap<string, DesiredObject> | undefined;
-  /** The declarations in plain files that are not used, because a package declares the same object. By key. */
+  /** Declarations in plain manifest files that are unused because a package declares the same object, by object key. */
   readonly shadowed?: ReadonlyMap<string, DesiredObject> | undefined;
   readonly remarks: readonly SetRemark[];
 }
@@ -106,7 +109,10 @@ export interface DesiredInput extends DeprecatedAddons {
   readonly isMissing: boolean;
   /** The set is intentionally empty, so previously declared objects may be pruned. Default false. */
   readonly isEmptyMeant?: boolean;
-  /** Whether the source declares no objects. Needed if `declared` also contains objects from elsewhere. */
+  /**
+   * Whether the source declares no objects. Defaults to whether `declared` is empty. Set it if `declared` also contains
+   * objects from elsewhere, such as a pinned revision.
+   */
   readonly isSourceEmpty?: boolean;
   readonly reduced: ReadonlyMap<string, number>;
   /** See {@link DesiredSet.isHeld}. Default false. */
@@ -150,8 +156,9 @@ export const NOTHING_DESIRED: DesiredSet = {
 
 /**
  * Resolves each declared object's resource and namespace. If an object is declared more than once,
- * {@link activeDeclaration} picks the declaration to use. Each declaration is then reported as an error, unless the object
- * is shared by packages. Unchanged objects are reused from `previous`, so callers can detect changes by reference.
+ * {@link activeDeclaration} picks the declaration to use. Each declaration is then reported as an error, unless all have
+ * the same content and at least one comes from a package. Unchanged objects are reused from `previous`, so callers can
+ * detect changes by reference.
  */
 export async function resolveDesired(
   input: DesiredInput,
@@ -209,7 +216,8 @@ function placeObjects(
   const { resources, context, previous, remarks } = at;
   const objects = new Map<string, DesiredObject>();
   const repeated = new Map<string, DesiredObject[]>();
-  // Try the previous set's object at the same position first: both sets usually have the same order.
+  // Reuse unchanged objects from the previous set. Try the one at the same position first, because both sets usually have
+  // the same order.
   const known = previous.objects.values();
   for (const each of declared) {
     const { apiVersion, kind } = each.manifest;
@@ -316,8 +324,8 @@ function remarkOn({ key, ref, manifest, mode, origin, resource }: DesiredObject,
 }
 
 /**
- * The references that an object may have. If the scope of its kind is unknown, returns both a namespaced and a
- * cluster-scoped reference.
+ * Returns the references that a manifest could refer to. If it is unknown whether the kind is namespaced, returns both a
+ * namespaced and a cluster-scoped reference.
  */
 async function possibleRefs(manifest: MentionedObject, context: ResolveContext): Promise<readonly ObjectRef[]> {
   const gvk = groupVersionKindOf(manifest);

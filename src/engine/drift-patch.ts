@@ -6,8 +6,9 @@ import type { SetIdentity } from "./set.ts";
 const MAX_BYTES = 16_384;
 
 /**
- * Builds the override, as JSON, that would make an add-on object's drift permanent. Call it before the drift is reverted,
- * while the drifted values still exist. Returns undefined for a Secret, an object with masked fields, or a large change.
+ * Builds a patch, as JSON, that a user can add as an override to keep the drifted values of an add-on's object. Call it
+ * before the drift is reverted, while those values still exist. Returns undefined for a Secret, an object with masked
+ * fields, or a large change.
  */
 export function driftPatch(
   live: KubeObject,

@@ -26,9 +26,15 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds 
    * Default false.
    */
   readonly ignoresLegacy?: boolean;
-  /** The user replaced the default prune list, so the list also applies to packages and webhooks. Default false. */
+  /**
+   * If true, the user replaced the default prune list. The list then also limits the pruning of package objects and
+   * webhooks, which can otherwise be pruned even if their kind is not listed. Default false.
+   */
   readonly isListExplicit?: boolean;
-  /** The desired objects are only part of the set, so no other object is pruned, orphaned or reported. Default false. */
+  /**
+   * If true, the engine was given only some of the set's objects, so it does not prune, orphan or report any other object.
+   * Default false.
+   */
   readonly isPartial?: boolean;
   /** The dependencies between add-ons, which determine the order of deletion. Default: no dependencies. */
   readonly order?: RemovalOrder;
@@ -37,7 +43,7 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds 
   readonly settleMs: number;
 }
 
-/** The engine state that must survive a restart. JSON. */
+/** The engine state that must survive a restart. Stored as JSON. */
 export interface EngineState {
   readonly missing: MissingState;
   /** The removals and applies that are still unfinished. Omitted if nothing was removed and nothing has failed. */
@@ -46,15 +52,15 @@ export interface EngineState {
   readonly kinds: readonly string[];
   /** Jobs that must not run again. Absent in state from older releases. */
   readonly finished?: readonly FinishedJob[];
-  /** The fingerprints of the objects that are in sync: see `LiveRecord.fingerprint`. Left out if there are none. */
+  /** Hashes that identify objects known to be in sync: see `LiveRecord.fingerprint`. Omitted if there are none. */
   readonly verified?: readonly string[];
-  /** All kinds in the cluster were searched once, so the set has no objects outside `kinds`. */
+  /** True once every kind in the cluster has been searched for the set's objects, so that `kinds` is complete. */
   readonly isSearched?: boolean;
   /** The uids of objects whose deletion a user has confirmed, but that are not deleted yet. */
   readonly confirmed: readonly string[];
   /**
-   * The findings (reasons not to delete) that each confirmation overrides. A uid without an entry was confirmed under an
-   * earlier Keelson release.
+   * For each confirmed uid, the findings (reasons not to delete) that the user accepted. A uid has no entry if an earlier
+   * Keelson release stored its confirmation.
    */
   readonly confirmedFindings?: ConfirmedFindings;
   /** The uids of objects whose prune stays held, because a user's confirmation did not include them. */
@@ -65,7 +71,7 @@ export interface EngineState {
 export interface EngineListener {
   /** Called after a step (one action on one object) was executed, whether it succeeded or failed. */
   onChange(change: Change): void;
-  /** Something that {@link EngineStatus} shows may have changed. */
+  /** Called when the data in {@link EngineStatus} may have changed. */
   onStatus(): void;
   /** Listing or watching a kind has started to fail, or has recovered (`error` is undefined). */
   onAvailability(resource: ApiResource, error: KeelsonError | undefined): void;
@@ -79,7 +85,7 @@ export interface EngineListener {
   onJobFailed?(key: string, detail: string): void;
   /** The prune list contains kinds that the API server does not serve. */
   onUnserved(kinds: readonly GroupVersionKind[]): void;
-  /** The self-check found drift in an object that was recorded as in sync. The drift is reverted. */
+  /** A self-check (a dry-run apply) found drift in an object that was recorded as in sync. The engine reverts the drift. */
   onSelfCheckMiss(key: string): void;
   /** Receives the duration of each pass over all objects, including its requests. Default: not reported. */
   onPass?(ms: number): void;
@@ -89,7 +95,10 @@ export interface EngineListener {
 export interface EngineOptions {
   readonly prune: PrunePolicy;
   readonly listener: EngineListener;
-  /** Checks the manifest source again before a removed object is deleted. Default: only the desired sets are used. */
+  /**
+   * Checks the manifest source again before a removed object is deleted. Without it, the engine relies on the desired sets
+   * that were passed to `declare`.
+   */
   readonly source?: RemovalSource;
   /** @internal The inventory of removed objects, which the engine shares with `source`. */
   readonly inventory?: Inventory;
@@ -102,24 +111,24 @@ export interface EngineOptions {
   /** Kinds whose objects are only read by name, once per pass. They are never listed, watched or remembered. */
   readonly unwatched?: readonly GroupKind[];
   /**
-   * Lowers latency for a small set. The kinds in the prune list are watched from the start with full objects, not only
-   * metadata. An object that no watch has reported is applied without being read first. Default false.
+   * Lowers latency for a small set, in two ways. The kinds in the prune list are watched from the start with full objects,
+   * not only metadata. If no watch has reported a desired object, it is applied without being read first. Default false.
    */
   readonly isEager?: boolean;
   /**
-   * Searches all served kinds once for objects of the set that an earlier program left behind, or that were forgotten when
-   * the stored state was lost. Default false.
+   * If true, searches all served kinds once for objects that belong to the set but that the engine does not know about. An
+   * earlier program may have left them behind, or the stored state may have been lost. Default false.
    */
   readonly isSearching?: boolean;
   /**
-   * Restricts execution to the steps of a reviewed plan. Return `execute` to run a step, but only on the object version
-   * that it was planned for. Return `leave` to skip the step, or `refuse` to fail it. Default: every step runs, on any
-   * version.
+   * Restricts the engine to the actions in a reviewed plan. Return `leave` to skip an action, or `refuse` to fail it.
+   * Return `execute` to run it, provided that the object has not changed since the plan was created. Default: every action
+   * runs, even if the object has changed.
    */
   readonly admit?: (step: Step) => "execute" | "leave" | "refuse";
   /**
-   * Returns the desired set with the objects that wait for a dependency moved to `DesiredSet.delayed`. Default: nothing
-   * waits.
+   * Delays objects that wait for a dependency: returns the desired set with those objects moved to `DesiredSet.delayed`.
+   * Default: nothing waits.
    */
   readonly gate?: (desired: DesiredSet, signal: AbortSignal) => Promise<DesiredSet>;
   /**
@@ -138,7 +147,10 @@ export interface EngineStatus {
   readonly converged: number;
   /** The number of steps (actions on single objects) that are queued or running. */
   readonly pending: number;
-  /** The number of pending steps that should finish shortly, because they have no failure or field manager conflict. */
+  /**
+   * The number of pending actions that should finish shortly, because their objects have no recorded failure and no field
+   * manager conflict.
+   */
   readonly unsettled: number;
   readonly blocked: ReadonlyMap<string, string>;
   readonly failures: ReadonlyMap<string, Failure>;

@@ -65,7 +65,7 @@ export class Engine {
   #isListed = false;
   /** The last pass found everything in sync. */
   #wasQuiet = false;
-  /** Whether a desired set has been declared. Until then, nothing is watched or known. */
+  /** Whether the first desired set has been passed to `declare`. Until then, nothing is watched or known. */
   #isDeclared = false;
   #hasOpenedWatches = false;
 
@@ -129,15 +129,18 @@ export class Engine {
     return this.#declarations.declare(input);
   }
 
-  /** Resolves the latest set again. Call it when the served kinds or the result of `EngineOptions.gate` have changed. */
+  /**
+   * Resolves the newest desired set again, and activates it. Call this if the served kinds or the result of
+   * `EngineOptions.gate` have changed.
+   */
   redeclare(): Promise<void> {
     return this.#declarations.redeclare();
   }
 
   /**
-   * Confirms the prune of objects by uid, or a {@link HeldChange} by digest. `shown` maps each uid to the ids of the
-   * findings (reasons not to delete) that the user saw. A finding that the user did not see still blocks the deletion.
-   * Without `shown`, all current findings are confirmed.
+   * Confirms blocked deletions, given the objects' uids. Also accepts the digest of an apply that is blocked because it
+   * would lose stored values ({@link HeldChange}). `shown` maps each uid to the ids of the findings (reasons not to delete)
+   * that the user saw. Any other finding still blocks the deletion. Without `shown`, all current findings are confirmed.
    */
   confirm(uids: Iterable<string>, shown?: ReadonlyMap<string, readonly string[]>): void {
     this.#judge.confirm(uids, shown);
@@ -155,7 +158,7 @@ export class Engine {
     this.#judge.setPrune(isOn);
   }
 
-  /** Sets the function that tells which objects are paused; undefined pauses nothing. Call this again when a pause expires. */
+  /** Sets the function that decides which objects are paused; undefined pauses nothing. Call again when a pause expires. */
   setPauses(pausedUntil: PausedUntil | undefined): void {
     this.#objects.setPauses(pausedUntil);
     this.#judge.setPauses(pausedUntil);
@@ -163,8 +166,8 @@ export class Engine {
   }
 
   /**
-   * Runs a full pass: requeues all pending work, then looks up the objects that no watch covers. Sends no request if all
-   * kinds are watched and served. The work is queued before the lookups, because requests for one kind may hang.
+   * Reconciles all objects once: requeues all pending work, then reads the objects that no watch covers. The work is queued
+   * first, because the reads for one kind may hang. Sends no request if all kinds are watched and served.
    */
   async pass(): Promise<void> {
     const signal = this.#signal;
@@ -221,7 +224,7 @@ export class Engine {
     return this.#scheduler.drain(withinMs);
   }
 
-  /** Resolves when no set is being declared and no step is ready or running. Objects in back-off are ignored. */
+  /** Resolves when no desired set is being activated, and no step is ready or running. Objects in back-off are ignored. */
   whenIdle(): Promise<void> {
     return this.#declarations.whenIdle(this.#queue);
   }

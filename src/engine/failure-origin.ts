@@ -2,8 +2,8 @@ import type { KeelsonError } from "../errors/index.ts";
 import type { ManifestObject, Origin } from "../manifest/index.ts";
 
 /**
- * The source location that the user must fix after an API server error. This is the override that sets a rejected field, if
- * any, and otherwise the object's own file.
+ * The source location that the user must fix after an API server error. If an override sets a field that the server
+ * rejected, returns the location of that override. Otherwise returns the location of the object's manifest.
  */
 export function failureOrigin(
   { origin, overridden = [] }: Pick<ManifestObject, "origin" | "overridden">,

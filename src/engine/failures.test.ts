@@ -8,12 +8,12 @@ import { digest, live } from "./samples.case.ts";
 
 const failed = (code: ErrorCode = "Invalid"): KeelsonError => new KeelsonError(code, "no");
 
-/** The attempts for one object. */
+/** Tracks the failed attempts to reconcile one object. */
 class Tries {
   readonly clock: ManualClock = new ManualClock();
   last: NotedFailure | undefined;
 
-  /** Notes a failure and returns the milliseconds until the next try. */
+  /** Records a failure and returns the milliseconds until the next attempt. */
   note(error: KeelsonError, at: Omit<FailurePoint, "clock">): number {
     this.last = noteFailure(this.last, error, { ...at, clock: this.clock });
     return this.last.notBefore - this.clock.monotonic();

@@ -50,7 +50,7 @@ export interface Failure {
 
 /** A failure, plus the manifest digest and the live state at the time of the failure; see {@link mustWait}. */
 export interface NotedFailure extends Failure {
-  /** Whether the retry skips the back-off. True for the first few routine failures: see {@link quickDelayOf}. */
+  /** Whether the retry skips the back-off. True for the first few transient failures: see {@link quickDelayOf}. */
   readonly isQuick: boolean;
   readonly digest: Digest | undefined;
   /** A string that identifies the live state. */
@@ -59,8 +59,8 @@ export interface NotedFailure extends Failure {
 }
 
 /**
- * The delay of the first retries after a routine failure: a conflict, a broken connection, or a missing `namespace`
- * that is also declared and about to be created. Undefined for any other failure.
+ * The delay of the first retries after a transient failure: a conflict, a broken connection, or a namespace that is
+ * declared but not created yet. Undefined for any other failure.
  */
 export function quickDelayOf(
   error: KeelsonError,

@@ -1,6 +1,6 @@
 // Helm's ownership label and annotations, which charts read with `lookup` to recognise their own objects. Keelson adds them
-// only when it sends an object. They are not part of any digest, so adding them does not unpin a revision or rerun a Job.
-// Pure.
+// only when it sends an object, so they are not part of any manifest digest. A changed digest could unpin a revision or
+// rerun a Job. Pure.
 
 import type { ManifestObject } from "../manifest/index.ts";
 import { type DriftedField, formatPath, type KubeObject } from "../object/index.ts";

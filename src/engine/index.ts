@@ -1,17 +1,18 @@
 /**
  * # engine: reconciliation
  *
- * Reconciles one set of objects in one cluster: ownership, plan, policy, order, apply, prune, change set.
+ * Reconciles one set of objects in one cluster. It checks ownership, plans and orders actions according to policy, applies
+ * and prunes objects, and reports the changes.
  *
  * Its core is `objects.ts`: one row for each desired or live object, with everything known about it and the resulting
- * decision (`decide.ts`, pure). A watch event becomes a repair like this:
+ * decision (`decide.ts`, pure). When a watch event shows drift, the engine reverts it like this:
  *
- * 1. `live/watches.ts` reduces the object to a record (`live/observe.ts`) and stores it in its row.
+ * 1. `live/watches.ts` summarises the object in a record (`live/observe.ts`) and stores it in its row.
  * 2. `objects.ts` decides whether the object needs a step (an action such as an apply), and if so queues it.
  * 3. `worker.ts` runs the step (`actions/`), in phase order and with back-off, and stores the response in the row.
  *
  * An object that was removed from the set is a candidate for deletion. `prune/` evaluates all candidates together, right
- * before each delete. `parts.ts` wires the components together. They all use `objects.ts`, which sends no requests itself.
+ * before each delete. `parts.ts` wires the components together. All of them use `objects.ts`, which sends no requests.
  *
  * Invariants: `decide` makes every decision about a single object, and `judgeRemovals` makes every decision to prune. A
  * plan shows exactly the steps that would be executed. All writes happen during a leadership term. Every delete needs

@@ -40,7 +40,7 @@ export class InitialSearch {
     return keys;
   }
 
-  /** Searches only after the initial reconciliation, which has priority. */
+  /** Runs the search once the engine is idle, so that it does not delay the initial reconciliation. */
   async runWhenIdle(signal: AbortSignal): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;

@@ -9,7 +9,7 @@ function changed(path: string, manager?: string): DriftedField {
   return { path, kind: "changed", desired: 1, live: 2, ...owner };
 }
 
-/** The repairs of one object. */
+/** Records each time that Keelson reverts drift on one object. */
 class Repairs {
   #contest: RepairHistory | undefined;
 

@@ -33,8 +33,8 @@ const OBJECT: Contested = { kind: "object" };
 const NOBODY: Contested = { kind: "field", manager: UNKNOWN, path: "managedFields", subresource: "" };
 const CONFLICT_AFTER = 5;
 /**
- * The number of repairs that starts a conflict if the other manager is unknown, for example if an object keeps changing but
- * no field differs. Used instead of `CONFLICT_AFTER`.
+ * The number of drift reverts after which a conflict starts if the other manager is unknown. Used instead of
+ * `CONFLICT_AFTER`, for example if an object keeps changing but no field differs.
  */
 const NOISY_AFTER = 3;
 /** A conflict ends when the contested field has not needed a repair for this long. */
@@ -53,7 +53,7 @@ interface Round {
 /** The drifted fields that a repair reverted, or "object" if it recreated the object. */
 export type Repaired = readonly DriftedField[] | "object";
 
-/** The recent repairs of one object, and the managers involved. */
+/** The recent drift reverts on one object, and the field managers that caused the drift. */
 export interface RepairHistory {
   /** Keyed by the contested field and manager. */
   readonly rounds: ReadonlyMap<string, Round>;
@@ -65,9 +65,9 @@ export interface RepairHistory {
 
 /**
  * Records a repair (a revert of drift). A conflict starts after five consecutive repairs with the same cause: the same
- * manager changed the same field, or the object was deleted. Two repairs are consecutive if the second comes within ten
- * minutes of the end of the first one's delay. During a conflict, the delay between repairs doubles, up to one minute,
- * because constant reverting would only restart Pods or fill etcd. `now` is monotonic, in milliseconds.
+ * manager changed the same field, or the object was deleted. During a conflict, each repair is delayed, because constant
+ * reverting would only restart Pods or fill etcd. The delay doubles each time, up to one minute. The count restarts if no
+ * repair is needed for ten minutes after a delay ends. `now` is monotonic, in milliseconds.
  */
 export function noteRepair(before: RepairHistory | undefined, repaired: Repaired, now: number): RepairHistory {
   const rounds = new Map<string, Round>();

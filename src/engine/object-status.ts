@@ -5,7 +5,7 @@ import type { Kept, Paused, Removal, Step, Waiting } from "./step.ts";
 
 /** An object's status. If several statuses apply, the one that matters most to a user is reported. */
 export type ObjectStatus =
-  /** The object's last step failed. */
+  /** The last action on the object, such as an apply or a delete, failed. */
   | { readonly kind: "failed"; readonly failure: Failure }
   /** Another field manager keeps reverting Keelson's changes to the object. */
   | {
@@ -20,7 +20,7 @@ export type ObjectStatus =
   /** The object is waiting to be reconciled. `step` is the planned action; undefined until the object has been looked up. */
   | { readonly kind: "pending"; readonly step: Step | undefined }
   | { readonly kind: "converged" }
-  /** The object was removed from the set, but is not deleted. */
+  /** The object was removed from the desired set, but Keelson keeps it in the cluster. */
   | Kept
   /** The object was recently removed from the set, and is waiting to be deleted. */
   | Waiting

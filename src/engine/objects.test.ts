@@ -23,7 +23,7 @@ const PRUNE: PrunePolicy = {
   settleMs: 2_000,
 };
 
-/** One record for each field that affects a decision. */
+/** Variants of a live record. Each changes fields that affect the decision about an object. */
 const RECORDS: readonly Partial<LiveRecord>[] = [
   {},
   { valueHash: "other" },

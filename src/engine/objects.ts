@@ -40,16 +40,20 @@ export interface ObjectsPorts {
   /** Called when an object's status has changed. */
   readonly onStatus: () => void;
   readonly jobs: FinishedJobs;
-  /** See `EngineListener.onJobFailed`. */
+  /** Called when a Job has failed. See `EngineListener.onJobFailed`. */
   readonly onJobFailed?: (key: string, detail: string) => void;
 }
 
-/** Maximum number of fingerprints in the saved state. Each object beyond this limit costs one no-op apply at startup. */
+/**
+ * Maximum number of in-sync hashes (`LiveRecord.fingerprint`) in the saved state. Each object beyond this limit costs one
+ * no-op apply at startup.
+ */
 const MAX_VERIFIED = 4_000;
 
 /**
- * The table of all desired or live objects. Each row has a decision, which is recomputed exactly when the row changes.
- * Watches, lookups and the worker write to the table, and reports read it. It sends no requests.
+ * The table of all desired or live objects. Each row includes a decision about what to do with the object, which is
+ * recomputed exactly when the row changes. Watches, lookups and the worker write to the table, and reports read it. The
+ * table sends no requests.
  */
 export class Objects {
   readonly #ports: ObjectsPorts;
@@ -97,12 +101,12 @@ export class Objects {
     return this.#failed;
   }
 
-  /** Objects that were repaired recently. */
+  /** Objects whose drift was reverted recently. */
   get contested(): ReadonlySet<ObjectRow> {
     return this.#contested;
   }
 
-  /** A counter that increases whenever the prune rules must run again. It does not increase when a candidate is deleted. */
+  /** A counter that increases whenever the prune rules must run again. Deleting a prune candidate does not increase it. */
   get generation(): number {
     return this.#generation;
   }
@@ -127,8 +131,8 @@ export class Objects {
   }
 
   /**
-   * Stores an object's live state. `isSettled` means that the initial list of the object's kind is complete. Until then,
-   * the decision for a new object is `unknown`. `baseline` is the state that counts as in sync from now on.
+   * Stores an object's live state. `isSettled` is false if the state comes from a list and any watch is still listing. The
+   * decision for a new object then stays `unknown`. `baseline` is the state that counts as in sync from now on.
    */
   put(live: LiveRecord, { source = "", isSettled = true, baseline }: PutOptions = {}): void {
     const row = this.#rowOf(live.key);
@@ -143,7 +147,8 @@ export class Objects {
     if (isKnown && hasNews) this.#ports.onStatus();
     const wasStalled = isStalled(row);
     this.#change(row, { live, isKnown: isKnown || isSettled, baseline: baseline ?? row.baseline });
-    // Update the status of a paused or blocked object here, because no step will run and report the change.
+    // Report a status change for a paused or blocked object here. Nothing is applied to such an object, so the worker will
+    // not report the change.
     if (wasStalled || isStalled(row)) this.#ports.onStatus();
   }
 
@@ -158,8 +163,8 @@ export class Objects {
     const row = this.#rows.get(key);
     if (row?.live === undefined || (uid !== undefined && row.live.uid !== uid)) return;
     this.#change(row, { live: undefined, source: "", isKnown: true });
-    // Report a status change here, because no write may follow that would report it. For example, a finished Job is not
-    // recreated.
+    // Report the status change here, because the deletion is not always followed by a write that reports it. For example, a
+    // finished Job is not recreated.
     this.#ports.onStatus();
     // Retry the objects that may have failed because the deleted object had their name, address or port.
     this.retry((error) => error.code === "Invalid" || error.code === "NamespaceTerminating");
@@ -171,27 +176,27 @@ export class Objects {
     if (row !== undefined) row.source = "";
   }
 
-  /** Marks all objects from a stopped watch as unknown. */
+  /** Discards the live state of all objects that a stopped watch had reported. Whether they exist is then unknown. */
   forget(source: string): void {
     for (const row of [...this.#rows.values()])
       if (row.source === source) this.#change(row, { live: undefined, source: "", isKnown: false });
   }
 
-  /** Adds the Jobs that another process saw finish. */
+  /** Adds the Jobs that another Keelson process recorded as finished. */
   remember(jobs: readonly FinishedJob[]): void {
     this.#ports.jobs.remember(jobs);
     for (const { key } of jobs) this.reconsider(key);
   }
 
-  /** Adds the fingerprints of the objects that another process found in sync. */
+  /** Loads the hashes (`LiveRecord.fingerprint`) of the objects that another process found in sync. */
   rememberVerified(fingerprints: readonly string[] = []): void {
     this.#verified = new Set(fingerprints);
     for (const row of [...this.#open]) if (this.#verified.has(row.live?.fingerprint ?? "")) this.#change(row, {});
   }
 
   /**
-   * The fingerprints to store for the next process. If every object has been observed (`isComplete`), fingerprints that no
-   * longer belong to any object are dropped.
+   * The hashes of in-sync objects (`LiveRecord.fingerprint`) to store for the next process. If every object has been
+   * observed (`isComplete`), hashes that no longer belong to any object are dropped.
    */
   verified(isComplete: boolean): readonly string[] {
     const found = new Set(isComplete ? [] : this.#verified);
@@ -206,7 +211,7 @@ export class Objects {
     if (row !== undefined) this.#change(row, {});
   }
 
-  /** Marks objects as looked up: from now on, an object without a record does not exist. */
+  /** Marks objects as looked up. From now on, any of them that has no live record is treated as absent from the cluster. */
   know(keys: Iterable<string>): void {
     this.#ports.onStatus();
     for (const key of keys) {
@@ -215,7 +220,7 @@ export class Objects {
     }
   }
 
-  /** Marks all listed objects as known, so that they get a decision. Call it when all initial lists are complete. */
+  /** Lets the engine act on the objects that the initial lists returned. Call it when all those lists are complete. */
   settle(): void {
     for (const row of this.#rows.values())
       if (!row.isKnown && row.live !== undefined) this.#change(row, { isKnown: true });
@@ -288,7 +293,7 @@ export class Objects {
     this.setRepairHistory(key, undefined);
   }
 
-  /** The only place that changes a row's facts and recomputes its decision. */
+  /** Updates a row and recomputes its decision. Every change that affects a decision must go through this method. */
   #change(row: Changing, facts: Partial<ObjectRow>): void {
     const uid = row.live?.uid;
     Object.assign(row, facts);
@@ -310,12 +315,13 @@ export class Objects {
     row.isVerified = live?.fingerprint !== undefined && this.#verified.has(live.fingerprint);
     row.decision = decide(row);
     const { kind } = row.decision;
-    // Also rerun the prune rules if a uid changes: a candidate may turn out to be a desired object that is served under
-    // another API group.
+    // Rerun the prune rules if this row is a prune candidate, or if its uid changed. The uid matters because a candidate
+    // can be the same object as a desired one, served under another API group.
     if (kind === "candidate" || live?.uid !== uid) this.#generation += 1;
     member(this.#open, row, kind === "blocked" || (desired !== undefined && kind !== "converged"));
     member(this.#candidates, row, kind === "candidate");
-    // If the object is in sync and has no baseline for this manifest yet, use its record as the baseline.
+    // If the object is in sync, use its current state as the baseline for drift detection, unless this manifest already has
+    // an up-to-date baseline.
     if (
       kind === "converged" &&
       desired?.mode === "Reconcile" &&

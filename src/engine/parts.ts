@@ -34,7 +34,7 @@ interface EngineParts {
   readonly unserved: UnservedKinds;
 }
 
-/** The callbacks through which the parts reach their engine. */
+/** The callbacks that the engine's components use to call the engine. */
 interface EnginePorts {
   readonly pass: () => Promise<void>;
   readonly redeclare: () => Promise<void>;
@@ -45,7 +45,7 @@ interface EnginePorts {
   readonly onChange: (change: Change) => void;
 }
 
-/** Creates an engine's parts and connects them to each other. */
+/** Creates an engine's components and connects them to each other. */
 export function createParts(
   cluster: Cluster,
   options: EngineOptions,

@@ -31,7 +31,10 @@ export interface PlanParts {
   readonly desired: number;
 }
 
-/** Sorts decisions and removals into a plan. The cost does not depend on the number of objects that are in sync. Pure. */
+/**
+ * Builds a plan from the decisions about desired and removed objects. The cost does not depend on the number of objects
+ * that are in sync. Pure.
+ */
 export function planOf(parts: PlanParts): Plan {
   const found = { steps: [] as Step[], kept: [] as Kept[], waiting: [] as Waiting[], paused: [] as Paused[] };
   const blocked: [string, string][] = [];

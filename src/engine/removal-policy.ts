@@ -4,15 +4,18 @@ import type { Digest } from "../object/index.ts";
 export interface RemovalPolicy {
   /** The add-on is still in the source. Default: not known. */
   readonly isPresent?: boolean | undefined;
-  /** The input digest of a package that is in the source, as in `PendingVersion.digest`. */
+  /** For a package that is in the source: the digest of its inputs, as in `PendingVersion.digest`. */
   readonly input?: Digest | undefined;
-  /** A user has reviewed the add-on's desired objects, so errors in the source do not block pruning its other objects. */
+  /**
+   * A user has reviewed the add-on's desired objects. Errors in the source then do not block pruning the objects that it no
+   * longer declares.
+   */
   readonly isReviewed?: boolean | undefined;
   /** Keep the add-on's CRDs, Namespaces and volumes. Set after an automatic rollback, which no user has reviewed. */
   readonly keepsData?: boolean | undefined;
   /**
-   * Whether the add-on's rollback is what removes this object. False if the object has moved here from another add-on; the
-   * source then decides whether it is removed. Default: true for every object.
+   * Whether an object is removed because the add-on was rolled back. False for an object that moved into this add-on from
+   * another one: the source then decides whether it is removed. Default: true for every object.
    */
   readonly isUndone?: ((key: string) => boolean) | undefined;
   /** If set, the add-on's objects are orphaned instead of deleted. The value is the reason. */
@@ -24,8 +27,8 @@ export interface RemovalPolicy {
   /** If set, none of the add-on's objects is deleted, even if a user confirms. The value is the reason. */
   readonly keep?: string | undefined;
   /**
-   * The keys of the Secrets with generated values, such as passwords, that the add-on's remaining volumes need. These
-   * Secrets are kept like the volumes.
+   * The keys of the Secrets with generated values, such as passwords, that the add-on's remaining volumes need. Like the
+   * volumes, these Secrets are deleted only after a confirmation.
    */
   readonly passwords?: ReadonlySet<string> | undefined;
   readonly hold?: RemovalHold | undefined;
@@ -49,13 +52,13 @@ export interface RemovalWait {
 }
 
 /**
- * A new version of an add-on whose objects are not in the desired set yet. Objects that the same source change removed are
- * not pruned until this version is applied.
+ * A new version of an add-on. Its objects are not in the desired set yet. Until it is applied, Keelson does not prune the
+ * objects that were removed in the same source change.
  */
 export interface PendingVersion {
   readonly addon: string;
   readonly digest: Digest;
-  /** The version may add objects, which may have moved from any other add-on. */
+  /** The version may add objects, so an object that was removed from another add-on may have moved into this one. */
   readonly isNew: boolean;
   /** The version is waiting for a dependency. */
   readonly isDelayed: boolean;
@@ -64,7 +67,7 @@ export interface PendingVersion {
    * not until an error is fixed.
    */
   readonly state: "soon" | "waiting" | "failed";
-  /** A clause for messages that names the add-on and its error. */
+  /** Text for use in messages. It names the add-on, and says why the version is not applied. */
   readonly reason: string;
 }
 
@@ -77,8 +80,8 @@ export interface RemovalPolicies {
   of(addon: string | undefined): RemovalPolicy;
   readonly pending: readonly PendingVersion[];
   /**
-   * The source is ignored, because the set is pinned or the leader's files are older than another node's. `pending` is then
-   * empty even if the source has new versions.
+   * Keelson ignores the source, because the set is pinned to a revision or because the leader's files are older than
+   * another node's. `pending` is then empty even if the source has new versions.
    */
   readonly isSuspended?: boolean;
 }

@@ -24,7 +24,7 @@ export const IDENTITY: SetIdentity = {
   modeLabel: MODE,
 };
 
-/** Digest of desired object version `n`. */
+/** A fake digest for version `n` of a desired object. */
 export const digest = (n: number): string => `v1:${n}`;
 
 /** A served kind; namespaced by default. */
@@ -93,7 +93,7 @@ export function desiredSet(objects: readonly DesiredObject[], options: Partial<D
   };
 }
 
-/** The record of an object that this set owns, as the last apply left it. */
+/** The cached record of a live object that this set owns and that is unchanged since the last apply. */
 export function live(ref: Partial<ObjectRef>, options: Partial<LiveRecord> = {}): LiveRecord {
   const full: ObjectRef = { group: "", kind: "ConfigMap", namespace: "default", name: "a", ...ref };
   return {
@@ -130,13 +130,13 @@ export function live(ref: Partial<ObjectRef>, options: Partial<LiveRecord> = {})
   };
 }
 
-/** The baseline for a record from {@link live}. */
+/** Builds the state that counts as in sync for a record from {@link live}. */
 export function baseline(of: LiveRecord, options: Partial<Baseline> = {}): Baseline {
   const { uid, setHash, valueHash, emptyLeaves, resourceVersion } = of;
   return { uid, digest: digest(1), setHash, valueHash, emptyLeaves, resourceVersion, ...options };
 }
 
-/** Prune facts, plus the uids whose deletion is confirmed regardless of their findings. */
+/** The inputs of the prune rules, plus the uids of the objects whose deletion a user has confirmed unconditionally. */
 export type PruneContext = PruneFacts & { readonly confirmed: ReadonlySet<string> };
 
 /** The outcomes of the prune rules for some removed objects. */
@@ -164,7 +164,7 @@ export function pruneContext(options: Partial<PruneContext> = {}): PruneContext 
   };
 }
 
-/** A cluster and a set, for {@link decideIn} and {@link planIn}. */
+/** A test case for {@link decideIn} and {@link planIn}: the live objects and the desired objects. */
 export interface Case {
   readonly desired: DesiredSet;
   readonly live: readonly LiveRecord[];
@@ -186,14 +186,14 @@ export function planInput(parts: {
     desired: set,
     live: parts.live ?? [],
     baselines: parts.baselines ?? [],
-    // Keep the default desired set unless the test case provides one. An empty set would block every prune, which is tested
-    // separately.
+    // Keep the default desired set of `pruneContext` unless the test case provides one. An empty set would block every
+    // prune; a separate test covers that.
     prune: pruneContext({ ...(parts.desired === undefined ? {} : { desired: set }), ...parts.prune }),
     pruneLimit: parts.pruneLimit,
   };
 }
 
-/** The decision for each object of a case. */
+/** Decides what to do with each object of a test case. */
 function decisionsIn(input: Case): ReadonlyMap<string, Decision> {
   const { desired: set, pausedUntil } = input;
   const live = new Map(input.live.map((record) => [record.key, record]));
@@ -215,7 +215,7 @@ function removalsIn(input: Case, decisions: ReadonlyMap<string, Decision>): Read
   return judgeIn(candidates, { ...prune, pruneLimit, pausedUntil, countOurs });
 }
 
-/** The decision for one object, or its removal if it is a candidate. */
+/** Decides what to do with one object. If the object may have to be pruned, returns the result of the prune rules. */
 export function decideIn(key: string, input: Case): Decision | Removal {
   const decisions = decisionsIn(input);
   return removalsIn(input, decisions).get(key) ?? decisions.get(key) ?? { kind: "ignored" };

@@ -49,12 +49,12 @@ export function savedState(
 }
 
 /**
- * Whether a chart may still be installed although it has no known render. That happens if the chart's folder is missing, or
- * while a restored backup is being checked.
+ * Whether a chart may still be installed although its rendered manifests are not known. That happens if the chart's folder
+ * is missing, or while a restored backup is being checked.
  */
 function runsWithoutRender(name: string, objects: Objects, isSynced: boolean): boolean {
   if (objects.desired.releases?.has(name) === true) return false;
-  // Ignore data objects and Secrets, because an uninstall leaves volumes and their passwords behind.
+  // Ignore CRDs, Namespaces, volumes and Secrets, because an uninstall leaves stored data and its passwords behind.
   const isInstalled = ({ live }: ObjectRow): boolean =>
     live?.package === name && !holdsData(live.ref) && live.ref.kind !== "Secret";
   return !isSynced || [...objects.all].some(isInstalled);

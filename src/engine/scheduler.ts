@@ -31,7 +31,7 @@ export class Scheduler {
     if (this.#ports.isLeading()) this.#ports.queue.add(key, at);
   }
 
-  /** Queues every pending step. Prunes wait until all kinds have been listed. */
+  /** Queues every object that has pending work. Prunes are queued only after all kinds have been listed. */
   queueAll(): void {
     for (const { key, decision, jobBackoff } of this.#ports.objects.open)
       if (decision.kind === "step" || jobBackoff !== undefined) this.queue(key);
@@ -44,14 +44,14 @@ export class Scheduler {
     if (unexplained !== undefined) this.queue(unexplained);
   }
 
-  /** See `Engine.drain`. */
+  /** Starts no new work. Resolves when the running work has finished, or after `withinMs`. */
   async drain(withinMs: number): Promise<void> {
     this.#ports.queue.close();
     const late = new Promise<void>((resolve) => this.#ports.clock.after(withinMs, resolve));
     await Promise.race([this.#ports.queue.whenIdle(), late]);
   }
 
-  /** See `Engine.hasQuickRetries`. */
+  /** Whether a failed object will be retried shortly, rather than after a long back-off. */
   hasQuickRetries(): boolean {
     const soon = this.#ports.clock.monotonic() + SOON_MS;
     return [...this.#ports.objects.failed].some(

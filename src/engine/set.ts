@@ -2,13 +2,13 @@ import type { GroupKind, JsonObject, KubeObject } from "../object/index.ts";
 import { entryOf, PACKAGE_LABEL } from "../object/index.ts";
 
 /**
- * Defines a set of objects: how they are found in the cluster, and how their ownership is proven. The add-ons and the
- * SR-IOV operator's operands are two such sets on the same engine.
+ * Defines a set of objects: how to find them in the cluster, and how to prove that Keelson owns them. The add-ons are one
+ * such set, and the objects that the SR-IOV operator deploys are another. Both use the same engine.
  */
 export interface SetIdentity {
   /**
-   * The field manager for every server-side apply. Only objects with its managedFields entry are proven to belong to the
-   * set. At most 128 bytes.
+   * The field manager for every server-side apply; at most 128 bytes. A managedFields entry of this manager is the only
+   * proof that an object belongs to the set.
    */
   readonly manager: string;
   /**
@@ -48,11 +48,12 @@ export interface SetIdentity {
   readonly decorate?: (object: JsonObject) => JsonObject;
 }
 
-/** A set's identity as used for one object: {@link SetIdentity.manager} is the field manager that writes the object. */
+/** The {@link SetIdentity} to use for one object. Its `manager` is the field manager that writes that object. */
 export interface ObjectIdentity extends SetIdentity {
   /**
-   * A set has two field managers: `packageManager` for objects of packages, and `manager` for all others. This is the one
-   * that is not used for this object. Its managedFields entries are migrated if the object moves into or out of a package.
+   * The set's other field manager, which does not write this object. Objects of packages use `packageManager`, and all
+   * others use `manager`. If the object has moved into or out of a package, the other manager's managedFields entries are
+   * migrated.
    */
   readonly sibling?: string;
 }
@@ -68,7 +69,10 @@ export function identityFor(identity: ObjectIdentity, isPackaged: boolean): Obje
   };
 }
 
-/** The package that a live object was written for; undefined for any other object. */
+/**
+ * The name of the package that a live object belongs to. Undefined if Keelson did not write the object as part of a
+ * package.
+ */
 export function packageOf({ metadata }: KubeObject, { packageManager }: SetIdentity): string | undefined {
   const name = metadata.labels?.[PACKAGE_LABEL];
   if (name === undefined || packageManager === undefined) return undefined;

@@ -5,7 +5,7 @@ import { conflictOf, type ManagerConflict } from "./manager-conflicts.ts";
 import type { Objects } from "./objects.ts";
 import type { Plan } from "./plan.ts";
 
-/** Computes a set's status. The cost does not depend on the number of objects that are in sync. Pure. */
+/** Computes a set's status. The cost does not depend on the number of objects that are in sync. Has no side effects. */
 export function engineStatus(
   plan: Plan,
   of: {

@@ -61,7 +61,7 @@ export interface RelabelStep {
   readonly isBound?: true;
 }
 
-/** Delete in the background, with uid and resourceVersion as preconditions. */
+/** Deletes the object with background propagation, and with its uid and resourceVersion as preconditions. */
 export interface DeleteStep {
   readonly kind: "delete";
   readonly key: string;
@@ -81,9 +81,9 @@ export interface ReleaseStep {
   readonly isBound?: true;
 }
 
-/** The decision about one object, made without looking at other objects. */
+/** What to do with one object, decided independently of all other objects. */
 export type Decision =
-  /** Whether the object exists is not known yet. */
+  /** It is not known yet whether the object exists. */
   | { readonly kind: "unknown" }
   | { readonly kind: "converged" }
   | { readonly kind: "step"; readonly step: Step }
@@ -123,7 +123,7 @@ export interface Kept {
   readonly reason: string;
   /** Only the message of the rule named in `filter`. Set if `reason` includes other messages too. */
   readonly ownReason?: string;
-  /** The findings of the prune rules that no confirmation overrides. The first comes from the rule named in `filter`. */
+  /** The reasons not to delete the object that no confirmation overrides. The first comes from the rule named in `filter`. */
   readonly findings?: readonly Finding[];
   /** A user can confirm the deletion with `prune --confirm`. */
   readonly isConfirmable: boolean;
@@ -132,13 +132,16 @@ export interface Kept {
    * A leftover is not an error.
    */
   readonly isLeftOver?: true;
-  /** The set never applied the object, so its deletion is confirmed separately from the set's own objects. */
+  /** The set never applied the object. A user confirms its deletion separately from the deletion of the set's own objects. */
   readonly isForeign?: true;
   /** The object does not count as removed, because its manifest may be missing only due to an error in the source. */
   readonly isHidden?: true;
   /** The add-on that last declared the object, if known. */
   readonly addon?: string | undefined;
-  /** The monotonic time at which to check the object again. Set if no event would report that the reason is gone. */
+  /**
+   * The monotonic time at which to check the object again. Set if the rule can stop blocking the deletion without any
+   * event.
+   */
   readonly untilMs?: number;
 }
 
@@ -152,7 +155,10 @@ export interface Obstacle {
   readonly isConfirmable: boolean;
 }
 
-/** Whether a deletion is held until a user confirms it. False for a leftover, although a user can confirm its deletion too. */
+/**
+ * Whether a prune is blocked until a user confirms it. False if `isLeftOver` is set, although a user can confirm such a
+ * deletion too.
+ */
 export function isHeld({ isConfirmable, isLeftOver }: Kept): boolean {
   return isConfirmable && isLeftOver !== true;
 }
@@ -188,18 +194,21 @@ export function isConfirmable(removal: Removal | undefined): removal is Kept & {
   return removal?.kind === "kept" && removal.isConfirmable;
 }
 
-/** The object that a removal deletes, now or after a wait. Undefined if the removal deletes nothing. */
+/** The object that the prune rules decided to delete, now or after a delay. Undefined for any other decision. */
 export function objectToRemove(removal: Removal | undefined): LiveRecord | undefined {
   if (removal?.kind === "waiting") return removal.live;
   return removal?.kind === "step" && removal.step.kind === "delete" ? removal.step.live : undefined;
 }
 
-/** The monotonic time at which to check a kept or waiting object again even if nothing changes; undefined for never. */
+/**
+ * The monotonic time at which to rerun the prune rules for an object, even if nothing changes. Undefined if no rerun is
+ * scheduled.
+ */
 export function recheckAt(removal: Removal | undefined): number | undefined {
   return removal?.kind === "waiting" || removal?.kind === "kept" ? removal.untilMs : undefined;
 }
 
-/** Makes a step fail if its object has changed since the step was planned. Deletes always have that precondition. */
+/** Adds a precondition to a step, so that it fails if the object has changed since planning. Deletes always have one. */
 export function boundStep(step: Step): Step {
   return step.kind === "apply" || step.kind === "relabel" || step.kind === "release"
     ? { ...step, isBound: true }
@@ -268,7 +277,7 @@ function describeField(field: DriftedField): string {
 }
 
 /**
- * Formats an owner: `kubectl-edit at 2030-01-31T12:00:00Z`. Adds the subresource or Apply operation, if any: `hpa
+ * Formats a field manager: `kubectl-edit at 2030-01-31T12:00:00Z`. Adds the subresource or Apply operation, if any: `hpa
  * (scale) at …`, `flux (Apply) at …`.
  */
 function describeOwner({ manager, operation, subresource, time }: FieldOwner): string {
@@ -290,7 +299,7 @@ function bigintAsText(_key: string, value: unknown): unknown {
 /** The end time of a pause that lasts until `keelson resume`: the last day that RFC 3339 can express. */
 export const UNTIL_RESUMED: number = Date.UTC(9999, 11, 31);
 
-/** `paused until TIME`. */
+/** Formats the end of a pause as `paused until TIME`. */
 export function describePause(until: number): string {
   return `paused until ${until >= UNTIL_RESUMED ? "keelson resume" : new Date(until).toISOString()}`;
 }

@@ -51,7 +51,7 @@ export function executeStep(set: Cluster, step: Step, signal: AbortSignal): Prom
   }
 }
 
-/** Executes the steps of queued objects, only during a leadership term. Each failed object has its own back-off. */
+/** Reconciles queued objects while this instance is the leader. Each failed object has its own back-off. */
 export class Worker {
   readonly #cluster: Cluster;
   readonly #options: EngineOptions;
@@ -77,7 +77,7 @@ export class Worker {
     term.addEventListener("abort", () => this.#ports.queue.clear(), { once: true });
   }
 
-  /** Whether a term is active. */
+  /** Whether this instance is currently the leader. */
   get isLeading(): boolean {
     return this.#term !== undefined && !this.#term.aborted;
   }
@@ -110,7 +110,7 @@ export class Worker {
     this.#options.listener.onStatus();
   }
 
-  /** The step to execute for an object, if any. Before returning a removal, runs the prune rules once more. */
+  /** The next action for an object, if any. Before returning a delete or an orphaning, runs the prune rules once more. */
   async #stepOf(row: ObjectRow, term: AbortSignal): Promise<Step | undefined> {
     const { judge, queue, watches, objects } = this.#ports;
     const { key, decision } = row;
@@ -119,12 +119,14 @@ export class Worker {
     await judge.recall(term);
     let removal = judge.removalOf(key);
     if (removal?.kind === "step" || isNeeded(removal)) removal = await judge.finalCheckOf(key, term);
-    // Read the dependents in the background, so that a slow list does not occupy the workers that revert drift.
+    // Read this object's dependents in the background, so that a slow list request does not block a worker that could
+    // revert drift.
     if (isConfirmable(removal)) void judge.explainHold(key, term).catch(whenStopped);
     const again = recheckAt(removal);
     if (again !== undefined) queue.add(key, again);
-    // Report a status change if the object is kept, or its deletion is delayed for a stated reason. The status shows that
-    // reason to the user. The revision can also be stored now, because it waits only for delays without a reason.
+    // Report a status change if the object is kept, or if its deletion is delayed with a `reason`, so that the user sees
+    // why. The report also unblocks storing the current revision. Only a delayed deletion without a `reason` postpones
+    // that.
     if (removal?.kind === "kept" || (removal?.kind === "waiting" && removal.reason !== undefined))
       this.#options.listener.onStatus();
     if (removal?.kind !== "step" && removal?.kind !== "waiting") objects.setFailure(key, undefined);
@@ -146,9 +148,9 @@ export class Worker {
   }
 
   /**
-   * Whether a recently repaired object still exists although a watch reported it as deleted. A watch cannot distinguish a
-   * deletion from a removed label, so this method reads the object. If the object exists, the read queues it as ordinary
-   * drift, which is subject to the conflict back-off.
+   * Whether an object still exists although a watch reported it as deleted. Checked only if Keelson recently reverted drift
+   * on the object. A watch cannot distinguish a deletion from a removed label, so this method reads the object. If it
+   * exists, it is queued as ordinary drift, and the back-off for field manager conflicts applies.
    */
   async #isStillThere({ key, contest }: ObjectRow, step: Step, term: AbortSignal): Promise<boolean> {
     if (step.reason.kind !== "deleted" || contest === undefined) return false;
@@ -176,12 +178,12 @@ export class Worker {
     const { key, reason } = step;
     const overcome = objects.get(key)?.failure;
     objects.setFailure(key, undefined);
-    // If this object had failed before, retry the other objects with the same error code: a shared cause, such as a webhook
-    // outage, may be over. Skip this after a conflict, which affects only one object.
+    // If this object succeeded after an earlier failure, retry the other objects that failed with the same error code. A
+    // shared cause, such as a webhook outage, may be over. Skip this after a conflict, which affects only one object.
     if (overcome?.isQuick === false) objects.retry((error) => error.code === overcome.error.code);
     objects.forgetFormer(key);
     if (live === undefined) {
-      // Drop the record now, so that the step is not repeated before the watch event arrives.
+      // Remove the object from the cache now, so that the request is not repeated before the watch event arrives.
       if ("live" in step) objects.drop(key, step.live.uid);
       return;
     }
@@ -298,14 +300,17 @@ function whenStopped(error: unknown): undefined {
   if (!isAborted(error)) throw error;
 }
 
-/** Whether the conflict back-off applies to a step. A conflict over a field does not delay recreating a deleted object. */
+/**
+ * Whether the back-off for field manager conflicts applies to a step. A conflict over a field does not delay recreating a
+ * deleted object.
+ */
 function isContested({ reason }: Step, { worst }: RepairHistory): boolean {
   return reason.kind === "drifted" || (reason.kind === "deleted" && worst.over.kind === "object");
 }
 
 /**
- * Whether the only drift is that another client wrote an ignored field inside an atomic list. Such a write takes ownership
- * of the whole list, so Keelson applies again, but no value is reverted.
+ * Whether the only drift is in the ownership of an atomic list. If another client writes a field inside such a list, it
+ * takes ownership of the whole list, even if Keelson ignores that field. Keelson then applies again, but reverts no value.
  */
 function isIgnoredChange(step: Step): boolean {
   if (step.kind !== "apply" || !ignoresFields(step.desired)) return false;

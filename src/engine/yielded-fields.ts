@@ -1,6 +1,6 @@
-// In a package's objects, Keelson leaves ("yields") two fields to other managers until the manifest changes:
+// In a package's objects, Keelson leaves ("yields") two fields to other field managers until the manifest changes:
 // `failurePolicy` and `spec.replicas`. Reverting them would switch a webhook back to fail-open, or undo the work of an
-// autoscaler. Pure.
+// autoscaler. This module has no side effects.
 
 import type { ManifestObject } from "../manifest/index.ts";
 import type { FieldPath, KubeObject, ManagedFieldsEntry } from "../object/index.ts";
@@ -22,8 +22,8 @@ export function yieldsFields(
 }
 
 /**
- * Whether this entry shows that a HorizontalPodAutoscaler set the replicas. The manager is checked too, because `kubectl
- * scale` uses the same subresource.
+ * Whether this managedFields entry shows that a HorizontalPodAutoscaler set the replicas. The `scale` subresource alone
+ * does not show that, because `kubectl scale` uses it too.
  */
 function isOfAutoscaler(entry: ManagedFieldsEntry): boolean {
   return entry.subresource === "scale" && entry.manager === "kube-controller-manager" && ownsField(entry, REPLICAS);
