@@ -40,8 +40,8 @@ export function watchApis(cluster: Cluster, listener: DefinitionListener, signal
       metadataOnly: true,
       project: (object) => object.metadata.resourceVersion ?? "",
       onEvent: (event) => {
-        // Ignore the items of the first list. The items of a relist do count, because they are changes that happened while
-        // the watch was broken.
+        // Do not call `onChange` for the items of the first list. Do call it for the items of a relist, because they are
+        // changes that happened while the watch was broken.
         if (event.kind === "delete" || (event.kind === "upsert" && (wasListed || !event.initial))) listener.onChange();
         if (event.kind === "unavailable") listener.onUnavailable(resource, event.error);
         if (event.kind !== "synced" || wasListed) return;

@@ -3,14 +3,20 @@ import { type Digest, digestOf, fieldOf, type KubeObject, MODE_LABEL, parseJson 
 import type { ChartRelease, DesiredObject } from "../desired.ts";
 import type { LiveRecord } from "./record.ts";
 
-/** The stored record of a finished Job that its TTL will delete, or of a chart's Job that has succeeded. JSON. */
+/**
+ * The record of a Job, stored as JSON. It is kept for finished Jobs that their TTL will delete, and for
+ * successful Jobs from a Helm chart.
+ */
 export interface FinishedJob {
   readonly key: string;
   /** The digest of the manifest that the Job was created from. */
   readonly digest: Digest;
-  /** See {@link contentOf}. Absent for a chart's Job. */
+  /** A digest of the manifest that ignores which package the Job is in: see {@link contentOf}. Absent for a chart's Job. */
   readonly content?: Digest;
-  /** See {@link expiryOf}. 0 for a chart's Job that has succeeded, so that deleting the Job never reruns it. */
+  /**
+   * When the TTL deletes the Job: see {@link expiryOf}. For a chart's successful Job it is 0, so that deleting the Job
+   * never reruns it.
+   */
   readonly expires: number;
   /** The id of the {@link ChartRelease} in which the Job was last seen. */
   readonly release?: string;
@@ -84,19 +90,19 @@ function contentIfFrom(applied: Digest, { digest, manifest }: DesiredObject): Pi
 }
 
 /**
- * Remembers finished Jobs until their manifests change. A Job that succeeded and was removed by its TTL does not run again.
- * A Job that disappears before its TTL expires does run again, on the assumption that a user deleted it to rerun it. A
- * failed Job runs again after a back-off. A chart's successful Job runs again only with the next upgrade, even if it is
- * deleted early, because the chart's own hooks may delete it.
+ * Remembers finished Jobs until their manifests change, to decide whether a missing Job runs again. A successful Job that
+ * its TTL removed does not run again. A Job that disappears before its TTL expires runs again, because a user presumably
+ * deleted it for that purpose. A failed Job runs again after a back-off. A chart's successful Job runs again only with the
+ * next upgrade. Deleting such a Job early does not rerun it, because the chart's own hooks may have deleted it.
  */
 export class FinishedJobs {
   readonly #clock: Pick<Clock, "now" | "monotonic">;
   readonly #jobs: Map<string, FinishedJob>;
-  /** Running chart Jobs that have a TTL. If such a Job is gone when the next process starts, it counts as finished. */
+  /** Running chart Jobs that have a TTL. If such a Job is gone after Keelson restarts, it counts as finished. */
   readonly #running: Map<string, FinishedJob> = new Map();
   /**
-   * Records from another process whose manifest digest differs from that of our own record. Such a record replaces ours if
-   * its digest matches the desired manifest.
+   * Job records from another Keelson process whose manifest digest differs from the one in our own record. If the desired
+   * manifest matches such a record, that record replaces ours.
    */
   readonly #others: Map<string, FinishedJob> = new Map();
 
@@ -109,7 +115,8 @@ export class FinishedJobs {
   seen(desired: DesiredObject, live: LiveRecord, release?: ChartRelease): void {
     const { key, mode, digest, manifest } = desired;
     const { applied, expires, hasFailed, hasSucceeded, uid } = live;
-    // For an EnsureExists Job, use the current digest: such a Job is in sync whichever manifest it was created from.
+    // For an EnsureExists Job, record the current manifest's digest, because such a Job is in sync even if it was created
+    // from an older manifest.
     const of = mode === "Reconcile" ? applied : digest;
     const known = this.#jobs.get(key);
     const failed = known?.digest === of && known?.failures !== undefined ? known : undefined;
@@ -159,11 +166,13 @@ export class FinishedJobs {
       this.#jobs.delete(key);
       return false;
     }
-    // Within one chart release, ignore the digest: labels and Secret masking can change a manifest without an upgrade.
+    // If the Job already ran in this chart release, it is done even if its digest changed: labels and Secret masking can
+    // change a manifest without an upgrade.
     if (job.release !== undefined && job.release === release?.id) return true;
     const isSame = job.digest === digest || (job.content !== undefined && job.content === contentOf(manifest));
     if (!isSame || job.failures !== undefined) return false;
-    // Earlier Keelson versions stored no chart release. Assume the current one, so that upgrading Keelson reruns no Job.
+    // If the record names no chart release, an earlier Keelson version stored it. Assume the current chart release, so that
+    // upgrading Keelson does not rerun the Job.
     if (job.release === undefined && release !== undefined)
       this.#jobs.set(key, { ...job, release: release.id, package: manifest.package?.name ?? "" });
     return release === undefined || (job.release ?? release.id) === release.id;

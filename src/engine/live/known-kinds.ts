@@ -25,8 +25,9 @@ export class KnownKinds {
   }
 
   /**
-   * The kinds to watch. `isComplete` means that all objects of the set are of known kinds. The other kinds in the prune
-   * list are then not watched, unless Keelson also prunes objects that other tools applied with the set's labels.
+   * Returns the kinds to watch. Set `isComplete` if the known kinds cover all of the set's objects. The other kinds in the
+   * prune list are then not watched. They are still watched if Keelson also prunes objects that other tools applied with
+   * the set's labels.
    */
   scopeOf(desired: DesiredSet, isComplete: boolean): Promise<Scope> {
     const { prune, unwatched = [], isEager = false } = this.#options;

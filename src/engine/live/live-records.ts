@@ -17,7 +17,7 @@ import type { ScopedKind } from "./scope.ts";
 /** How long to wait for a watch to report an object that we applied. A working watch is much faster than this. */
 const REPORTED_WITHIN_MS = 5_000;
 
-/** Maximum number of tombstones. Responses arrive quickly, so old tombstones are not needed. */
+/** Maximum number of remembered deletions (tombstones). They only guard against late responses, so old ones are not needed. */
 const MAX_GONE = 1_000;
 
 const NOTHING_KNOWN: Partial<ObjectRow> = {};
@@ -29,8 +29,8 @@ interface EventSource {
 }
 
 /**
- * Writes live records into the object table. Watch events, lists and the responses to our own requests can arrive in any
- * order, so this class stores a state only if it is the newest.
+ * Writes summaries of live objects ({@link LiveRecord}) into the object table. Watch events, lists and the responses to our
+ * own requests can arrive in any order, so a summary is stored only if it is the newest for its object.
  */
 export class LiveRecords {
   readonly #cluster: Cluster;
@@ -82,8 +82,8 @@ export class LiveRecords {
   }
 
   /**
-   * Clears an object's tombstone. Call it before recreating the object, so that the earlier deletion cannot override the
-   * response. After an etcd restore, the response may contain the deleted object with a much older resourceVersion.
+   * Clears an object's tombstone. Call it before recreating the object. Otherwise, after an etcd restore, the response
+   * could have a lower resourceVersion than the tombstone and be ignored as outdated.
    */
   clearTombstone(key: string): void {
     this.#gone.delete(key);
@@ -105,21 +105,23 @@ export class LiveRecords {
     read: { readonly servedVersions: readonly string[]; readonly metadataOnly: boolean; readonly sentAt: number },
   ): void {
     const { servedVersions, metadataOnly, sentAt } = read;
-    // Mark the object as selected if it has the set's labels, so that it counts as deleted if a later list omits it.
+    // If the object has the set's labels, the label selectors match it. Record that, so that the object is treated as
+    // deleted if a later list omits it.
     const isSelected = this.#cluster.identity.classLabels(object.metadata.labels ?? {}).length > 0;
     this.put(this.observe(object, { scoped: { resource, metadataOnly }, servedVersions, isSelected }), { sentAt });
   }
 
   /**
-   * Whether a response is older than the kind's last list, which finished after the request was sent. If that list omitted
-   * the object, then the object was deleted, and no watch event will report the deletion.
+   * Whether a response is outdated: a list of its kind finished after the request was sent, and has a newer
+   * resourceVersion. If that list omitted the object, then the object was deleted, and no watch event will report the
+   * deletion.
    */
   #isOlderThanList({ ref, resourceVersion, isSelected }: LiveRecord, sentAt: number): boolean {
     const list = this.#lists.get(groupKindKey(ref));
     return isSelected && list !== undefined && list.endedAt > sentAt && isOlder(resourceVersion, list.resourceVersion);
   }
 
-  /** Reduces an object to its record, without storing it. */
+  /** Builds the {@link LiveRecord} of an object, without storing it. */
   observe(
     object: KubeObject,
     how: { readonly scoped: ScopedKind; readonly servedVersions: readonly string[]; readonly isSelected: boolean },
@@ -145,8 +147,8 @@ export class LiveRecords {
   }
 
   /**
-   * Stores a record from a watch event, or from the watch's list if `isInitial` is set. `isSettled` is false until the
-   * initial lists are complete.
+   * Stores a record from a watch event, or from the watch's list if `isInitial` is set. `isSettled` is false for a record
+   * from a list while any watch is still listing.
    */
   onUpsert(
     watch: EventSource,
@@ -186,8 +188,8 @@ export class LiveRecords {
   }
 
   /**
-   * Drops the record of an object that a lookup found but that the watch `id` did not list. The object was deleted before
-   * the watch started, so no event will follow.
+   * Drops the record of an object that we read directly, but that is missing from the list of the watch `id`. Such an
+   * object was deleted before the watch started, so no event will report the deletion.
    */
   dropUnseen(key: string, id: string): void {
     const row = this.#objects.get(key);

@@ -10,8 +10,8 @@ import type { Watches } from "./watches.ts";
 const LIST_FROM = 4;
 
 /**
- * How long to wait for slow lookups before using the results that have already arrived. The work queue uses the same limit
- * for how long a running step blocks later phases.
+ * How long to wait for slow lookups before using the results that have already arrived. The work queue waits equally long
+ * for a slow apply or delete before it starts the next phase.
  */
 const PATIENCE_MS = 3_000;
 
@@ -77,8 +77,9 @@ export class Lookups {
   }
 
   /**
-   * Looks up objects and publishes all results together, so that objects of earlier phases are created first. Requests for
-   * one kind may hang, so after a timeout the results are published as they arrive.
+   * Reads objects from the cluster, and marks them all as looked up at the same time. This keeps the apply order, which
+   * would otherwise depend on which response arrives first. Requests for one kind may hang, so after a timeout each object
+   * is marked as soon as its response arrives.
    */
   async #lookUp(rows: readonly ObjectRow[], signal: AbortSignal): Promise<void> {
     if (rows.length === 0) return;
@@ -102,8 +103,8 @@ export class Lookups {
     // Wait for the lookups of all rows, including lookups that an earlier call started.
     await Promise.all(new Set(rows.map(({ key }) => this.#running.get(key)))).finally(cancel);
     count();
-    // Mark all rows as known. For rows that an earlier call looked up, that call may not have done so yet, because it may
-    // still be waiting for other objects.
+    // Mark all rows as looked up, including those that an earlier call read. That call may not have marked them yet,
+    // because it is still waiting for other objects.
     this.#objects.know(rows.map(({ key }) => key));
   }
 }

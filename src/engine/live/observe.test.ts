@@ -32,7 +32,7 @@ function entry(parts: Partial<ManagedFieldsEntry> = {}): ManagedFieldsEntry {
   };
 }
 
-/** The live object as our apply of {@link wanted} leaves it, changed by `change`. */
+/** Builds the live object that results from applying {@link wanted}, with the overrides in `change`. */
 function liveObject(
   change: { metadata?: object; data?: object; entries?: readonly ManagedFieldsEntry[] } = {},
 ): KubeObject {

@@ -59,8 +59,8 @@ export interface ObserveContext {
 const NO_DRIFT: readonly DriftedField[] = [];
 
 /**
- * Reduces a live object to its {@link LiveRecord}. It runs for every watch event, so the desired object is not even
- * parsed if the record equals its baseline.
+ * Reduces a live object to its {@link LiveRecord}. This runs for every watch event, so it skips parsing the manifest if the
+ * object is unchanged since our last apply (the baseline).
  */
 export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   const of = given.desired?.mode === "Reconcile" ? given.desired.manifest.package : packageOf(object, given.identity);
@@ -79,8 +79,8 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   }
   const { emptyLeaves } = baseline;
   Object.assign(record, { emptyLeaves }, entry === undefined ? undefined : ownedRecord(object, entry, emptyLeaves));
-  // Detect whether a field is no longer left to another manager, for example because a user took `spec.replicas` from an
-  // autoscaler. Keelson must then reclaim the field, even though Keelson's own fields are unchanged.
+  // Detect whether a field that Keelson left to another manager has changed owner, for example because a user took
+  // `spec.replicas` from an autoscaler. Keelson must then apply that field again, even though its own fields are unchanged.
   const hasEnded = yieldsFields(desired, baseline) && record.mayYield !== true;
   if (hasEnded || (yieldsFields(desired, record) && !(baseline.mayYield && equalsBaseline(record, baseline)))) {
     const compared = compareWithText(record, { object, entry, tree: expected(), desired, identity });
@@ -119,8 +119,9 @@ function fillSoon<K extends keyof LiveRecord>(record: LiveRecord, name: K, work:
 }
 
 /**
- * Compares the live values literally with the manifest, for an object without a baseline. It may wrongly report a
- * difference, which costs only one apply, but must never wrongly report a match.
+ * Compares the live values literally with the manifest. Used if there is no baseline (the result of our last apply) to
+ * compare with. Wrongly reporting a difference is harmless, because it costs only one apply. Wrongly reporting a match must
+ * never happen.
  */
 function compareWithText(
   record: LiveRecord,
@@ -217,8 +218,8 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
 }
 
 /**
- * Whether any Keelson set has an Apply entry on the object. Always true for sets other than add-on sets, because they do
- * not define `isOtherSet`.
+ * Whether the object's managedFields contain an Apply entry from any Keelson set. Only add-on sets define `isOtherSet`; for
+ * other sets, the result is always true.
  */
 function isAppliedByAnySet({ metadata }: KubeObject, { isOtherSet }: SetIdentity): boolean {
   const entries = metadata.managedFields ?? [];

@@ -21,7 +21,7 @@ export interface LiveRecord {
   readonly isSelected: boolean;
   /** The keys of the labels that make the object eligible for pruning; empty if it has none. */
   readonly classLabels: readonly string[];
-  /** Value of the set's mode label. */
+  /** The value of the label that selects Reconcile or EnsureExists mode. */
   readonly modeLabel: string | undefined;
   /** The manifest digest in the `keelson.dev/applied` annotation. */
   readonly applied: Digest | undefined;
@@ -29,11 +29,11 @@ export interface LiveRecord {
   readonly hasApplyEntry: boolean;
   /** Our Apply entry owns one of `classLabels`: the proof that the object is ours. */
   readonly isProven: boolean;
-  /** Our Apply entry owns the mode label. */
+  /** Our Apply entry owns the label that selects Reconcile or EnsureExists mode. */
   readonly ownsModeLabel: boolean;
   /**
-   * Before the next apply, a client-side tool's managedFields entry or our own Update entry must be merged into our Apply
-   * entry.
+   * True if another managedFields entry must be merged into our Apply entry before the next apply. That entry is either a
+   * client-side tool's entry or our own Update entry.
    */
   readonly needsTakeover: boolean;
   /** kubectl, Helm or a similar tool owns some of the object's fields, possibly including fields that Keelson applies. */
@@ -48,21 +48,21 @@ export interface LiveRecord {
    */
   readonly mayYield?: boolean;
   /**
-   * The object differs from its baseline only in a field that is left to other managers, so this record becomes the new
-   * baseline.
+   * Since our last apply, the object has changed only in a field that Keelson leaves to other managers. This record then
+   * becomes the new baseline for drift detection.
    */
   readonly hasYielded?: boolean;
   /**
-   * A hash of the live object and the manifest that it was applied from. Set only if their values are not literally equal.
-   * The API server drops empty values, adds defaults and normalises quantities, so only an apply can show that the object
-   * is in sync. Storing the hash lets Keelson skip that apply after a restart.
+   * A hash over both the live object and its manifest. Set only if their values differ literally, as they do when the API
+   * server drops empty values, adds defaults or normalises quantities. Only an apply can show that such an object is in
+   * sync. Keelson stores the hash so that it need not repeat that apply after a restart.
    */
   readonly fingerprint?: string | undefined;
   /** The object is a Job that failed. */
   readonly hasFailed?: boolean;
   /** The object is a Job that completed successfully. */
   readonly hasSucceeded?: boolean;
-  /** See `serviceAddresses`. */
+  /** For a Service: its cluster IPs and node ports. */
   readonly addresses?: readonly string[] | undefined;
   /** The object has kubectl's last-applied annotation. */
   readonly hasLastApplied: boolean;
@@ -77,7 +77,7 @@ export interface LiveRecord {
   readonly isCopy: boolean;
   /** The object existed before an add-on declared it. */
   readonly isAdopted: boolean;
-  /** The object was written only by a chart's hook. If the chart also declares the object, the apply is not an adoption. */
+  /** Only a chart's hook has written the object. If the chart also declares it, applying it does not count as an adoption. */
   readonly isFromHook?: boolean;
   readonly isPruneDisabled: boolean;
   /**
@@ -101,23 +101,23 @@ export interface LiveRecord {
   /** Hash of the live values of the fields that our Apply entry owns; "" if there is no such entry. */
   readonly valueHash: string;
   /**
-   * The manifest's empty maps and lists, as they appear in the live object. Kept so that hashes of later states of the
-   * object are comparable with this one.
+   * The fields that the manifest sets to an empty value, and how the API server stored them. Later states of the object
+   * must be hashed with this same data, or their hashes cannot be compared with this record's.
    */
   readonly emptyLeaves: EmptyLeaves | undefined;
-  /** The live values literally equal the desired ones. Only computed if there is no baseline. */
+  /** The live values literally equal the desired ones. Computed if there is no earlier apply result to compare with. */
   readonly holdsDesired: boolean;
   /** The digest of the manifest that the object was compared with. */
   readonly comparedWith?: Digest | undefined;
-  /** The drifted fields and their managers. Only computed if the record differs from its baseline. */
+  /** The drifted fields and their managers. Only computed if the object differs from the result of our last apply. */
   readonly drift: readonly DriftedField[];
-  /** The override that would keep the drift, as JSON; see `driftPatch`. */
+  /** A patch, as JSON, that a user can add as an override to keep the drifted values. See `driftPatch`. */
   readonly driftPatch?: string | undefined;
   /** Why the object's readiness is not `Current`. Undefined if it is `Current`, or if the reason is unknown. */
   readonly unready: string | undefined;
-  /** See `rolloutProgress`. Set only while the object's readiness is not `Current`. */
+  /** A number that grows as a rollout advances; see `rolloutProgress`. Set only while readiness is not `Current`. */
   readonly progress?: number | undefined;
-  /** See `podCounts`. */
+  /** For a Deployment, DaemonSet or StatefulSet: the Pod counts from its status. */
   readonly pods?: PodCounts | undefined;
 }
 

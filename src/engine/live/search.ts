@@ -25,9 +25,9 @@ export interface Found {
 const PARALLEL = 8;
 
 /**
- * Searches all unwatched kinds for objects with the set's labels. An older Keelson release or kube-addon-manager may have
- * left such objects, or the stored state may have been lost. The search is skipped if Keelson lacks permission to list all
- * kinds.
+ * Searches all unwatched kinds for objects with the set's labels. Such objects can exist if an older Keelson release or
+ * kube-addon-manager left them behind, or if Keelson lost its stored state. The search is skipped unless RBAC allows
+ * Keelson to list all kinds.
  */
 export async function searchElsewhere(
   cluster: Cluster,

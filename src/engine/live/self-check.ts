@@ -38,8 +38,8 @@ async function checkOne(cluster: Cluster, objects: Objects, signal: AbortSignal)
 }
 
 /**
- * The record that an apply would produce. Undefined if some fields are left to other managers, because the request then
- * depends on live values, which are not cached.
+ * Builds the object's record from a dry-run apply. Returns undefined if Keelson leaves some fields to other managers,
+ * because the apply request then depends on live values, which are not cached.
  */
 async function dryRunRecord(
   cluster: Cluster,

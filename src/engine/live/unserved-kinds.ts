@@ -20,7 +20,7 @@ const REFRESH_MS = 1_000;
 /** The delays in milliseconds between checks for unserved kinds after a CRD or APIService changed. */
 const RECHECK_MS = [25, 50, 100, 200, 400, 800, 1_600, 3_200] as const;
 
-/** Waits for the API server to serve the kinds of desired objects. Sends no request if all are served. */
+/** Waits until the API server serves every kind that a desired object uses. Sends no request if all are served. */
 export class UnservedKinds {
   readonly #cluster: Cluster;
   readonly #port: UnservedKindsPorts;

@@ -46,7 +46,7 @@ export class Watches {
     this.records = new LiveRecords(cluster, objects, (key) => this.#followByName(key));
   }
 
-  /** Why kinds cannot be listed or watched, by group-kind. */
+  /** The error for each group-kind that cannot be listed or watched. */
   get unavailable(): ReadonlyMap<string, KeelsonError> {
     return this.#unavailable;
   }
@@ -171,7 +171,7 @@ export class Watches {
     if (isFailing(watch) && ![...this.#watches.values()].some(isFailing)) this.#setAvailability(resource, undefined);
   }
 
-  /** Watches an EnsureExists object by name if it lacks our label, because no selector finds it. */
+  /** Watches an EnsureExists object by name if it lacks our label, because the label-selector watches cannot see it. */
   #followByName(key: string): void {
     const row = this.#objects.get(key);
     const id = `${NAMED}${key}`;
@@ -222,7 +222,8 @@ export class Watches {
 
   #onListed({ scoped, id }: Watch, listedAt: string): void {
     const kind = groupKindKey(scoped.resource);
-    // Drop unlisted objects only after the kind's last list has finished: another selector's list may still find them.
+    // Drop the records of unlisted objects only when all lists of this kind have finished, because the list for another
+    // selector may still find them.
     const isListing = (other: Watch): boolean =>
       other.id !== id &&
       other.key === undefined &&
@@ -241,7 +242,7 @@ export class Watches {
   }
 }
 
-/** Whether an EnsureExists object exists without the label that the selectors need. */
+/** Whether an EnsureExists object is in the cluster, but matches none of the set's label selectors. */
 function isUnselected(row: ObjectRow | undefined): boolean {
   return row?.desired?.mode === "EnsureExists" && row.live?.isSelected === false;
 }
