@@ -5,10 +5,16 @@ import type { Inventory } from "./inventory.ts";
 
 /** The deletions and applies that are still pending from earlier source changes. Stored as JSON. */
 export interface ChangesState {
-  /** The keys of removed objects, grouped by change number, newest first. A key may appear in several changes. */
+  /**
+   * The keys of removed objects, grouped by the id of the source change that removed them, newest first. A key may appear
+   * in several groups.
+   */
   readonly removed: readonly (readonly [change: number, keys: readonly string[]])[];
   readonly unapplied: readonly (readonly [key: string, digest: Digest, change: number])[];
-  /** For each row of `unapplied`: its add-on, and the numbers of all changes since that add-on was last fully applied. */
+  /**
+   * For each entry of `unapplied`: its add-on, and the ids of the source changes whose prunes wait until that entry is
+   * applied. The ids include every change to the add-on since it was last fully applied.
+   */
   readonly joined?: readonly (readonly [addon: string, changes: readonly number[]])[];
 }
 
@@ -26,16 +32,16 @@ interface Earlier extends Omit<Version, "key"> {
 }
 
 /**
- * An add-on that is edited repeatedly without being applied accumulates change numbers. To bound the state, only the oldest
- * `MAX_JOINED` and the newest `MAX_JOINED` numbers are kept.
+ * Limits the list of source change ids, which grows if an add-on is edited repeatedly without being applied. Only the
+ * oldest `MAX_JOINED` and the newest `MAX_JOINED` ids are kept.
  */
 const MAX_JOINED = 20;
 const NOTHING: ChangesState = { removed: [], unapplied: [] };
 
 /**
- * Gives each change of the source a number, so that a prune waits only for the objects that were edited in the same change.
- * For earlier changes, only the pending deletions and applies are remembered. Anything that is not remembered counts as
- * part of the current change.
+ * Gives each change of the source a sequential id, so that a prune waits only for the objects that were edited in the same
+ * change. For earlier changes, only the pending deletions and applies are remembered. Any other deletion or apply is
+ * treated as part of the current change.
  */
 export class Changes {
   readonly #inventory: Inventory;
@@ -44,12 +50,12 @@ export class Changes {
   #earlier: ReadonlyMap<string, Earlier> = new Map();
   #byAddon: ReadonlyMap<string | undefined, readonly number[]> = new Map();
   /**
-   * For each object that a rollback restored: the numbers of the changes that had removed it. These numbers apply again
-   * when the rollback ends.
+   * For each removed object that a rollback restored: the ids of the source changes that had removed it. When the rollback
+   * ends, the object counts as removed by those changes again.
    */
   #restored: Map<string, readonly number[]> = new Map();
   #policies: RemovalPolicies | undefined;
-  /** The change numbers of the unapplied package versions that the current change has replaced. */
+  /** The ids of earlier source changes whose prunes waited for a package version that the current change has replaced. */
   #replaced: readonly number[] = [];
   /** See {@link includeHidden}. */
   #hidden: readonly number[] = [];
@@ -83,8 +89,9 @@ export class Changes {
   }
 
   /**
-   * Call when the source's errors may have changed. An object that an error was hiding may have been removed only now, so
-   * its prune must also wait for everything in the current change.
+   * Makes the prunes of objects that an error may have hidden also wait until the current source change is applied. An
+   * object can appear to be missing because of an error, such as an unreadable file, and be really removed only later. Call
+   * this when the source's errors may have changed.
    */
   includeHidden(): void {
     const hidden = this.#inventory.keys().filter((key) => this.#inventory.of(key).isRemoved !== true);
@@ -95,9 +102,9 @@ export class Changes {
   }
 
   /**
-   * Finds the packages that were edited again before their previous version was applied. Everything that is edited together
-   * with such a package also counts as part of the change that introduced the previous version. The reason is that an
-   * object that was moved into the previous version may now have moved on to another add-on.
+   * Finds the packages that were edited again before their previous version was applied. The prunes that waited for that
+   * previous version then also wait for everything in the current change. For example, one change moves an object into a
+   * package, and the next moves it on to another add-on. The object must not be pruned before that add-on is applied.
    */
   takeInputs(policies: RemovalPolicies | undefined): void {
     this.#policies = policies;
@@ -108,8 +115,9 @@ export class Changes {
   }
 
   /**
-   * The change numbers to record for an object that is being removed now. They include the earlier changes that its package
-   * has not applied yet, because a package drops objects only after those changes are applied.
+   * The source change ids to record for an object that is being removed now. They include earlier changes to its package
+   * that are not applied yet. The reason is that the object disappears from the package's rendered manifests only once
+   * those changes are applied.
    */
   ofRemoval(ofPackage?: string, key = ""): readonly number[] {
     const earlier = this.#earlier.get(packageKey(ofPackage ?? ""))?.joined ?? [];
@@ -133,20 +141,21 @@ export class Changes {
     this.#restored = new Map(restored);
   }
 
-  /** The numbers of the changes that removed an object, newest first. */
+  /** The ids of the source changes that removed an object, newest first. */
   thatRemoved(key: string): readonly number[] {
     const { changes } = this.#inventory.of(key);
     return changes.length > 0 ? changes : (this.#restored.get(key) ?? [this.#current]);
   }
 
-  /** The number of the change that introduced this version. */
+  /** The id of the source change that introduced this version. */
   thatBrought(version: Version): number {
     return this.#earlierOf(version)?.change ?? this.#current;
   }
 
   /**
-   * The numbers of the changes that remain incomplete until this version is applied. They include earlier changes to the
-   * same add-on that were never applied, so a failed fix does not unblock their prunes.
+   * The ids of the source changes whose prunes must wait until this version is applied. The ids include earlier changes to
+   * the same add-on that were never applied. So if a user edits a failing add-on and it still fails, the earlier prunes
+   * keep waiting.
    */
   joinedBy(version: Version): readonly number[] {
     const earlier = this.#earlierOf(version);
@@ -159,8 +168,8 @@ export class Changes {
   }
 
   /**
-   * Finds the entry that an earlier change stored for this version, or for the package input that this version was rendered
-   * from.
+   * Finds the entry that an earlier source change stored for this object version. If there is none, finds the entry for the
+   * package version that the object was rendered from.
    */
   #earlierOf({ key, digest, addon = "" }: Version): Earlier | undefined {
     const [known, ofPackage] = [this.#earlier.get(key), this.#earlier.get(packageKey(addon))];
@@ -175,8 +184,8 @@ export class Changes {
 
   /**
    * The state to store; undefined if nothing is pending. The result is deterministic. `isOpen` means that the source is
-   * still being edited, so the current change may grow. Its removals are then not stored yet, so that after a restart they
-   * still wait for the remaining edits.
+   * still being edited, so more edits may join the current change. The objects that this change removes are then not stored
+   * yet, so that after a restart their prunes still wait for the remaining edits.
    */
   state(removed: readonly string[], unapplied: readonly Version[], isOpen = false): ChangesState | undefined {
     if (removed.length + unapplied.length === 0) return undefined;

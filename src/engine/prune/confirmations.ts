@@ -6,23 +6,27 @@ import type { Confirmed } from "./removals.ts";
 /** Maps an object's uid to the ids of the findings (reasons not to delete) that the user was shown. */
 export type ShownReasons = ReadonlyMap<string, readonly string[]>;
 
-/** The confirmed findings as JSON. Each entry has a list of finding ids, and the uids for which that list was confirmed. */
+/**
+ * The JSON form of the confirmed findings (reasons not to delete). Each entry pairs a list of finding ids with the uids of
+ * the objects for which the user confirmed that list.
+ */
 export type ConfirmedFindings = readonly (readonly [findings: readonly string[], uids: readonly string[]])[];
 
 /**
- * A wildcard finding id for confirmations that an earlier Keelson release stored. It covers all findings except those with
- * `isExact`.
+ * A wildcard that matches every finding (reason not to delete) except those with `isExact`. Used for confirmations that an
+ * earlier Keelson version stored without finding ids.
  */
 const ANY = "*";
 
 /**
- * The confirmed deletions that are still pending. A confirmation overrides only the findings that the user was shown for
- * that object.
+ * The deletions that a user has confirmed and that are still pending. A confirmation overrides only those reasons not to
+ * delete the object that the user was shown.
  */
 export class Confirmations implements Confirmed {
   /**
-   * The confirmed finding ids, keyed by object uid or by the digest of a `HeldChange`. The value is undefined if an earlier
-   * Keelson release stored the confirmation without findings.
+   * The ids of the findings (reasons not to delete) that the user confirmed. The key is an object's uid, or the digest of a
+   * change that is blocked because it would lose stored values. The value is undefined if an earlier Keelson version stored
+   * the confirmation without ids.
    */
   readonly #findings: Map<string, ReadonlySet<string> | undefined> = new Map();
 
@@ -49,9 +53,10 @@ export class Confirmations implements Confirmed {
   }
 
   /**
-   * Confirms deletions by object uid, and each `HeldChange` by digest. All other held prunes stay held. If `shown` has no
-   * entry for an object, all its current findings are confirmed, because earlier Keelson releases send no findings. `judge`
-   * runs the prune rules.
+   * Records a user's confirmation. `given` contains the uids of objects to delete, and the digests of changes that are
+   * blocked because they would lose stored values. Any other blocked prune stays blocked. `judge` runs the prune rules. If
+   * `shown` has no entry for an object, all current reasons not to delete it are overridden, because earlier Keelson
+   * versions do not send those reasons.
    */
   confirm(given: Iterable<string>, shown: ShownReasons, judge: () => ReadonlyMap<string, Removal>): void {
     const uids = new Set(given);
@@ -62,8 +67,8 @@ export class Confirmations implements Confirmed {
     for (const each of listed) this.#add(each.live.uid, shown.get(each.live.uid) ?? reasonsOf(each, keys));
     const others = held.filter(({ live }) => !this.has(live.uid));
     const packages = new Set(listed.flatMap(({ live }) => live.package ?? []));
-    // If a package's deletion is confirmed, mark its unconfirmed data objects (such as volumes) as removed. They then count
-    // as leftovers, and do not delay the package's delete hooks.
+    // If a package's deletion is confirmed, mark its unconfirmed data objects (such as volumes) as removed. They stay in
+    // the cluster and are listed in the status, but they do not delay the package's delete hooks.
     for (const { live } of others.filter(isData))
       if (packages.has(live.package ?? "")) this.#inventory.note(live.key, { isRemoved: true });
     const after = judge();
@@ -91,7 +96,7 @@ export class Confirmations implements Confirmed {
     return { confirmed, ...(groups.size > 0 && { confirmedFindings: [...groups.values()] }) };
   }
 
-  /** Adds to the findings that were already confirmed for an object. */
+  /** Adds `ids` to the findings (reasons not to delete) that the user has already confirmed for an object. */
   #add(uid: string, ids: readonly string[]): void {
     const before = this.#findings.get(uid) ?? (this.has(uid) ? [ANY] : []);
     this.#findings.set(uid, new Set([...before, ...ids]));
@@ -99,8 +104,8 @@ export class Confirmations implements Confirmed {
 }
 
 /**
- * The ids of the findings that a user is shown for an object. Omits findings caused by another object in `listed`, because
- * that object is deleted too.
+ * The ids of the reasons not to delete an object, as shown to a user. Omits reasons caused by another object in `listed`,
+ * because that object is deleted too.
  */
 function reasonsOf({ findings = [] }: Kept, listed: ReadonlySet<string>): readonly string[] {
   return findings.flatMap((each) => (listed.has(each.about ?? "") ? [] : (reasonIdOf(each) ?? [])));

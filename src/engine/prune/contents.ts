@@ -26,7 +26,7 @@ const NOT_COUNTED: ReadonlySet<string> = new Set([
   "PodMetrics.metrics.k8s.io",
   "EndpointSlice.discovery.k8s.io",
 ]);
-/** PersistentVolumeClaims contain data, so they always count, and are never deleted without a confirmation. */
+/** PersistentVolumeClaims contain data, so deleting a Namespace that has one always needs a confirmation. */
 const ALWAYS_COUNTED = "PersistentVolumeClaim";
 
 /** Maximum number of objects that one message lists. */
@@ -59,9 +59,9 @@ export function declaredWithin({ kind, name }: ObjectRef, desired: DesiredSet): 
 }
 
 /**
- * Summarises the objects in a Namespace, or of a CRD, that no Keelson set created: `3 Deployment, 1 Secret`. Undefined if
- * there are none. An object whose owner belongs to Keelson also belongs to Keelson. A kind that cannot be listed is assumed
- * to have foreign objects.
+ * Finds objects that no Keelson set created, but that would be deleted with a Namespace or CRD. Returns a summary such as
+ * `3 Deployment, 1 Secret`, or undefined if there are none. An object counts as created by Keelson if its owner does. If a
+ * kind cannot be listed, it is assumed to have objects that Keelson did not create.
  */
 export async function foreignContents(
   cluster: Cluster,
@@ -104,8 +104,8 @@ export async function foreignContents(
 }
 
 /**
- * Returns an obstacle if a Namespace contains custom resources with finalizers. If their operator is deleted with the
- * Namespace, nothing removes the finalizers, and the Namespace stays terminating.
+ * Returns a reason not to delete a Namespace if it contains custom resources with finalizers. If their operator is deleted
+ * with the Namespace, nothing removes the finalizers, and the Namespace stays terminating.
  */
 function unfinalized(found: readonly Found[], isBeingRemoved: (key: string) => boolean): Obstacle | undefined {
   const keys = found
@@ -151,16 +151,16 @@ function foreignAmong(found: readonly Found[], { identity }: Cluster, listed: Re
   const byUid = new Map(found.map((each) => [each.object.metadata.uid, each]));
   const isOurs = ({ object }: Found, depth = 0): boolean => {
     const { managedFields = [], labels = {} } = object.metadata;
-    // An object that we applied counts as ours only if its labels allow pruning. They do not if its mode is EnsureExists,
-    // or if a user removed them.
+    // An object that we applied counts as ours only if it has the labels that allow pruning. An EnsureExists object lacks
+    // them, and a user may also have removed them.
     const isPruned = identity.classLabels(labels).length > 0;
     if (isPruned && isAppliedBy(object, identity)) return true;
     const others = managedFields.filter(
       ({ manager }) => manager !== identity.manager && manager !== identity.packageManager,
     );
     if (others.some(({ manager = "" }) => identity.isOtherSet?.(manager) === true)) return true;
-    // Otherwise, the object is ours if one of its owners is ours. The depth limit below stops the recursion in an ownership
-    // cycle; objects in a cycle count as foreign.
+    // The object is also ours if one of its owners is ours. The depth limit below stops the recursion if the owner
+    // references form a cycle. Objects in a cycle do not count as ours.
     const owners = object.metadata.ownerReferences ?? [];
     // If all owners of an object are gone, as for a Pod of a pruned workload, do not count the object as foreign. The
     // garbage collector is about to delete it.

@@ -38,18 +38,21 @@ export interface RemovalOrder {
   goesBefore(dependent: string, addon: string): boolean;
 }
 
-/** The inputs of a prune rule, other than the removed object itself. Rules do not see users' confirmations here. */
+/** The inputs of a prune rule, other than the removed object itself. They do not include users' confirmations. */
 export interface PruneFacts {
   readonly desired: DesiredSet;
   readonly inventory: Pick<Inventory, "of" | "addonOf" | "holdersOf">;
-  /** The source's information on why objects are missing from it. Default: none. */
+  /** Explains why an object may be missing from the source although nobody meant to remove it. Default: none. */
   readonly source?: RemovalEvidence | undefined;
-  /** Default: every add-on has the empty policy. */
+  /** The removal policy of each add-on. Default: `{}` for every add-on. */
   readonly policies?: Pick<RemovalPolicies, "of">;
   readonly order?: RemovalOrder | undefined;
-  /** Returns the unapplied objects from the source change that removed `object`. Default: none. */
+  /**
+   * Returns the objects that are not applied yet and were edited in the same source change that removed `object`. Default:
+   * none.
+   */
   readonly unappliedWith?: (object: Removed) => readonly Unapplied[];
-  /** Returns the number of the source change that removed an object. */
+  /** Returns the sequence number of the source change that removed an object. */
   readonly changeOf?: (key: string) => number | undefined;
   /** Whether a desired object has this uid. Prevents deleting an object that is now declared under another API group. */
   readonly isDesiredUid: (uid: string) => boolean;
@@ -58,9 +61,9 @@ export interface PruneFacts {
   /** The error of the last attempt to delete an object. */
   readonly errorOf?: (key: string) => string | undefined;
 
-  /** The obstacles that `ClusterReads` has found, by uid. */
+  /** Reasons not to delete an object that were found by reading the cluster (see `ClusterReads`), by uid. */
   readonly obstacles?: ReadonlyMap<string, Obstacle & { readonly untilMs: number }>;
-  /** Which objects are needed by other objects that exist or are about to be created. */
+  /** Dependencies between objects. Each dependent object either exists or is about to be created. */
   readonly needs?: readonly Need[];
   /** The time at which `needs` expires and is read from the cluster again, in monotonic milliseconds. */
   readonly needsUntil?: number;
@@ -69,7 +72,7 @@ export interface PruneFacts {
   readonly isPrunable: (ref: ObjectRef) => boolean;
   /** Whether the kind is missing from the prune list. Default: false. */
   readonly isUnlisted?: (ref: ObjectRef) => boolean;
-  /** See `PrunePolicy.isListExplicit`. */
+  /** Whether the user replaced the default prune list. If so, the list also applies to packages and webhooks. */
   readonly isListExplicit?: boolean | undefined;
   /** How to treat objects that only another addon manager has applied. */
   readonly legacyPrune: "hold" | "auto" | "ignore";
@@ -96,8 +99,8 @@ export interface Removed {
   readonly addon: string | undefined;
   readonly policy: RemovalPolicy;
   /**
-   * Set if this object's kind is not pruned, but the object is deleted anyway together with a webhook backend, Namespace or
-   * CRD. `ref` names that backend, Namespace or CRD.
+   * Set if objects of this kind are not pruned, but this one is deleted anyway together with the object `ref`. That object
+   * is a webhook backend, a Namespace or a CRD.
    */
   readonly takenBy?: { readonly ref: ObjectRef; readonly isDue: boolean } | undefined;
 }
@@ -112,15 +115,18 @@ export interface Batch {
   isDeleting(key: string): boolean;
   /** Whether the object is deleted now, or is reported as waiting for deletion. */
   isBeingRemoved(key: string): boolean;
-  /** Whether the object is being deleted or its deletion is held. False for leftovers and objects that are always kept. */
+  /**
+   * Whether the object is being deleted, or will be once its prune is unblocked. False for objects that are always kept,
+   * and for those that Keelson only lists in the status (see `Kept.isLeftOver`).
+   */
   mayGo(key: string): boolean;
   /**
-   * Whether a user confirmed this object's deletion. Rules must not use this to skip a finding that the user was not shown.
+   * Whether a user confirmed this object's deletion. Even then, a rule must report any reason not to delete it that the
+   * user was not shown.
    */
   isRequested(live: LiveRecord): boolean;
 }
 
-/** A prune rule. */
 export type Rule = ObjectRule | BatchRule;
 
 interface RuleRow {
@@ -135,8 +141,8 @@ export interface ObjectRule extends RuleRow {
 }
 
 /**
- * A rule whose result depends on which other objects are deleted. It returns findings by object key. Only the first finding
- * for each key is used.
+ * A rule whose result depends on which other objects are deleted. It returns pairs of an object's key and a reason not to
+ * delete that object. Only the first pair for each key is used.
  */
 export interface BatchRule extends RuleRow {
   readonly findAll: (batch: Batch, facts: PruneFacts) => Iterable<readonly [key: string, found: Found]>;

@@ -242,7 +242,7 @@ describe("the stored state", () => {
       const early = restarted(before(), KEY);
       early.advance(desiredSet([b], { broken: ["old.yaml@1", "a.yaml@1"] }), 0);
 
-      // The process stops again before any list has arrived.
+      // The process stops again before it has listed any objects in the cluster.
       const again = new Inventory().open(early.state([], false));
       again.advance(desiredSet([b], { broken: ["old.yaml@1", "a.yaml@1"] }), 0);
 

@@ -3,7 +3,7 @@ import { type ObjectRef, refKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
 
-/** Everything that is remembered of an object that the source no longer declares. */
+/** What Keelson remembers about an object that the source no longer declares. */
 export interface InventoryEntry {
   /** The files that declared the object just before its removal. Empty if unknown. */
   readonly files: readonly string[];
@@ -14,8 +14,8 @@ export interface InventoryEntry {
   /** The monotonic time, in milliseconds, of the first snapshot without the object. */
   readonly sinceMs: number;
   /**
-   * The number of the source change that removed the object. It is followed by the numbers of earlier changes that the
-   * object's package had not applied by then. Empty if the current change removed the object.
+   * Sequence numbers of source changes. The first is the change that removed the object. The rest are earlier changes that
+   * the object's package had not applied by then. Empty if the current change removed the object.
    */
   readonly changes: readonly number[];
   /** Source problems that already existed when the object was last declared, and so cannot be the reason it is missing. */
@@ -31,14 +31,14 @@ export interface InventoryEntry {
   readonly isRemoved?: boolean;
   /**
    * The object is deleted only if a user confirms it explicitly. Set once the user has been told that a confirmation is
-   * needed, or if confirming other objects would otherwise have unblocked this object's deletion.
+   * needed. Also set if a confirmation of other objects would have unblocked this object's deletion as a side effect.
    */
   readonly needsConfirmation?: boolean;
 }
 
 /**
- * The part of the {@link Inventory} that the engine stores, as JSON. Other components store the remaining fields of each
- * entry: the source stores `files` and `set`, and the class `Changes` stores `changes`.
+ * The part of the {@link Inventory} that the engine stores, as JSON. The other fields of an {@link InventoryEntry} are
+ * stored elsewhere: `files` and `set` by the source, and `changes` by the class `Changes`.
  */
 export interface MissingState {
   /** The keys of the source's problems, such as unreadable files, in the last snapshot. */
@@ -62,16 +62,19 @@ export interface MissingState {
 export interface InventoryOptions {
   /** Whether a removed object's kind is pruned. Default: every kind is pruned. */
   readonly isPruned?: (key: string) => boolean;
-  /** The cluster has never been scanned, so any undesired object that is found counts as a leftover. Default false. */
+  /**
+   * The cluster has never been scanned. If the first scan finds an undesired object, its entry gets `isLeftOver`. Default:
+   * false.
+   */
   readonly isInitialSearch?: boolean;
 }
 
-/** Where an object was declared last. */
+/** Where an object was last declared. */
 export type Origin = Pick<InventoryEntry, "files" | "set">;
 
 /**
- * A placeholder reference that stands for a package's stored record and its hook objects. It lets the prune rules decide
- * when to delete those, under the same conditions as the package's other objects.
+ * A placeholder reference for a package's stored record and hook objects. With it, the prune rules can delete the record
+ * and the hooks under the same conditions as the package's other objects.
  */
 export function packageRef(name: string): ObjectRef {
   return { group: "keelson.dev", kind: "Addon", namespace: "", name };
@@ -119,8 +122,8 @@ export class Inventory {
   }
 
   /**
-   * Ends the initial search of the whole cluster. `live` has the keys of the undesired objects that it found, which become
-   * leftovers. Objects that are found later are assumed to have been removed after the search.
+   * Ends the initial search of the whole cluster. `live` has the keys of the undesired objects that the search found. Their
+   * entries get `isLeftOver`. Objects that are found later are assumed to have been removed after the search.
    */
   endInitialSearch(live: Iterable<string>): void {
     if (!this.#isInitialSearch) return;
@@ -129,8 +132,8 @@ export class Inventory {
   }
 
   /**
-   * Updates the inventory from a new snapshot. `now` is monotonic. `changesOf` returns the change numbers to record for a
-   * newly removed object, given its package name (undefined for a plain file) and its key.
+   * Updates the inventory from a new snapshot of the source. `now` is a monotonic time. `changesOf` returns the
+   * `InventoryEntry.changes` of a newly removed object, given its package name (undefined for a plain file) and its key.
    */
   advance(
     desired: DesiredSet,
@@ -206,7 +209,7 @@ export class Inventory {
     return file === undefined ? addon : addonOfFile(file);
   }
 
-  /** Notes the add-on of objects that may have been removed while no process was running. */
+  /** Records the add-on of objects that may have been removed from the source while Keelson was not running. */
   setAddon(keys: readonly string[], addon: string): void {
     for (const key of keys) if (this.#desired?.objects.has(key) !== true) this.#update(key, { addon });
   }
@@ -216,7 +219,10 @@ export class Inventory {
     for (const uid of uids) this.#unseen.add(uid);
   }
 
-  /** Records that these removed objects exist in the cluster. */
+  /**
+   * Call with removed objects that exist in the cluster. Sets `needsConfirmation` on those passed to {@link
+   * requireConfirmation}.
+   */
   see(live: readonly LiveRecord[]): void {
     for (const { key, uid } of this.#unseen.size > 0 ? live : [])
       if (this.#unseen.delete(uid)) this.note(key, { needsConfirmation: true });
@@ -232,15 +238,15 @@ export class Inventory {
     this.#update(key, origin);
   }
 
-  /** Replaces the change numbers of all removed objects. */
+  /** Replaces `InventoryEntry.changes` for all removed objects. */
   setChanges(changes: ReadonlyMap<string, readonly number[]>): void {
     for (const key of new Set([...this.#entries.keys(), ...changes.keys()]))
       this.#update(key, { changes: changes.get(key) ?? [] });
   }
 
   /**
-   * Replaces the stored origins. Existing `set` numbers are cleared, because numbers from different processes cannot be
-   * compared.
+   * Replaces the records of where objects were last declared. Clears every existing `InventoryEntry.set`, because sequence
+   * numbers from different processes cannot be compared.
    */
   setOrigins(origins: ReadonlyMap<string, Origin>): void {
     for (const key of this.#entries.keys()) this.#update(key, { set: undefined });

@@ -21,7 +21,10 @@ export interface Knowledge {
   readonly isUnavailable: (key: string) => boolean;
 }
 
-/** Keeps the inventory, the changes and the confirmations up to date, and stores and restores them together. */
+/**
+ * Maintains the state that pruning needs: the removed objects, the history of source changes, and users' confirmations.
+ * Stores and restores all three together.
+ */
 export class PruneMemory {
   readonly confirmations: Confirmations;
   readonly #situation: Situation;
@@ -29,7 +32,7 @@ export class PruneMemory {
   #changeBegan: number | undefined;
   /** The keys of the source's errors in the last desired set; undefined before the first. */
   #errors: string | undefined;
-  /** The versions that were still unapplied when Keelson began to ignore the source: see `RemovalPolicies.isSuspended`. */
+  /** The manifests that were not applied yet when Keelson began to ignore the source. See `RemovalPolicies.isSuspended`. */
   #suspended: readonly Pending[] = [];
 
   constructor(situation: Situation, state: EngineState | undefined, isInitialSearch: boolean) {
@@ -56,8 +59,8 @@ export class PruneMemory {
     if (errors !== this.#errors) changes.includeHidden();
     this.#errors = errors;
     this.#suspended = desired.policies?.isSuspended === true ? this.#unapplied() : [];
-    // If there is a `source`, hide its errors from the inventory. The source itself tracks which objects the errors may
-    // affect, and does so more precisely and with less state.
+    // If there is a `source`, hide its errors from the inventory. The source already tracks which missing objects each
+    // error may explain, more precisely than the inventory and with less state.
     const declared = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
     changes.follow(
       removed,
@@ -68,7 +71,7 @@ export class PruneMemory {
 
   /**
    * Records which objects the prune rules have kept. Only the leader (`isExecuting`) marks objects as needing a
-   * confirmation, because only the leader's findings are reported to the user.
+   * confirmation, because only the leader's results are reported to the user.
    */
   noteKept(kept: readonly Kept[], isExecuting: boolean): void {
     for (const { live, findings = [] } of kept.filter(({ isHidden }) => isHidden !== true)) {
@@ -98,7 +101,7 @@ export class PruneMemory {
     const missing = inventory.state(keys, isComplete);
     const removed = missing.missing.map(({ key }) => key);
     const isOpen = removed[0] !== undefined && (source?.settlesAt(parseRefKey(removed[0])) ?? 0) > clock.monotonic();
-    // To save a write, omit versions that are about to be applied, unless a removal is waiting.
+    // To avoid writing the state, omit manifests that are about to be applied. Include them if a deletion is waiting.
     const isAwaited = removals.some(({ kind }) => kind === "waiting");
     const stored = unapplied.filter(({ state }) => isAwaited || state !== "soon");
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
@@ -113,8 +116,8 @@ export class PruneMemory {
   }
 
   /**
-   * The versions that are not applied yet. While the source is ignored (see `RemovalPolicies.isSuspended`), the result also
-   * includes the versions that were unapplied when the suspension began.
+   * The manifests that are not applied yet. While Keelson ignores the source (see `RemovalPolicies.isSuspended`), this
+   * includes those that were not applied when it began to ignore the source.
    */
   #unapplied(): readonly Pending[] {
     const { objects, changes } = this.#situation;
@@ -135,8 +138,8 @@ function isFromRevision({ objects, policies }: DesiredSet, key: string): boolean
 }
 
 /**
- * The uid to store in `passedOver`, if any. That list exists in case the previous Keelson release reads the state: it does
- * not know `needsConfirmation`, and would otherwise delete the object.
+ * Returns the object's uid if it belongs in the stored list `passedOver`. That list is for the previous Keelson release,
+ * which does not know `needsConfirmation` and would otherwise delete the object without a confirmation.
  */
 function passedOverUid(removal: Removal): readonly string[] {
   if (removal.kind !== "kept") return [];
@@ -144,8 +147,9 @@ function passedOverUid(removal: Removal): readonly string[] {
 }
 
 /**
- * Whether a finding tells the user that the object is deleted only after a confirmation. False for most leftovers, because
- * changing a prune setting also deletes them. Leftovers that contain data always need the confirmation.
+ * Whether a rule's result tells the user that the object is deleted only after a confirmation. Usually false with
+ * `isLeftOver`, because changing the prune settings can delete such an object without a confirmation. The exception is an
+ * object that contains data, which always needs one.
  */
 function promisesConfirmation(finding: Finding): boolean {
   const { effect, rule, isLeftOver } = finding;

@@ -47,7 +47,8 @@ export function isCustomResource({ group }: GroupKind): boolean {
 }
 
 /**
- * Finds the dependencies that may involve the objects in `toRemove`. Sends no request if their kinds cannot be depended on.
+ * Finds the dependencies that may involve the objects in `toRemove`. Sends no request if nothing can depend on objects of
+ * their kinds.
  */
 export async function findNeeds(
   cluster: Cluster,

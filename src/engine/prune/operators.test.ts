@@ -12,8 +12,8 @@ const OBJECTS = {
 } as const;
 
 /**
- * Removes the objects from their add-ons in one change. Returns the names of the objects that wait for the Gadget, whose
- * deletion hangs.
+ * Removes the objects from their add-ons in one change. Deleting the custom resource (a Gadget) hangs. Returns the names of
+ * the objects whose deletion waits for it.
  */
 function waiting(addons: Partial<Record<keyof typeof OBJECTS, string>>): readonly string[] {
   const placed = Object.entries(addons).map(([name, addon]) => {

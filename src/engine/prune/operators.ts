@@ -1,4 +1,5 @@
-// Finds the removed objects, such as an operator, that must keep running until a custom resource is deleted. Pure.
+// Finds the removed objects, such as an operator, that must keep running until a custom resource is deleted. Has no side
+// effects.
 
 import type { LiveRecord } from "../live/record.ts";
 import type { Removed } from "./facts.ts";
@@ -8,9 +9,9 @@ import { isWorkload } from "./needs.ts";
 export type MayOperate = (object: Removed, resource: Removed) => boolean;
 
 /**
- * Guesses which add-ons may run a custom resource's operator: the resource's own add-on, and the add-on of its CRD. With
- * plain files, the operator may also be in a third add-on. So if no workload was removed from the first two add-ons, the
- * guess also includes every plain-file add-on from which a workload was removed.
+ * Guesses which add-ons may run a custom resource's operator. The first candidates are the resource's own add-on and the
+ * add-on of its CRD. If neither has a removed workload and the resource comes from a plain file, the operator may be in a
+ * third add-on. In that case, every plain-file add-on with a removed workload is a candidate too.
  */
 export function operatorsAmong(objects: readonly Removed[]): MayOperate {
   const withWorkload = new Set<string | undefined>();

@@ -34,7 +34,10 @@ export interface ReadsPorts {
    */
   readonly subjects: () => { readonly due: readonly LiveRecord[]; readonly held: readonly LiveRecord[] };
   readonly isBeingRemoved: (key: string) => boolean;
-  /** Called when the cached dependencies or obstacles have changed. */
+  /**
+   * Called when a cached result has changed: the dependencies between objects (`needs`), or other reasons not to delete an
+   * object (`obstacles`).
+   */
   readonly onChange: (what: "needs" | "obstacles") => void;
 }
 
@@ -43,7 +46,10 @@ export interface ReadsPorts {
  * interval, because no watch reports changes to users' resources.
  */
 const NEEDS_MS = 20_000;
-/** Milliseconds until an obstacle is checked again: `OBSTACLE_MS` normally, `PASSING_MS` for a temporary obstacle. */
+/**
+ * How long a reason not to delete an object is cached, in milliseconds: `OBSTACLE_MS` normally, or `PASSING_MS` if the
+ * reason may be temporary.
+ */
 const OBSTACLE_MS = 10 * 60_000;
 const PASSING_MS = 10_000;
 
@@ -104,8 +110,8 @@ export class ClusterReads {
   }
 
   /**
-   * Expires the cached dependencies, after a new desired set (`set`) or a write (`step`). For objects whose prune is held,
-   * only a new desired set triggers another read.
+   * Expires the cached dependencies. `by` is the cause: a new desired set (`set`) or a write (`step`). If an object's prune
+   * is blocked, only a new desired set causes its dependents to be read again.
    */
   invalidate(by: "set" | "step"): void {
     this.#until = Number.NEGATIVE_INFINITY;

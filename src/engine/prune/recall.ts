@@ -3,8 +3,8 @@ import { LASTING } from "./removal-source.ts";
 import { candidatesIn, type Situation } from "./situation.ts";
 
 /**
- * For objects that were removed before this process started, asks the source which files used to declare them. Each object
- * is asked about only once.
+ * Asks the source which files used to declare the objects that were removed before this process started. It asks only once
+ * for each object.
  */
 export class Recall {
   readonly #situation: Situation;
@@ -19,7 +19,7 @@ export class Recall {
     this.#onAnswer = onAnswer;
   }
 
-  /** Resolves when the source's results are in the inventory. Rejects only with `Aborted`. */
+  /** Resolves when the source has recorded in the inventory which files declared the objects. Rejects only with `Aborted`. */
   async run(signal: AbortSignal): Promise<void> {
     const { source, objects } = this.#situation;
     if (source?.recall === undefined) return;

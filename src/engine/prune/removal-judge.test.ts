@@ -19,7 +19,10 @@ const PRUNE: PrunePolicy = {
   settleMs: 0,
 };
 
-/** A fixture with one removed object. `finds` is the result of checking the cluster. */
+/**
+ * A fixture with one removed object. `finds` sets the result of the cluster check before the delete: a reason not to delete
+ * the object, or an error.
+ */
 class Fixture {
   readonly clock: ManualClock = new ManualClock();
   readonly judge: RemovalJudge;

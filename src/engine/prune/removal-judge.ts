@@ -18,11 +18,11 @@ import { candidatesIn, factsOf, type Situation } from "./situation.ts";
 /** The dependencies of a {@link RemovalJudge}. */
 export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "changes"> {
   readonly requests: Requests;
-  /** Shared with the source. Default: a new inventory. */
+  /** The record of removed objects, shared with the manifest source. Default: a new, empty one. */
   readonly inventory?: Inventory | undefined;
-  /** See `InventoryOptions.isInitialSearch`. */
+  /** The cluster has never been scanned. See `InventoryOptions.isInitialSearch`. */
   readonly isInitialSearch?: boolean;
-  /** Whether steps are being executed, rather than planned. Default: they are not. */
+  /** Whether Keelson is changing the cluster, rather than only computing a plan. Default: false. */
   readonly isExecuting?: () => boolean;
   /** Called when the prune rules may now give a different result for some removed objects. */
   readonly onChange?: () => void;
@@ -40,11 +40,14 @@ const TOGETHER_MS = 100;
 /** The rules that may stop blocking a prune once another object has been applied or deleted. */
 const AWAITS_STEPS: ReadonlySet<string> = new Set(["change-incomplete", "dependency", ...NEED_RULE_NAMES]);
 
-/** The cached result for all candidates. */
+/** The cached result of the prune rules for all removed objects. */
 interface Judgement {
   readonly removals: ReadonlyMap<string, Removal>;
   readonly generation: number;
-  /** The time at which the result expires, in monotonic milliseconds. At the latest, this is when the first wait ends. */
+  /**
+   * The time at which the result expires, in monotonic milliseconds. It expires no later than the first delayed deletion is
+   * due to be checked again.
+   */
   readonly until: number;
 }
 
@@ -104,7 +107,10 @@ export class RemovalJudge {
     return removals;
   }
 
-  /** The outcome for one candidate. The rules run for all candidates together, and the result is cached while it is valid. */
+  /**
+   * The prune rules' result for one removed object. The rules run for all removed objects together, and their result is
+   * cached.
+   */
   removalOf(key: string): Removal | undefined {
     return this.#current().get(key);
   }
@@ -156,7 +162,7 @@ export class RemovalJudge {
     return [...this.#current().values()].find(isDue)?.live.key;
   }
 
-  /** See {@link Recall}. */
+  /** Asks the source which files declared the objects that were removed before this process started. See {@link Recall}. */
   recall(signal: AbortSignal): Promise<void> {
     return this.#recall.run(signal);
   }
@@ -190,7 +196,7 @@ export class RemovalJudge {
     this.#memory.confirmations.delete(digest);
   }
 
-  /** The add-on that declared an object last, if that is known. */
+  /** The add-on that last declared an object, if known. */
   lastAddonOf(live: LiveRecord): string | undefined {
     return removedOf(live, this.#ports).addon;
   }
@@ -201,7 +207,7 @@ export class RemovalJudge {
     return this.#pausedUntil?.(anyObject, undefined, { addon, digest: undefined }) !== undefined;
   }
 
-  /** Whether a user has confirmed this uid or digest. */
+  /** Whether a user has confirmed the deletion of the object with this uid, or the change with this digest. */
   isConfirmed(id: string): boolean {
     return this.#memory.confirmations.has(id);
   }
@@ -226,7 +232,7 @@ export class RemovalJudge {
     this.#forget();
   }
 
-  /** Switches removals on or off. */
+  /** Enables or disables pruning. */
   setPrune(isOn: boolean): void {
     this.#isOn = isOn;
     this.#forget();
@@ -272,8 +278,8 @@ export class RemovalJudge {
 }
 
 /**
- * Whether a prune is held because another object needs the object. That can change only when the dependencies are read
- * again.
+ * Whether a prune is held because another object depends on the removed object. That can change only when the dependencies
+ * are read again.
  */
 export function isNeeded(removal: Removal | undefined): removal is Kept & { readonly untilMs: number } {
   return removal?.kind === "kept" && NEED_RULE_NAMES.has(removal.filter);

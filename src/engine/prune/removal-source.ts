@@ -6,16 +6,22 @@ import type { ObjectRef } from "../../object/index.ts";
  * every such object, so they must not do I/O or iterate over the source.
  */
 export interface RemovalEvidence {
-  /** If an unresolved document in the source may declare the object, describes that document and how to fix it. */
+  /**
+   * Checks for a document in the source that may declare the object, but whose `kind` or `apiVersion` cannot be resolved.
+   * Returns a message that describes the document and how to fix it.
+   */
   protectedBy(ref: ObjectRef): string | undefined;
   /**
-   * Why the object may be missing by accident, and how to fix that; undefined if there is no such doubt. For example, the
-   * source is missing, a file is empty, or Keelson was switched to another source.
+   * Why the object may be missing by accident, and how to fix that. For example, the source is missing, a file is empty, or
+   * Keelson was switched to another source. Undefined if nothing suggests an accident.
    */
   doubtOf(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
-  /** The message of the object's {@link LastingDoubt}, if any. Needed because `doubtOf` may return a different doubt. */
+  /**
+   * Like `doubtOf`, but considers only reasons that still apply after the source has recovered ({@link LastingDoubt}).
+   * `doubtOf` returns just one reason, so it may hide these.
+   */
   lastingDoubtOf?(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
-  /** The file that declared the object last, if that is known. */
+  /** The file that last declared the object, if known. */
   fileOf?(ref: ObjectRef): string | undefined;
   /**
    * The time at which the latest series of edits began, in monotonic milliseconds. Edits within the settle time
@@ -29,8 +35,8 @@ export interface RemovalEvidence {
 /** The methods of a set's manifest source that pruning uses. */
 export interface RemovalSource extends RemovalEvidence {
   /**
-   * Scans the source again, right before a deletion. Resolves when the evidence and the desired set are up to date.
-   * Rejects only with `Aborted`.
+   * Scans the source again, right before a deletion. Resolves when the desired set and the results of the {@link
+   * RemovalEvidence} methods are up to date. Rejects only with `Aborted`.
    */
   scanNow(signal: AbortSignal): Promise<void>;
   /**
@@ -46,5 +52,5 @@ export interface RemovalSource extends RemovalEvidence {
  */
 export type LastingDoubt = "was empty" | "other source";
 
-/** All lasting doubts. */
+/** All values of {@link LastingDoubt}. */
 export const LASTING: readonly LastingDoubt[] = ["was empty", "other source"];

@@ -1,4 +1,4 @@
-// Runs the prune rules. The only place that decides that a removed object is deleted. Pure.
+// Runs the prune rules. No other code decides to delete an object that was removed from the source. Has no side effects.
 
 import type { LiveRecord } from "../live/record.ts";
 import type { Kept, Reason, Removal } from "../step.ts";
@@ -16,8 +16,8 @@ export interface Confirmed {
 }
 
 /**
- * Brief waits are normally not reported. The exception is an object that was removed at least this long ago: its prune has
- * already been reported as held, and the object must not disappear from the report.
+ * A short delay before a deletion is reported only if the object was removed at least this long ago. By then, its prune has
+ * already been reported as blocked, and the object must stay in the report until it is deleted.
  */
 const REPORTED_AFTER_MS = 10_000;
 
@@ -31,8 +31,8 @@ export function judgeRemovals(
 ): ReadonlyMap<string, Removal> {
   const objects = [...candidates].map((live) => removedOf(live, facts));
   const first = new Judgement(objects, facts, confirmed);
-  // If the first run shows that some leftovers are deleted together with another object, run the rules again from scratch.
-  // The findings that the first run made for those leftovers cannot be withdrawn.
+  // An object that the rules would keep may have to be deleted together with another object, such as its Namespace. If
+  // there are any such objects, run the rules again from scratch, because a run cannot undo its decision to keep an object.
   const taken = takenAlong(first, facts);
   const withTaken = (each: Removed): Removed => ({ ...each, takenBy: taken.get(each.live.key) });
   const judged = taken.size === 0 ? first : new Judgement(objects.map(withTaken), facts, confirmed);
@@ -40,12 +40,12 @@ export function judgeRemovals(
 }
 
 /**
- * One object's findings and outcome. Most objects have no findings, and their rows allocate almost nothing. This matters
- * because the rules run for all objects before each group of deletes.
+ * The results of the prune rules for one object. For most objects no rule matches, and the row allocates almost nothing.
+ * This matters because the rules run for all objects before each group of deletes.
  */
 interface Row {
   readonly object: Removed;
-  /** The findings, keyed by the rule's index in `RULES`. Undefined until there is a finding. */
+  /** The reasons not to delete the object, keyed by the rule's index in `RULES`. Undefined until a rule matches. */
   findings: Map<number, Finding> | undefined;
   outcome: Outcome;
 }
@@ -56,7 +56,7 @@ const OBJECT_RULES = RULES.flatMap((rule, at) => ("find" in rule ? [{ name: rule
 class Judgement implements Batch {
   readonly objects: readonly Removed[];
   readonly #rows: Map<string, Row> = new Map();
-  /** The indexes of the batch rules that have had findings. */
+  /** The indexes in `RULES` of each {@link BatchRule} that has matched an object so far. */
   readonly #hasFound: Set<number> = new Set();
   readonly #confirmed: Confirmed;
 
@@ -68,7 +68,7 @@ class Judgement implements Batch {
       if (outcome.primary?.effect !== "ignore") this.#rows.set(object.live.key, { object, findings, outcome });
     }
     this.objects = [...this.#rows.values()].map(({ object }) => object);
-    // Repeat the batch rules until they block no further deletion, because keeping one object can require keeping another.
+    // Repeat every `BatchRule` until none blocks another deletion, because keeping one object can require keeping another.
     // A blocked deletion is never unblocked here, so the loop terminates.
     for (let hasGrown = this.objects.length > 0; hasGrown; ) {
       hasGrown = false;
@@ -102,7 +102,10 @@ class Judgement implements Batch {
 
   readonly isRequested = ({ uid }: LiveRecord): boolean => this.#confirmed.has(uid);
 
-  /** Runs a batch rule and replaces its earlier findings. Returns whether the rule now blocks an additional deletion. */
+  /**
+   * Runs a rule over all objects and replaces its earlier results. Returns whether the rule now blocks an additional
+   * deletion.
+   */
   #run(rule: BatchRule, at: number, facts: PruneFacts): boolean {
     const found = new Map<string, Finding>();
     for (const [key, each] of rule.findAll(this, facts))
@@ -158,8 +161,8 @@ function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): R
     for (const each of leftovers)
       if (isWithin(live, each.live)) taken.set(each.live.key, { ref: live.ref, isDue: false });
   }
-  // Check whether a backend is about to be deleted. Ignore the rule `backend`, which keeps the backend only for its
-  // webhook, and the prune limit, which blocks the webhook and the backend alike.
+  // Check whether a webhook's backend is about to be deleted. Ignore two rules: `backend` keeps the backend only because
+  // the webhook still exists, and `prune-limit` blocks the webhook and the backend alike.
   const isDue = (key: string): boolean =>
     batch.mayGo(key) && openOf(key).every((each) => !isHolding(each) || ["backend", "prune-limit"].includes(each.rule));
   for (const need of isListExplicit === true ? [] : needs) {
@@ -200,8 +203,8 @@ function removalOf({ live, addon, entry }: Removed, batch: Batch, now: number): 
 function keptOf(live: LiveRecord, primary: Finding, findings: readonly Finding[], batch: Batch): Kept {
   const isConfirmable = isOffered(primary, batch);
   const isForeign = isConfirmable && !live.hasApplyEntry;
-  // Omit from `reason` the findings caused by other objects that await confirmation. Confirming the whole list deletes
-  // those objects too.
+  // If the deletion is blocked by another object that also awaits confirmation, omit that from `reason`. Confirming the
+  // whole list deletes the other object too.
   const isWarned = (each: Finding): boolean =>
     isHolding(each) &&
     each.doubt === undefined &&
@@ -226,8 +229,8 @@ function keptOf(live: LiveRecord, primary: Finding, findings: readonly Finding[]
 }
 
 /**
- * Whether an object is listed for confirmation. A Namespace or CRD that only waits for its contents is listed if the
- * contents are listed.
+ * Whether an object is in the list of deletions that a user can confirm. A Namespace or CRD that only waits for its
+ * contents to be deleted is in the list if its contents are.
  */
 function isOffered(primary: Finding | undefined, batch: Batch): boolean {
   if (primary === undefined || !isHolding(primary) || (primary.effect !== "confirm" && primary.effect !== "wait"))

@@ -35,7 +35,7 @@ export function isMounted({ group, kind }: GroupKind): boolean {
 /** Finds the ConfigMaps and Secrets that the Pods of unfinished rollouts refer to. */
 export class Rollouts {
   readonly #ports: RolloutsPorts;
-  /** The shared scans, keyed by namespace. */
+  /** Lets concurrent deletes share one scan of each namespace. */
   readonly #scans: Singleflight<Mentions>;
 
   constructor(ports: RolloutsPorts) {
@@ -68,7 +68,8 @@ export class Rollouts {
         for await (const { objects } of this.#ports.client.list(resource, { namespace, signal }))
           yield* objects.filter((workload) => !this.#isRolledOut(workload, resource));
       } catch (error) {
-        // Ignore `Forbidden`: a set that cannot list a kind cannot have created workloads of it, so no rollout is missed.
+        // Ignore `Forbidden`. If Keelson may not list this kind, it cannot have created such workloads, so no rollout is
+        // missed.
         if (!isKeelsonError(error, "Forbidden")) throw error;
       }
     }

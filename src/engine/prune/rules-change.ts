@@ -62,8 +62,9 @@ export const CHANGE_RULES: readonly ObjectRule[] = [
  * The objects that may have to be applied before this one is deleted.
  *
  * If a rollback removed the object, its deletion waits only for its own add-on, and for other add-ons that a user has rolled
- * back. It does not wait for objects that are blocked on a dependency, which may be the very upgrade being rolled back.
- * Nor does it wait for the files of a package that a user has pinned, because they are not applied before a resume.
+ * back. Even in those add-ons, it does not wait for:
+ * - objects that are blocked on a dependency, because that dependency may be the upgrade that is being rolled back;
+ * - the files of a package that a user has pinned, because they are applied only after the package is resumed.
  */
 export function unappliedFor(object: Removed, { unappliedWith, policies }: PruneFacts): readonly Unapplied[] {
   const all = unappliedWith?.(object) ?? [];
@@ -77,7 +78,7 @@ export function unappliedFor(object: Removed, { unappliedWith, policies }: Prune
   return all.filter((each) => each.isDelayed !== true && !isPinned(each) && isRolledBackToo(each.addon));
 }
 
-/** The finding for a removal that has to wait for something that is not applied yet. */
+/** Builds the rule result that delays a deletion until another object or a package is applied. */
 export function awaiting(
   { state, reason, isDelayed, addon }: Unapplied,
   { entry }: Removed,
@@ -104,8 +105,8 @@ function mayReplace(unapplied: Unapplied, object: Removed): boolean {
 }
 
 /**
- * Whether a new object cannot be the replacement of an object that a package upgrade drops. That is the case if the new
- * object is in another add-on and has a different kind. Workloads of different kinds can still replace each other.
+ * For an object that a package upgrade removes: whether a new object can be ruled out as its replacement. It can if it is
+ * in another add-on and has a different kind. Workloads of different kinds can still replace each other.
  */
 function isUnrelated({ key, file, package: of }: Unapplied, { live, policy }: Removed): boolean {
   if (file === undefined || live.package === undefined || live.package === of || policy.isPresent !== true)

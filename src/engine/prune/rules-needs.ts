@@ -10,10 +10,13 @@ import { operatorsAmong } from "./operators.ts";
 type Findings = Iterable<readonly [string, Found]>;
 
 const RECHECK_MS = 200;
-/** How long to wait before checking a waiting object again. A file change triggers the check immediately. */
+/** How long to wait before checking a delayed deletion again. A file change triggers the check immediately. */
 export const INTERVAL_MS = 60_000;
 
-/** The rules whose findings come from a {@link Need}. Their findings can change only when the dependencies are read again. */
+/**
+ * The rules that check dependencies between objects ({@link Need}). Their results can change only when the dependencies are
+ * read from the cluster again.
+ */
 export const NEED_RULE_NAMES: ReadonlySet<string> = new Set(["finalizers", "backend", "in-pod-template"]);
 
 export const NEED_RULES: readonly Rule[] = [
@@ -124,8 +127,8 @@ function* backends(batch: Batch, facts: PruneFacts): Findings {
 
 function* configuration(batch: Batch, facts: PruneFacts): Findings {
   const staying = (facts.needs ?? []).filter(({ by }) => !batch.isDeleting(by));
-  // Sort the workloads that remain in the set to the front, so that their finding is the one reported. Their findings
-  // matter most, because confirming other deletions cannot resolve them.
+  // Put the workloads that stay in the set first, because this rule reports only one dependent workload for each object.
+  // Such a workload matters most: confirming other deletions cannot remove its dependency.
   const isRemoved = ({ by }: Need): number => Number(batch.mayGo(by));
   for (const need of staying.sort((a, b) => isRemoved(a) - isRemoved(b))) {
     if (need.kind !== "template") continue;

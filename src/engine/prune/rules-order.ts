@@ -93,9 +93,9 @@ function isDeletedBefore(live: LiveRecord, other: LiveRecord, { order }: PruneFa
 }
 
 /**
- * Deletes custom resources first, because deleting them needs their operator and their CRD. If an add-on may run the
- * operator, its objects wait for the custom resources that were removed or confirmed at the same time. A CRD waits for
- * every custom resource in its API group.
+ * Deletes custom resources before their operator and their CRD, because deleting a resource needs both. A CRD waits for
+ * every custom resource in its API group. If an add-on may run the operator, all its objects wait too. They wait only for
+ * the resources that were removed, or confirmed for deletion, together with them.
  */
 function* resourcesFirst(batch: Batch, facts: PruneFacts): Findings {
   const objects = toRemove(batch);
@@ -126,9 +126,9 @@ function* webhooksFirst(batch: Batch, facts: PruneFacts): Findings {
     // a user can override that rule.
     if (caller === undefined || !batch.isDeleting(key) || facts.errorOf?.(key) !== undefined) continue;
     const { message = "", until, untilMs = facts.now + WEBHOOK_MS } = batch.outcomeOf(key)?.primary ?? {};
-    // Make each backend wait for the webhook's deletion. The exception is a backend whose add-on depends on the webhook's
-    // package, if that package has delete hooks. The hooks wait for the dependent add-on to be deleted, which would
-    // deadlock.
+    // Make each backend wait for the webhook's deletion, unless that would deadlock. A deadlock occurs if the webhook's
+    // package has delete hooks and the backend's add-on depends on that package. The hooks then wait for the backend's
+    // add-on to be deleted.
     for (const { live } of backends)
       if (
         batch.isBeingRemoved(live.key) &&
@@ -145,8 +145,9 @@ export function isWithin(container: LiveRecord, { ref }: LiveRecord, only?: "CRD
 }
 
 /**
- * Deletes a Namespace or CRD only after its contents. Leftovers inside it normally do not block the deletion. They do if a
- * user confirmed the deletion of the Namespace or CRD without confirming theirs.
+ * Deletes a Namespace or CRD only after its contents. Contents that Keelson never prunes automatically (`isLeftOver`)
+ * usually do not block the deletion. They do if a user confirmed deleting the Namespace or CRD, but did not confirm
+ * deleting those contents.
  */
 function* contentsFirst(batch: Batch, { now }: PruneFacts): Findings {
   const containers = batch.objects.filter(({ live }) => isContainer(live.ref));

@@ -9,8 +9,8 @@ import type { Found } from "./finding.ts";
 const IGNORE: Found = { effect: "ignore", message: "" };
 
 /**
- * The finding for a leftover. A leftover is deleted only after a confirmation, but does not affect the status phase or the
- * exit code.
+ * Builds the rule result that marks an object as a leftover, which stays until a user confirms its deletion. Unlike a
+ * blocked prune, a leftover does not affect the status phase or the exit code.
  */
 export function leftOver(message: string): Found {
   return { effect: "confirm", message, isLeftOver: true };
@@ -203,7 +203,10 @@ function isProtected({ isKeelsonOwn, ref }: LiveRecord): boolean {
   return isKeelsonOwn || (ref.kind === "Namespace" && ref.group === "" && SYSTEM_NAMESPACES.has(ref.name));
 }
 
-/** The finding for an object whose kind is not pruned. It is a leftover, unless it is deleted together with another object. */
+/**
+ * The rule result for an object whose kind is not pruned. The object stays until a user confirms its deletion, unless it is
+ * deleted together with another object.
+ */
 function forItsKind({ takenBy }: Removed, message: string): Found | undefined {
   if (takenBy === undefined) return leftOver(message);
   if (takenBy.isDue) return undefined;
@@ -238,8 +241,8 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
     if (of !== undefined && live.package !== undefined) moves.set(of.name, { of, from: live.ref.namespace });
   }
   for (const live of objects) {
-    // If a package has moved, block the deletion of all its old objects, not only those with a same-named successor. An
-    // object whose name contains the namespace gets a different name in the new namespace.
+    // If a package has moved, block the deletion of all its old objects, even those with no object of the same name in the
+    // new namespace. Some names contain the namespace, and so change with the move.
     const move = moves.get(live.package ?? "");
     const of = move?.of ?? successorOf(live);
     if (of === undefined) continue;

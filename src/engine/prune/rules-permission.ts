@@ -56,8 +56,9 @@ export const PERMISSION_RULES: readonly Rule[] = [
 ];
 
 /**
- * Holds a prune that exceeds the limit. Objects whose deletion is only delayed count towards the limit too. Each file has
- * its own settle time, so otherwise a large prune could pass the limit one object at a time.
+ * Blocks a prune that exceeds `--prune-limit`. Objects whose deletion is only delayed count towards the limit too.
+ * Otherwise a large prune could bypass the limit one object at a time, because the `--prune-settle` delay ends at a
+ * different moment for each file.
  */
 function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterable<readonly [string, Found]> {
   if (pruneLimit === undefined) return;

@@ -27,9 +27,9 @@ function isReviewed({ policy, live }: Removed, { desired }: PruneFacts): boolean
 }
 
 /**
- * Wraps a rule that checks whether an object was really removed, so that the rule is skipped if a user has reviewed the
- * removal. The rule still runs for an object that already counts as removed, because a user may be restoring the object's
- * file.
+ * Wraps a rule that checks whether an object was really removed from the source. Skips the rule if a user has reviewed the
+ * removal (see `isReviewed`). The rule still runs if the object already counts as removed (`entry.isRemoved`), because a
+ * user may be restoring the object's file.
  */
 function doubt(find: ObjectRule["find"]): ObjectRule["find"] {
   return (object, facts) => {
@@ -130,7 +130,8 @@ function lastingDoubt({ live, entry }: Removed, { source, desired }: PruneFacts)
   const message = source?.lastingDoubtOf?.(live.ref, ignored) ?? source?.doubtOf(live.ref, ignored);
   if (message === undefined || message === source?.doubtOf(live.ref, LASTING)) return undefined;
   const found: Found = { effect: "confirm", message, remedy: CHECK_FIRST };
-  // Mark the doubt as `late` for a leftover, which was already removed before the directory became empty or was replaced.
+  // An object with `isLeftOver` was already removed before the directory became empty or was replaced. Use `late` to record
+  // that (see `Finding.doubt`).
   return entry.isLeftOver && !desired.isEmpty ? { ...found, doubt: "late" } : found;
 }
 

@@ -7,7 +7,10 @@ import type { RemovalEvidence } from "./removal-source.ts";
 
 export const other: DesiredObject = desired({ name: "other" });
 
-/** An inventory that saw ConfigMap `a` disappear while `broken` could not be read, or while the directory was empty. */
+/**
+ * An inventory in which ConfigMap `a` was removed from the source while the files in `broken` were unreadable, or while the
+ * directory was empty.
+ */
 export function leftBeside(broken: readonly string[], isEmpty = false): Inventory {
   const tracker = new Inventory();
   tracker.advance(desiredSet([desired({ name: "a" }), other]), 0);
@@ -16,14 +19,14 @@ export function leftBeside(broken: readonly string[], isEmpty = false): Inventor
   return tracker;
 }
 
-/** A RemovalEvidence stub that blocks no prune, with `changes` applied. */
+/** A RemovalEvidence stub that blocks no prune by default. `changes` overrides its methods. */
 export function evidenceWith(changes: Partial<RemovalEvidence>): RemovalEvidence {
   return { protectedBy: () => undefined, doubtOf: () => undefined, settlesAt: () => 0, ...changes };
 }
 
 /**
- * The conditions that make one row of the decision table match. Rows are listed in table order. The test object for a row
- * also matches all rows below it, so the order is tested too.
+ * A test case for one prune rule: the conditions that make the rule match. Cases are listed in rule order. To test that
+ * order, a case's test object also matches the cases below it.
  */
 export interface Row {
   readonly row: string;

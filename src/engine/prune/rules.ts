@@ -20,5 +20,5 @@ export const QUESTIONS: Readonly<Record<string, readonly Rule[]>> = {
   order: ORDER_RULES,
 };
 
-/** All prune rules. Every rule runs for every removed object; the order only decides which finding is reported first. */
+/** All prune rules. Every rule runs for every removed object. The order only decides which rule's result is reported first. */
 export const RULES: readonly Rule[] = Object.values(QUESTIONS).flat();

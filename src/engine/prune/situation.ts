@@ -25,7 +25,7 @@ export interface Situation {
 type GivenFacts = Required<Pick<PruneFacts, "obstacles" | "needs" | "needsUntil" | "isExecuting" | "isOff">> &
   Pick<PruneFacts, "pausedUntil">;
 
-/** Collects the facts for one run of the prune rules. */
+/** Collects the inputs for one run of the prune rules. */
 export function factsOf(situation: Situation, given: GivenFacts): PruneFacts {
   const { clock, objects, prune, source, inventory, changes } = situation;
   const uids = new Set<string>();
@@ -62,7 +62,10 @@ export function isPrunable(prune: PrunePolicy, ref: GroupKind): boolean {
   return prune.allKinds || isListed(prune, ref);
 }
 
-/** The removal candidates to run the rules on. There are none if the desired set is partial. */
+/**
+ * The objects that have the set's labels but are not desired. Empty if Keelson has only part of the desired objects
+ * (`isPartial`).
+ */
 export function candidatesIn({ objects, prune }: Situation): readonly LiveRecord[] {
   return prune.isPartial === true ? [] : [...objects.candidates].flatMap(({ live }) => live ?? []);
 }
@@ -73,8 +76,8 @@ export function leavingIn({ open }: Objects): readonly LiveRecord[] {
 }
 
 /**
- * The objects and packages that are not applied yet. Empty if the set has no source, because the desired objects of such a
- * set are always computed together.
+ * The objects and packages that are not applied yet. Empty if the set has no manifest source, because all desired objects
+ * of such a set are computed at once.
  */
 export function unappliedIn(situation: Situation): readonly Unapplied[] {
   const { objects, source, changes } = situation;

@@ -9,23 +9,23 @@ import { type Changes, packageKey, type Version } from "./changes.ts";
 import { LASTING, type RemovalEvidence } from "./removal-source.ts";
 
 /**
- * An object or package in the source that is not applied yet. Objects that the same source change removed are not pruned
- * until it is applied.
+ * An object or package in the source that is not applied yet. Until it is applied, Keelson does not prune the objects that
+ * were removed in the same source change.
  */
 export interface Unapplied extends Version {
   /** The object or package does not exist in the cluster yet, so it may be the replacement of any removed object. */
   readonly isNew: boolean;
-  /** This version is waiting for a dependency. */
+  /** The object or package is not applied because it is waiting for a dependency. */
   readonly isDelayed?: boolean;
   /** The file that declares the object. Undefined if this entry stands for a whole package. */
   readonly file: string | undefined;
   readonly package: string | undefined;
   /**
-   * When this version will be applied. `soon`: in a moment. `waiting`: without user action, but it can take long. `failed`:
-   * not until an error is fixed.
+   * When the object or package will be applied. `soon`: in a moment. `waiting`: without user action, but it can take long.
+   * `failed`: not until an error is fixed.
    */
   readonly state: "soon" | "waiting" | "failed";
-  /** A clause for messages that names the object or package and its error. */
+  /** Text for use in messages. It names the object or package, and says why it is not applied. */
   readonly reason: string;
   /** For a rejected Service: the cluster IP or node port that another Service already has. */
   readonly takenAddress?: string | undefined;
@@ -41,7 +41,7 @@ const URGENCY: readonly Unapplied["state"][] = ["failed", "waiting", "soon"];
 
 /**
  * The objects and packages that are not applied yet, failures first. Drifted objects are not included, because drift is not
- * caused by a source change. Pure.
+ * caused by a source change. Has no side effects.
  */
 export function unappliedOf(
   open: Iterable<OpenObject>,
@@ -62,9 +62,9 @@ export function unappliedOf(
 }
 
 /**
- * Returns a filter for the unapplied versions that an object's prune must wait for. A version in another add-on matches
- * only if it is part of the change that removed the object. A version in the object's own add-on also matches if it comes
- * from a later change. If the add-on of the object or of the version is unknown, both are assumed to be in the same add-on.
+ * Returns a filter that selects the unapplied manifests that a removed object's prune must wait for. A manifest in another
+ * add-on matches only if it was edited in the source change that removed the object. A manifest in the object's own add-on
+ * also matches if it was edited later. If either add-on is unknown, both are assumed to be the same.
  */
 export function sameChangeAs(
   { key, addon }: Pick<Version, "key" | "addon">,
@@ -95,7 +95,10 @@ function progressOf(
   return ["soon", "is being applied"];
 }
 
-/** The unapplied objects whose file is now empty or unreadable. Removals from the same change still wait for them. */
+/**
+ * The unapplied objects whose file is now empty or unreadable. Keelson still waits for them before it prunes objects that
+ * were removed in the same source change.
+ */
 function hiddenOf({ objects, delayed }: DesiredSet, changes: Changes, source: RemovalEvidence): Unapplied[] {
   return [...changes.earlier].flatMap(([key, { digest, addon: known }]): Unapplied[] => {
     if (key.startsWith(packageKey("")) || objects.has(key) || delayed?.has(key)) return [];
