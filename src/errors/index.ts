@@ -6,8 +6,8 @@
  * exceptions) are classified once, where they enter.
  *
  * Invariants: nothing branches on message text. Exactly two places map an error to an action: {@link requeueAfter}, and
- * the command line, which chooses the exit code. A test checks the codes against `docs/reference/errors.md` in both
- * directions.
+ * the command line, which chooses the exit code. A test checks that `docs/reference/errors.md` lists every error code, and
+ * no others.
  *
  * This folder does not log, retry or print.
  */

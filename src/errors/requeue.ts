@@ -16,7 +16,10 @@ export type Requeue =
   /** No retry: the work was cancelled. */
   | { readonly kind: "stopped" };
 
-/** Maps an error to its retry policy. Besides this function, only the command line maps errors to actions (exit codes). */
+/**
+ * Maps an error to its retry policy. The only other code that chooses an action for an error is the CLI, which picks the
+ * exit code.
+ */
 export function requeueAfter(error: KeelsonError): Requeue {
   switch (error.code) {
     case "Aborted":

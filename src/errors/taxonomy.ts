@@ -2,7 +2,7 @@
  * Who can fix a failure.
  * - `user`: the input is wrong (a manifest, a flag, missing RBAC permissions). Retrying does not help.
  * - `transient`: the same request may succeed later (conflict, throttling, a server that is down).
- * - `terminal`: it cannot succeed in this process (lost leadership, shutdown, rejected by a guard).
+ * - `terminal`: it cannot succeed in this process (lost leadership, shutdown, another instance is active).
  * - `internal`: a bug in Keelson.
  */
 export type Disposition = "user" | "transient" | "terminal" | "internal";
