@@ -34,9 +34,9 @@ export function toGo(data: TemplateData): Value {
 function numberToGo(value: number): Value {
   if (Number.isSafeInteger(value)) return intOf(value);
   if (!Number.isInteger(value) || Math.abs(value) > INT64_LIMIT) return floatOf(value);
-  // Convert the digits that JSON would print, because the author wrote those digits. Beyond the safe integer range, they
-  // differ from the exact binary value. For the smallest int64, they fall outside the int64 range, so that number becomes a
-  // float.
+  // Beyond the safe integer range, a number's decimal text can differ from its binary value. Convert the text, because that
+  // is what the author wrote. The smallest int64 becomes a float, because JavaScript prints it as a rounded number outside
+  // the int64 range.
   const shown = BigInt(String(value));
   return shown === BigInt.asIntN(64, shown) ? intOf(shown) : floatOf(value);
 }
@@ -55,7 +55,7 @@ function isList(data: readonly TemplateData[] | object): data is readonly Templa
   return Array.isArray(data);
 }
 
-/** Go values as JSON-like data: integers beyond the safe range become bigints. */
+/** Converts a Go value to JSON-like data. Integers beyond the safe integer range become bigints. */
 export function fromGo(value: Value): TemplateData {
   switch (value.kind) {
     case "nil":

@@ -86,7 +86,7 @@ describe.skipIf(absence !== undefined && process.env.CI !== "true")("against Go'
   });
 });
 
-/** The fixed templates: edge cases, and calls of every function. */
+/** The templates that are not random: edge cases, and calls of every function. */
 function listed(): readonly OracleRequest[] {
   const request = (functions: OracleRequest["functions"]) => (template: string) =>
     ({ template: PRELUDE + template, data: DATA, functions, missingkey: "default" }) as const;

@@ -25,9 +25,15 @@ export interface ExtraFunction {
 }
 
 export interface ParseOptions {
-  /** `builtin` (the default): only Go's functions. `sprig`: also sprig's functions and the manifest functions. */
+  /**
+   * The functions that templates can call. `builtin` (the default) has only Go's own. `sprig` adds sprig's functions,
+   * `toYaml`, `include`, `getOr` and `isSet`.
+   */
   readonly functions?: "builtin" | "sprig";
-  /** What a missing map key gives: `<no value>` (`default`, the default), the element's zero value (`zero`), or an error. */
+  /**
+   * The result of reading a missing map key. `default` (the default) gives `<no value>`, `zero` gives the element type's
+   * zero value, and `error` fails.
+   */
   readonly missingKey?: MissingKey;
   /** Additional functions. They replace existing ones of the same name. */
   readonly extra?: Readonly<Record<string, ExtraFunction>>;

@@ -60,8 +60,8 @@ export const BUILTINS: ReadonlyMap<string, GoFunction> = new Map(
 );
 
 /**
- * Defines a function that takes one or more arguments of any type. `call` receives the arguments without their `interface
- * {}` wrappers.
+ * Defines a template function that takes one or more arguments of any type. Any `interface{}` wrapper is removed from the
+ * arguments before they reach the callback.
  */
 function reflected(call: (args: readonly Value[]) => Value): GoFunction {
   return {

@@ -115,7 +115,10 @@ function rejectArguments(state: State, args: Words, final: Final): void {
   }
 }
 
-/** The context for evaluating an operand that may be a call: dot, the command's operands, and the piped value. */
+/**
+ * The context for evaluating an operand that may be a call: the current value of `.`, the command's operands, and the piped
+ * value.
+ */
 interface Application {
   readonly dot: Ref;
   /** The command's operands. Empty if the operand being evaluated is itself an argument of another call. */
@@ -239,8 +242,8 @@ function invoke(state: State, plan: Call, values: readonly Ref[]): Value {
 }
 
 /**
- * The function name to show in error messages of the builtin `call`: the source text of the first argument. If there is no
- * argument, it is the piped value, printed as by Go's reflect package.
+ * Returns the function name for error messages of the builtin `call`. This is the source text of the first argument. If
+ * there are no arguments, it is the piped value, formatted as by Go's reflect package.
  */
 function calleeName(plan: Call): string {
   const [first] = plan.args;

@@ -12,8 +12,8 @@ import type { Node, ParsedText, TemplateNode, Tree } from "../parse/nodes.ts";
 export type MissingKey = "default" | "zero" | "error";
 
 /**
- * The result of a function lookup. `isBuiltin` matters because the evaluator treats the builtins `and`, `or` and `call`
- * specially, unless another function shadows them.
+ * The result of a function lookup. The evaluator treats the builtins `and`, `or` and `call` specially, and uses `isBuiltin`
+ * to distinguish them from other functions with the same names.
  */
 export interface FoundFunction {
   readonly spec: GoFunction;

@@ -11,7 +11,7 @@ type Flow = "next" | "break" | "continue";
 /** What an action prints for nil. */
 const NO_VALUE = "<no value>";
 
-/** Executes a template's body with `dot`; output goes to the session. */
+/** Executes a template's body with `dot` as the value of `.`. Appends the output to `state.session.out`. */
 export function walkList(state: State, dot: Ref, list: ListNode): Flow {
   for (const node of list.nodes) {
     const flow = walk(state, dot, node);
@@ -60,7 +60,7 @@ function walkCondition(state: State, dot: Ref, node: BranchNode): Flow {
   return flow;
 }
 
-/** The variable values of one iteration of a range. */
+/** The values that `range` assigns to its variables in one iteration. */
 interface Step {
   readonly index: Ref;
   readonly element: Ref;
@@ -81,8 +81,8 @@ function walkRange(state: State, dot: Ref, node: BranchNode): Flow {
   let flow: Flow = "next";
   if (isEmpty && node.elseList !== undefined) flow = walkList(state, dot, node.elseList);
   state.pop(outer);
-  // Do not pass a `break` in the else branch on to the enclosing range, although syntactically it belongs there. Go does
-  // the same.
+  // Syntactically, a `break` in the else branch of a range belongs to the outer range. Go does not pass it on to the outer
+  // range, so neither does this code.
   return flow === "break" ? "next" : flow;
 }
 

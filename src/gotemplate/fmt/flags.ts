@@ -25,7 +25,10 @@ export const NO_FLAGS: Flags = {
   precision: undefined,
 };
 
-/** Pads text to the width, counted in characters. The zero flag also applies to strings, but never pads on the right. */
+/**
+ * Pads text to `flags.width` characters. The zero flag pads on the left with zeros, even for strings. Padding on the right
+ * always uses spaces.
+ */
 export function pad(text: string, flags: Flags): string {
   if (flags.width === undefined || flags.width === 0) return text;
   const missing = flags.width - [...text].length;

@@ -62,8 +62,8 @@ function formatScalar(value: Value, verb: string, flags: Flags): string | undefi
 }
 
 /**
- * Formats an object. Verbs that apply to strings format the result of its String method. All other verbs print its struct
- * fields.
+ * Formats an object. With a string verb such as `%s`, prints the result of the object's String method. With any other verb,
+ * prints the object's struct fields.
  */
 function formatObject(value: ObjectValue, verb: string, flags: Flags): string {
   return formatString(value.text, verb, flags) ?? formatStruct(value, verb, flags);

@@ -31,7 +31,7 @@ class Formatter {
   readonly #args: readonly Value[];
   #at = 0;
   #argument = 0;
-  /** An explicit index (`%[2]d`) was used, so extra arguments are not an error. */
+  /** Whether an explicit index (`%[2]d`) was used. If so, extra arguments are not an error. */
   #reordered = false;
   #isIndexGood = true;
   #isAfterIndex = false;
@@ -188,8 +188,8 @@ const FLAG_NAMES: ReadonlyMap<string, FlagName> = new Map<string, FlagName>([
 ]);
 
 /**
- * Converts the flags for `%v`. In `%+v` and `%#v`, the flag selects a different format and does not apply to the numbers
- * inside the value.
+ * Converts the flags for `%v`. In `%+v` and `%#v`, the `+` or `#` selects a variant of the format. It does not have its
+ * usual effect on numbers inside the value.
  */
 function valueFlags(flags: Flags): Flags {
   return { ...flags, plusV: flags.plus, sharpV: flags.sharp, plus: false, sharp: false };

@@ -1,6 +1,7 @@
 /**
- * Go strings are bytes. Here they are JavaScript strings, in which an invalid UTF-8 byte is stored as the lone
- * surrogate U+DC00 + byte. Splitting a character and joining it again therefore loses nothing.
+ * A Go string is a sequence of bytes, which need not be valid UTF-8. Keelson represents it as a JavaScript string, and
+ * stores each invalid byte as the lone surrogate U+DC00 + byte. A template can therefore cut a string in the middle of a
+ * character and join the parts again without losing bytes.
  */
 
 const NON_ASCII = /[\u0080-\uffff]/;

@@ -13,7 +13,7 @@ export function boundsFailure(bounds: string): KeelsonError {
   return failure(`runtime error: slice bounds out of range [${bounds}]`);
 }
 
-/** The panic of reflect.TypeOf(nil).Kind(), which sprig's list functions raise for nil. */
+/** The error that sprig's list functions raise for a nil argument. In Go, it is the panic of reflect.TypeOf(nil).Kind(). */
 export function nilDereference(): KeelsonError {
   return failure("runtime error: invalid memory address or nil pointer dereference");
 }

@@ -44,8 +44,8 @@ function exponentFormat(value: number, letter: "e" | "E", precision: number): st
 }
 
 /**
- * %g uses scientific notation if the exponent is below -4 or at least the precision. For the shortest form, Go switches at
- * exponent 6, whereas JavaScript switches at 21.
+ * Formats a number for %g. Uses scientific notation if the exponent is below -4 or is at least the precision. If no
+ * precision is given, Go uses scientific notation from exponent 6, whereas JavaScript does so from 21.
  */
 function generalFormat(value: number, format: "g" | "G", precision: number): string {
   const isShortest = precision < 0;

@@ -55,7 +55,7 @@ function hex(code: number, digits: number): string {
   return code.toString(16).padStart(digits, "0");
 }
 
-/** Go's strconv.CanBackquote: whether a raw string literal can hold the text. */
+/** Go's strconv.CanBackquote: whether the text can be written as a raw string literal. */
 export function canBackquote(text: string): boolean {
   for (const character of text) {
     const code = character.codePointAt(0) ?? 0;

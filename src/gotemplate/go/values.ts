@@ -6,7 +6,7 @@
  * evaluate field foo in type interface {}`), so a {@link Ref} may be wrapped in an interface ("boxed").
  */
 
-/** A type as Go prints it: `int`, `[]interface {}`, `map[string]string`. Two types are the same if their texts are. */
+/** A type as Go prints it: `int`, `[]interface {}`, `map[string]string`. Types are compared by comparing these strings. */
 export type GoType = string;
 
 /** The empty interface's type, as Go prints it. */
@@ -23,7 +23,7 @@ export interface StringValue {
   readonly value: string;
 }
 
-/** A signed or unsigned integer: `int`, `int64`, `uint8` (an indexed string's element), `uint64`. */
+/** A signed or unsigned integer. `uint8` is the type of a byte that results from indexing a string. */
 export interface IntValue {
   readonly kind: "int";
   readonly type: "int" | "int64" | "uint8" | "uint64";
@@ -71,7 +71,9 @@ export interface ObjectValue {
   readonly type: GoType;
   /** The result of the value's String method. */
   readonly text: string;
-  /** The fields of the struct, printed by format verbs that do not apply to strings. */
+  /**
+   * The fields of the struct. They are printed instead of `text` if the format verb is not a string verb, for example `%d`.
+   */
   readonly fields: readonly (readonly [name: string, value: Value])[];
   readonly methods: ReadonlyMap<string, GoFunction>;
 }
@@ -106,7 +108,7 @@ export interface CallScope {
   readonly render: (name: string, data: Value) => string;
 }
 
-/** A function or method as the evaluator sees it: Go's signature, and its body. */
+/** A function or method that a template can call: its Go signature and its implementation. */
 export interface GoFunction {
   /** The types of the fixed parameters. `reflect.Value` and `interface {}` take anything. */
   readonly params: readonly GoType[];
@@ -133,7 +135,7 @@ export function stringOf(value: string): StringValue {
   return { kind: "string", value };
 }
 
-/** A Go int, wrapped around at 64 bits. */
+/** Creates a Go integer. A value that does not fit into 64 bits wraps around. */
 export function intOf(value: bigint | number, type: IntValue["type"] = "int"): IntValue {
   const wide = typeof value === "bigint" ? value : BigInt(value);
   return { kind: "int", type, value: isUnsigned(type) ? BigInt.asUintN(64, wide) : BigInt.asIntN(64, wide) };
@@ -226,8 +228,8 @@ export function kindOf(value: Value): string {
 }
 
 /**
- * Whether a Go type can be nil. A nil argument becomes the zero value for a parameter of such a type, and is an error
- * otherwise.
+ * Whether a Go type can be nil. Passing nil to a parameter of such a type gives the type's zero value. Passing nil to any
+ * other parameter is an error.
  */
 export function canBeNil(type: GoType): boolean {
   return type === ANY || type === REFLECT_VALUE || type.startsWith("[]") || type.startsWith("map[") || type[0] === "*";

@@ -10,7 +10,7 @@ const RIGHT_COMMENT = "*/";
 const MARKER_LENGTH = 2;
 const TERMINATORS: ReadonlySet<string> = new Set(["", ".", ",", "|", ":", ")", "("]);
 
-/** `break` and `continue` are not keywords if functions with those names exist. */
+/** Whether template functions named `break` and `continue` exist. If one does, its name is not read as a keyword. */
 export interface LexerOptions {
   readonly isBreakFunction: boolean;
   readonly isContinueFunction: boolean;
@@ -72,7 +72,10 @@ export class Lexer {
     return character;
   }
 
-  /** Reads the text up to the next action. If the action has a trim marker (`{{- `), trailing white space is dropped. */
+  /**
+   * Reads the text up to the next action. If that action starts with a trim marker (`{{- `), drops the white space at the
+   * end of the text.
+   */
   #text(): Token {
     const found = this.#input.indexOf(LEFT, this.#position);
     if (found < 0) {

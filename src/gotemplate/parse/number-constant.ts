@@ -3,8 +3,8 @@ import { parseFloat64, parseInteger, parseUnsigned } from "../go/number-text.ts"
 import { quote, unquoteCharacter } from "../go/quote.ts";
 
 /**
- * The value of a number constant in each type that can represent it. If the context requires no particular type, the
- * constant's syntax decides the type.
+ * A number constant, converted to each Go type that can represent it. If the constant is used where any type is allowed,
+ * its syntax decides the type: `1` is an int, and `1.0` is a float.
  */
 export interface NumberConstant {
   /** The value as an int64; undefined if int64 cannot represent it. */

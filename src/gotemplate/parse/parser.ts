@@ -102,8 +102,8 @@ class TreeParser {
   }
 
   /**
-   * Parses the body up to its `{{end}}`. If the body ends with `{{else}}` instead, the error is reported through `blamed`,
-   * the enclosing parser.
+   * Parses the body up to its `{{end}}`. A body that ends with `{{else}}` is an error. `blamed` is the enclosing parser,
+   * which reports that error.
    */
   #parseBody(place: string, blamed: TreeParser): void {
     const { list, end } = this.#itemList();

@@ -37,7 +37,7 @@ const NOT_EXECUTABLE: ReadonlySet<OperandNode["kind"]> = new Set<OperandNode["ki
   "string",
 ]);
 
-/** Parses pipelines, and knows which variables they may use. */
+/** Parses pipelines, and tracks which variables are in scope. */
 export class PipelineParser {
   readonly #tokens: TokenStream;
   readonly #host: PipelineHost;
@@ -166,7 +166,7 @@ export class PipelineParser {
     }
   }
 
-  /** Parses a term and any fields that directly follow it, as in `$x.A.B`. */
+  /** Parses an operand: a value such as `$x` or `(pipeline)`, and any fields that directly follow it, as in `$x.A.B`. */
   #operand(): OperandNode | undefined {
     const node = this.#term();
     const at = this.#tokens.peek().at;

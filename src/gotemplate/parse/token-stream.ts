@@ -2,10 +2,10 @@ import type { Lexer } from "./lexer.ts";
 import type { Token } from "./tokens.ts";
 
 /**
- * Reads tokens from the lexer with three tokens of look-ahead, which the parser needs to tell `$x foo` from `$x := foo`.
+ * Reads tokens from the lexer. The parser needs three tokens of look-ahead to distinguish `$x foo` from `$x := foo`.
  *
- * Each template definition in a text has its own stream on the shared lexer, because a parse error reports the line of
- * the last token that this definition's stream has read.
+ * All template definitions in a text share one lexer, but each has its own stream. This lets a parse error report the
+ * line of the last token that was read for that definition.
  */
 export class TokenStream {
   readonly #lexer: Lexer;

@@ -1,7 +1,7 @@
 import { parseFloat64, parseInteger } from "../go/number-text.ts";
 import type { Value } from "../go/values.ts";
 
-/** sprig's casts never fail: anything that is not a number is 0. */
+/** sprig's numeric conversions never fail: a value that cannot be converted becomes 0. */
 
 const MIN_INT64 = -(1n << 63n);
 const LIMIT_INT64 = 2 ** 63;

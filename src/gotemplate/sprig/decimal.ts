@@ -36,7 +36,7 @@ export function multiply(left: Decimal, right: Decimal): Decimal {
   return { coefficient: left.coefficient * right.coefficient, exponent: left.exponent + right.exponent };
 }
 
-/** Rounds half away from zero. */
+/** Divides to {@link DIVISION_PRECISION} decimal places, rounding half away from zero. */
 export function divide(left: Decimal, right: Decimal): Decimal {
   if (right.coefficient === 0n) throw failure("decimal division by 0");
   const exponent = Math.min(left.exponent, right.exponent);

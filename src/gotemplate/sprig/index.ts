@@ -1,5 +1,5 @@
 /**
- * sprig's functions by name, with Go's signatures, plus the functions that manifests use.
+ * All sprig functions by name, with their Go signatures. Also contains `toYaml`, `include`, `getOr` and `isSet`.
  *
  * Functions that read the environment, the network, the clock or randomness fail when called (refused.ts).
  */

@@ -20,8 +20,8 @@ const anyList = typed(`[]${ANY}`);
 const chunks = typed(`[][]${ANY}`);
 
 /**
- * sprig's list functions. Each function shares its implementation with its `must…` form, because in Go both fail with the
- * same message.
+ * sprig's list functions. A function and its `must…` variant, such as `append` and `mustAppend`, share one implementation,
+ * because in Go both fail with the same message.
  */
 export const LIST_FUNCTIONS: Readonly<Record<string, GoFunction>> = {
   list: variadic({ params: [], rest: any, result: list }, (_, items) => items),

@@ -49,8 +49,9 @@ interface Match {
 type Compile = (pattern: string) => RE2JS;
 
 /**
- * Defines a function and its `must` form. For an invalid pattern, the plain form fails with Go's panic message, which
- * quotes the pattern, and the `must` form fails with the compile error alone.
+ * Defines a function and its `must…` variant, such as `regexFind` and `mustRegexFind`. They differ only in the error for an
+ * invalid pattern. The plain function fails with Go's panic message, which quotes the pattern. The `must…` variant fails
+ * with only the compile error.
  */
 function both(name: string, make: (compile: Compile) => GoFunction): Readonly<Record<string, GoFunction>> {
   return { [name]: make(compileOrPanic), [`must${name[0]?.toUpperCase()}${name.slice(1)}`]: make(compile) };
@@ -60,8 +61,8 @@ function compile(pattern: string): RE2JS {
   try {
     return RE2JS.compile(pattern);
   } catch (error) {
-    // If the message quotes no part of the pattern, append empty backquotes: Go quotes the invalid part even if it is
-    // empty.
+    // Go's message always ends with the invalid part of the pattern in backquotes, even if that part is empty. Append empty
+    // backquotes if the message from re2js has none.
     throw failure(messageOf(error).replace(/[^`]$/, "$&: ``"));
   }
 }

@@ -119,7 +119,7 @@ function differs(version: Version, comparison: Comparison, isForeignPrerelease: 
   return wanted.patch !== version.patch || compareVersions(version, wanted) !== 0;
 }
 
-/** `>11` means 12 or more, and `>11.1` means 11.2 or more. */
+/** Evaluates a `>` constraint. With a partial version, `>11` means 12 or later, and `>11.1` means 11.2 or later. */
 function isGreater(version: Version, comparison: Comparison): boolean {
   const wanted = comparison.version;
   if (!comparison.isDirty) return compareVersions(version, wanted) > 0;
@@ -148,8 +148,8 @@ function isTildeOrEqual(version: Version, comparison: Comparison): boolean {
 }
 
 /**
- * Evaluates a `^` constraint: the version must not be lower than the constraint's, and must match it up to the first
- * non-zero part.
+ * Evaluates a `^` constraint: the version must be at least the constraint's version, and the two must be equal up to and
+ * including the first non-zero part. `^1.2.3` matches 1.9.0, but `^0.2.3` does not match 0.3.0.
  */
 function isCaret(version: Version, comparison: Comparison): boolean {
   const wanted = comparison.version;

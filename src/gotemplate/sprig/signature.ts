@@ -76,7 +76,10 @@ export const ints: Codec<readonly bigint[]> = {
     ),
 };
 
-/** A codec that converts nothing, for a function that builds its Go result itself, such as a nil slice. */
+/**
+ * A codec that passes values through unchanged. Use it if a function builds the Go value of its result itself, for example
+ * to return a nil slice.
+ */
 export function typed(type: GoType): Codec<Value> {
   return { type, take: (value) => value, give: (value) => value };
 }
@@ -106,7 +109,7 @@ export function fn<const P extends readonly Codec<unknown>[], R>(
   };
 }
 
-/** A function whose last parameter is variadic; the body gets the fixed arguments, then the others as one list. */
+/** Defines a variadic function. `body` receives the fixed arguments as one array, and the remaining arguments as another. */
 export function variadic<const P extends readonly Codec<unknown>[], T, R>(
   signature: { readonly params: P; readonly rest: Codec<T>; readonly result: Codec<R> },
   body: (fixed: Natives<P>, rest: readonly T[]) => R,

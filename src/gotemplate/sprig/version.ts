@@ -47,7 +47,7 @@ export function versionText(version: Version): string {
   return `${major}.${minor}.${patch}${prerelease && `-${prerelease}`}${metadata && `+${metadata}`}`;
 }
 
-/** -1, 0 or 1. Metadata is ignored, and a pre-release sorts before its release. */
+/** Compares two versions, and returns -1, 0 or 1. Build metadata is ignored, and a pre-release sorts before its release. */
 export function compareVersions(left: Version, right: Version): number {
   for (const part of ["major", "minor", "patch"] as const) {
     if (left[part] !== right[part]) return left[part] < right[part] ? -1 : 1;

@@ -270,8 +270,8 @@ function runEnd(characters: readonly string[], at: number, type: WordType): numb
 }
 
 /**
- * Whether the character belongs to the current word, which has this type. Hyphens and underscores normally separate words,
- * but count as part of a run of other punctuation.
+ * Whether the character continues a word of the given type. A hyphen or underscore normally separates words, but it
+ * continues a word that consists of punctuation.
  */
 function continues(character: string, type: WordType): boolean {
   return type === "punctuation" ? isPunctuation(character) : wordType(character) === type;

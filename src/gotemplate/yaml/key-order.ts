@@ -19,8 +19,8 @@ function compareAt(lefts: readonly string[], rights: readonly string[], index: n
   const right = rights[index] ?? "";
   const byCode = (left.codePointAt(0) ?? 0) - (right.codePointAt(0) ?? 0);
   if (isLetter(left) || isLetter(right)) return isLetter(left) && isLetter(right) ? byCode : isLetter(right) ? -1 : 1;
-  // If one of the differing characters is 0, check whether it follows a non-zero digit. It is then significant, whereas a
-  // leading zero is not.
+  // If one of the differing characters is 0, check whether that 0 is inside a number (`a10`) or is a leading zero (`a01`).
+  // A leading zero does not affect the number's value.
   const isInNumber = (left === "0" || right === "0") && followsNonZeroDigit(lefts, index);
   const leftNumber = numberAt(lefts, index, isInNumber);
   const rightNumber = numberAt(rights, index, isInNumber);

@@ -23,7 +23,7 @@ const ESCAPES: ReadonlyMap<string, string> = new Map([
 
 /** Writes YAML's block style character by character, and tracks the same state as libyaml's emitter. */
 export class YamlWriter {
-  /** The column that lines start at; -1 before the root. */
+  /** The column at which new lines start; -1 until the root node is written. */
   indent = -1;
   /**
    * True while the current line has only indentation and indicators. A nested list can then start on the same line, as in
@@ -94,7 +94,10 @@ export class YamlWriter {
     this.indicator('"', { blank: false });
   }
 
-  /** Writes a `|` scalar, with the hints that leading spaces and trailing line breaks require. */
+  /**
+   * Writes a literal block scalar (`|`). Adds an indentation indicator if the text starts with a space or line break, and a
+   * chomping indicator unless the text ends with exactly one line break.
+   */
   literal(text: string): void {
     this.indicator("|", { blank: true });
     const first = text[0];
