@@ -11,7 +11,7 @@ import type { RevisionSummary } from "./revision.ts";
 import { readIndex, withLeaving, writeIndex } from "./revision-index.ts";
 import { listedRevisions } from "./set-history.ts";
 
-/** `db/a=2` is version 2 of object a, in the folder db. */
+/** Builds a revision's objects from a short notation: `db/a=2` is version 2 of object a, in the folder db. */
 const members = (text = ""): Members =>
   new Map(
     [...text.matchAll(/(\S+)\/(\S+)=(\S+)/g)].map(([, folder, key = "", digest = ""]) => [

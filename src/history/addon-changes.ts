@@ -1,17 +1,21 @@
-// Derives each add-on's history from the set's revisions; that history is not stored separately. Pure.
+// Pure functions that derive the history of each add-on by comparing revisions. A revision covers all add-ons, and no
+// separate history is stored per add-on.
 import type { RevisionSummary } from "./revision.ts";
 import { addonOfEntry, type IndexEntry } from "./revision-index.ts";
 
 /** The objects of a revision, by key. */
 export type Members = ReadonlyMap<string, IndexEntry>;
 
-/** How one add-on differs from the previous revision. An object that only moved does not count as changed. */
+/** How one add-on differs from the previous revision. An object that only moved to another file does not count as changed. */
 export interface AddonChange {
   readonly added: number;
   readonly changed: number;
   /** The keys of the removed objects. */
   readonly removed: readonly string[];
-  /** The files that declare the added and changed objects. For a chart, the package is named instead: see `sourceName`. */
+  /**
+   * The files that declare the added and changed objects. An object from a Helm chart is listed as `package NAME` instead
+   * of by its file (see `sourceName`).
+   */
   readonly files: readonly string[];
   /** The add-on's name in the previous revision, if it was renamed. */
   readonly formerName?: string;
@@ -20,7 +24,7 @@ export interface AddonChange {
 /** The add-ons that changed, or were renamed, between two revisions. */
 export type AddonChanges = ReadonlyMap<string, AddonChange>;
 
-/** The number of versions kept for each add-on, however often the other add-ons change. */
+/** The number of versions to keep for each add-on. Frequent changes to other add-ons do not reduce it. */
 export const VERSIONS_PER_ADDON = 5;
 const SHOWN = 3;
 
@@ -39,11 +43,12 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
   for (const [former, addon] of renamed) changeOf(addon).formerName = former;
   const known = new Set([...addonsOf(before), ...renamed.values()]);
   for (const [key, entry] of after) {
-    // Count all objects of a new add-on as added, even if they have only moved: they are its first version.
+    // Count all objects of a new add-on as added, even if they only moved there from another add-on. They make up the new
+    // add-on's first version.
     const was = known.has(addonOfEntry(entry)) ? before.get(key) : undefined;
     if (was?.digest === entry.digest && was.mode === entry.mode) continue;
-    // Ignore a change to a Namespace that several packages share. Its entry changes whenever a different package becomes
-    // the first to declare it.
+    // Ignore a change to a Namespace that several packages share. The Namespace's entry comes from the first package that
+    // declares it, so the entry changes whenever a different package comes first.
     if (was?.package && entry.package && entry.mode === "EnsureExists" && key.startsWith("Namespace/")) continue;
     const change = changeOf(addonOfEntry(entry));
     change[was === undefined ? "added" : "changed"] += 1;
@@ -57,9 +62,10 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
 }
 
 /**
- * Chooses the objects to mark as `isLeaving`, so that their later prune does not count as another version. `unpruned` are
- * the objects of `after` that the source has removed. If the removal was an add-on's only change, the prune does count:
- * no other revision records that version.
+ * Returns the keys in `unpruned` to mark as `isLeaving`. `unpruned` lists the objects that were removed from the source but
+ * not pruned yet, so they are still in `after`. The mark prevents the later prune from counting as another version of the
+ * add-on. If the add-on has no other change, the object is not marked, because the prune must then count as the new
+ * version.
  */
 export function leavingIn(
   before: Members,
@@ -99,7 +105,7 @@ export function addonsOf(members: Members): ReadonlySet<string> {
   return new Set([...members.values()].map(addonOfEntry));
 }
 
-/** Whether a change added, changed or removed objects, as opposed to only renaming the add-on. */
+/** Whether any of the add-on's objects were added, changed or removed. False if the add-on was only renamed. */
 export function isNewVersion(change: AddonChange | undefined): change is AddonChange {
   return change !== undefined && change.added + change.changed + change.removed.length > 0;
 }
@@ -132,14 +138,15 @@ export function revisionsOfVersions(
 }
 
 /**
- * The name to show in a revision's cause if this object changed: the object's file or, for a chart, the package. Naming a
- * chart's template would mislead, because its objects usually change due to new values or a new chart version.
+ * Names the origin of a changed object, for the message that says why a revision was created. Returns the object's file, or
+ * the package name if the object comes from a Helm chart. The chart's template file would be misleading, because such an
+ * object usually changes due to new values or a new chart version.
  */
 export function sourceName({ file, package: of }: Pick<IndexEntry, "file" | "package">): string {
   return of?.isChart ? `package ${of.name}` : file;
 }
 
-/** Formats a change for use as the cause of a revision: `dns.yaml changed`. */
+/** Formats a change as the message that says why a revision was created, such as `dns.yaml changed`. */
 export function describeChange(
   { files, removed }: Pick<AddonChange, "files" | "removed">,
   isOverridden = false,
@@ -152,7 +159,7 @@ export function describeChange(
   return parts.flat().join("; ") || NO_CHANGE;
 }
 
-/** The cause of a revision that has the same objects as the previous revision. */
+/** The reason shown for a revision that has the same objects as the previous revision. */
 export const NO_CHANGE = "files changed, objects did not";
 
 /** Lists the first few names, and counts the rest. */

@@ -10,7 +10,7 @@ export interface PodFailure {
   readonly pod: string;
   /** The reason and the exit code. Never includes container output. */
   readonly message: string;
-  /** The last lines of the container's log, or else its termination message. */
+  /** The last lines of the container's log. Falls back to the container's termination message. */
   readonly log?: string;
 }
 
@@ -70,7 +70,7 @@ export class FailureStore {
 
   /**
    * Replaces an add-on's stored failure, and returns the Pod failures that are now stored for the add-on. If the same
-   * failure is saved again after a Pod or its log has gone, the logs that were stored earlier are kept.
+   * failure is saved again without logs, because its Pods or their logs are gone, the stored logs are kept.
    */
   save(failure: Failure, signal: AbortSignal): Promise<readonly PodFailure[]> {
     return this.#writes.run(async () => {

@@ -2,13 +2,13 @@ import { isKeelsonError } from "../errors/index.ts";
 import { inOwnNamespace, type KubeClient } from "../kube/index.ts";
 import { importedSecret, packSelector, revisionSelector, SECRETS } from "./revision-secrets.ts";
 
-/** The page size is small because each Secret can contain half a mebibyte. */
+/** The number of Secrets per list request. It is small because each Secret can contain half a mebibyte. */
 const PAGE = 20;
 
 /**
- * Copies a set's revisions from another namespace. The copies are marked as imported and so not trusted, because anyone
- * with write access to that namespace could have created them. Existing Secrets are kept. Returns the number of copied
- * objects.
+ * Copies a set's revisions from another namespace, and returns the number of Secrets copied. Does not overwrite existing
+ * Secrets. The copies are marked as imported. Imported revisions are not trusted, because anyone with write access to the
+ * source namespace could have created them.
  */
 export async function importRevisions(
   client: KubeClient,
@@ -16,7 +16,7 @@ export async function importRevisions(
   signal: AbortSignal,
 ): Promise<number> {
   let copied = 0;
-  // Copy the packs first, so that no revision exists without its packs.
+  // Copy the packs (the Secrets with the objects' bodies) before the revisions that refer to them.
   for (const labelSelector of [packSelector(set), revisionSelector(set)]) {
     for await (const { objects } of client.list(SECRETS, { namespace: from, labelSelector, limit: PAGE, signal })) {
       for (const object of objects) {

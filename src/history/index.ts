@@ -1,14 +1,17 @@
 /**
  * # history: revisions and the audit journal
  *
- * - Revisions (`revision-store.ts`): every desired set that was applied, stored in the cluster as Secrets. Each
- *   revision has an index, and revisions share packs of object bodies. `revision-diff.ts` compares two revisions.
+ * - Revisions (`revision-store.ts`): a snapshot of each desired state that was applied, stored in the cluster as Secrets.
+ *   Each revision has an index of its objects. The manifests are in separate Secrets ("packs"), which revisions share.
+ *   `revision-diff.ts` compares two revisions.
  * - Journal (`journal.ts`): one JSON line for each successful or rejected write, on the writer's local disk. Each line
  *   contains the hash of the previous line. `journal-reader.ts` searches, follows and verifies the journal.
  *
- * Invariants: a stored revision is immutable, and its number is never reused; an unchanged body is not stored again; a
- * journal failure never blocks anything, and lost lines are recorded as a gap; Secret values leave this folder only in
- * manifests to be applied, and are masked in all output for users.
+ * Invariants:
+ * - A stored revision is immutable, and its number is never reused.
+ * - An unchanged manifest is not stored again.
+ * - A journal failure never blocks anything. Lost lines are recorded as a gap.
+ * - This module returns Secret values only in manifests that are to be applied. They are masked in all output for users.
  *
  * This module does not decide when a revision is stored or how it is used. It does not depend on the engine: callers
  * build the journal entries.

@@ -33,7 +33,7 @@ export function journalPath(directory: string, set: string, age = 0): string {
   return join(directory, `${stem(set)}${age === 0 ? "" : `.${age}`}.jsonl`);
 }
 
-/** The file that records the last synced line, so that a truncated journal can be detected. */
+/** Path of the file that records the last journal line flushed to disk. It is used to detect a truncated journal. */
 export function headPath(directory: string, set: string): string {
   return join(directory, `${stem(set)}.head`);
 }
@@ -42,7 +42,7 @@ function stem(set: string): string {
   return set === "" ? "audit" : `audit-${set}`;
 }
 
-/** Builds the lines to append, given the journal's current tail. */
+/** Builds the lines to append. `tail` is the sequence number and hash of the journal's current last line. */
 export type MakeLines = (
   tail: JournalTail,
   /** The size of the partial line that was just removed from the file's end. A crash can leave such a line. */
@@ -50,15 +50,15 @@ export type MakeLines = (
 ) => { readonly text: string; readonly tail: JournalTail };
 
 /**
- * A journal file. Every append takes a lock and checks the file's last line first, because a one-shot run and a daemon may
- * share the file. File system errors are thrown, and the caller must then buffer the lines.
+ * Appends to a journal file. A one-shot run and a daemon may share the file, so every append first takes a lock and checks
+ * the file's last line. File system errors are thrown, and the caller must then buffer the lines.
  */
 export class JournalFile {
   readonly #directory: string;
   readonly #set: string;
   readonly #maxBytes: number;
   #descriptor: number | undefined;
-  /** The file's size and tail after our last append. */
+  /** The file's size after our last append, and the sequence number and hash of the last line that we wrote. */
   #seen: { readonly size: number; readonly tail: JournalTail } | undefined;
 
   constructor(directory: string, set: string, maxBytes: number = MAX_BYTES) {
@@ -162,7 +162,10 @@ export class JournalFile {
     }
   }
 
-  /** The tail of the most recently rotated file. If the current file is empty, the hash chain continues from this tail. */
+  /**
+   * Returns the sequence number and hash of the last line in the most recently rotated file. If the current file is empty,
+   * the hash chain continues from that line.
+   */
   #tailBefore(): JournalTail {
     const path = journalPath(this.#directory, this.#set, 1);
     if (!existsSync(path)) return GENESIS;
@@ -209,15 +212,18 @@ function takeBack(descriptor: number, { size, written }: { readonly size: number
   }
 }
 
-/** The chain position of the last complete line (undefined if there is none), and the number of bytes after it. */
+/**
+ * Returns the sequence number and hash of the last complete line (undefined if there is none). `torn` is the number of
+ * bytes after the last newline.
+ */
 function readTail(descriptor: number, size: number): { readonly tail: JournalTail | undefined; readonly torn: number } {
   const length = Math.min(size, TAIL_BYTES);
   const bytes = Buffer.alloc(length);
   readSync(descriptor, bytes, 0, length, size - length);
   const end = bytes.lastIndexOf(0x0a);
   const torn = length - end - 1;
-  // Search backwards for the last valid line, so that a damaged line does not start a new chain. `audit verify` reports the
-  // damaged line.
+  // Search backwards for the last valid line, so that a damaged line does not restart the hash chain. `keelson audit
+  // verify` reports the damaged line.
   for (const line of bytes.subarray(0, Math.max(0, end)).toString().split("\n").reverse()) {
     const checked = checkLine(line);
     if (checked !== undefined) return { tail: checked.tail, torn };

@@ -30,16 +30,25 @@ export interface JournalEntry {
   readonly instance: string;
   /** The newest revision at the time of the write; absent if no revision existed yet. */
   readonly revision?: number;
-  /** The OCI artifact that was active. */
+  /** The OCI artifact that was the source of the manifests at the time of the write. */
   readonly artifact?: Artifact;
-  /** `create`, `apply`, `ensure`, `relabel`, `delete`, `release`, `hold`; `rollback`, `resume`, `pause`, `unpause`, `confirm`; `gap`. */
+  /**
+   * - A change to an object: `create`, `apply`, `ensure`, `relabel`, `delete`, `release` (orphan).
+   * - `hold`: a prune was blocked.
+   * - `hook`: a chart's hook started or ended.
+   * - A decision: `rollback`, `resume`, `pause`, `unpause`, `confirm`.
+   * - `gap`: journal lines were lost.
+   */
   readonly action: string;
   readonly object?: ObjectRef;
   readonly uid?: string;
   /** Absent for writes without a field diff, such as a create or a delete. */
   readonly fields?: readonly JournalField[];
   readonly cause: string;
-  /** `created`, `configured`, `unchanged`, `deleted`, `released`, `skipped`, `failed`, `held`, `accepted`, `refused`, `lost`. */
+  /**
+   * The outcome: `created`, `configured`, `unchanged`, `deleted`, `released` (orphaned), `skipped`, `succeeded`, `failed`,
+   * `held` (a blocked prune), `accepted`, `refused` or `lost` (journal lines were lost).
+   */
   readonly result: string;
   readonly error?: { readonly code: string; readonly message: string };
   readonly ms?: number;
@@ -59,18 +68,18 @@ export interface JournalLine extends Omit<JournalEntry, "at"> {
   readonly hash: string;
 }
 
-/** The sequence number and hash of a chain's last line. */
+/** The sequence number and hash of the journal's last line. The next line continues the hash chain from them. */
 export interface JournalTail {
   readonly sequence: number;
   readonly hash: string;
 }
 
-/** The tail of an empty journal. */
+/** The start of the hash chain, used while the journal has no lines. */
 export const GENESIS: JournalTail = { sequence: 0, hash: "0".repeat(64) };
 
 /**
- * Maximum length of a field value. Longer values are truncated, so that one line cannot fill the journal, which is not
- * meant as a backup.
+ * Maximum length of a field value. Longer values are truncated, so that one line cannot fill the journal. Full values are
+ * not needed, because the journal is not a backup.
  */
 const LONGEST_VALUE = 4_096;
 const MOST_FIELDS = 200;
@@ -90,8 +99,8 @@ export function writeEntry(entry: JournalEntry): string {
 }
 
 /**
- * Adds the sequence number and hashes that link a serialised entry to `tail`. Returns the line, with its newline, and the
- * new tail.
+ * Turns a serialised entry into the next line of the hash chain, after the line that `tail` identifies. Returns the new
+ * line, including its newline, and that line's sequence number and hash.
  */
 export function chainEntry(text: string, tail: JournalTail): { readonly line: string; readonly tail: JournalTail } {
   const sequence = tail.sequence + 1;
@@ -102,7 +111,10 @@ export function chainEntry(text: string, tail: JournalTail): { readonly line: st
 
 const HASH_FIELD = ',"hash":"';
 
-/** A line's chain position, and whether its hash matches its text. Undefined if it is not a journal line. */
+/**
+ * Returns a line's sequence number and hashes, and whether its own hash matches its text. Returns undefined if the text is
+ * not a journal line.
+ */
 export function checkLine(
   text: string,
 ): { readonly tail: JournalTail; readonly prev: string; readonly isWhole: boolean } | undefined {
@@ -124,7 +136,10 @@ export function parseLine(text: string): JournalLine | undefined {
   }
 }
 
-/** Extracts a line's time without parsing it, since lines start with their number and time. "" if there is none. */
+/**
+ * Returns a line's timestamp, or "" if it has none. Avoids parsing the JSON, because every line starts with its sequence
+ * number and timestamp.
+ */
 export function timeOfLine(text: string): string {
   const at = text.indexOf('"time":"');
   return at < 0 || at > 40 ? "" : text.slice(at + 8, at + 32);

@@ -24,7 +24,10 @@ export interface JournalQuery {
   readonly limit?: number | undefined;
 }
 
-/** Tolerance for file modification times. They are coarser than the clock, so a file can appear older than its last line. */
+/**
+ * Tolerance for file modification times. They are less precise than the clock, so a file's modification time can be earlier
+ * than the timestamp of its last line.
+ */
 const MTIME_STEP_MS = 2000;
 
 /** The matching lines, oldest first. Skips unreadable lines, which `verifyJournal` reports. */
@@ -68,7 +71,7 @@ export interface JournalCheck {
   /** The current file. */
   readonly path: string;
   readonly lines: number;
-  /** The number of the oldest remaining line; older ones were rotated out. */
+  /** The sequence number of the oldest remaining line. Older lines were deleted by file rotation. */
   readonly first: number;
   readonly last: number;
   /** `gaps` counts the entries that report lost lines. `lost` is the total number of lines that were lost. */
@@ -87,7 +90,8 @@ export async function verifyJournal(place: JournalPlace): Promise<JournalCheck> 
     const text = await readText(path);
     const end = text.lastIndexOf("\n") + 1;
     for (const [at, line] of linesOf(text.slice(0, end)).entries()) chain.check(line, { file: path, line: at + 1 });
-    // Count a partial last line, which a crash leaves behind, as a gap. The next write records it as a gap too.
+    // A crash can leave a partial last line. Count it as a gap of one lost line, as the next write to the journal will also
+    // do.
     if (end < text.length) Object.assign(chain.sum, { gaps: chain.sum.gaps + 1, lost: chain.sum.lost + 1 });
   }
   const { sum, tail } = chain;
@@ -133,7 +137,10 @@ function breakOf(
   return prev === before.hash ? [] : ["the line before this one is not the one that was written"];
 }
 
-/** Detects a truncated journal. The head file names a line that had already been written, so that line must exist. */
+/**
+ * Detects a truncated journal. The `.head` file records the last line that was synced to disk, so the journal must contain
+ * that line.
+ */
 async function errorsOfHead(
   place: JournalPlace,
   read: { readonly path: string; readonly chain: Chain },

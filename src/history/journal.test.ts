@@ -130,7 +130,7 @@ describe("a journal", () => {
 
   it("takes over the lock of a process that has ended", () => {
     mkdirSync(directory, { recursive: true });
-    // Larger than any Linux PID.
+    // Leave a stale lock file: its PID is larger than any Linux PID, so no such process exists.
     writeFileSync(join(directory, "audit.lock"), "4194305");
 
     written(["a"]);

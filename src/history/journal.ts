@@ -25,13 +25,13 @@ export interface JournalState {
   readonly buffered: number;
   /** Lines dropped since startup because the buffer was full. */
   readonly lost: number;
-  /** The number of gaps recorded since startup. */
+  /** The number of `gap` entries written since startup. Each one records that journal lines were lost. */
   readonly gaps: number;
   /** Why writes are failing; undefined if they are not. */
   readonly writeError: string | undefined;
   /** The file that is written; undefined before the first line. */
   readonly path: string | undefined;
-  /** The last line written. */
+  /** The sequence number and hash of the last line written. */
   readonly tail: JournalTail | undefined;
 }
 
@@ -59,9 +59,9 @@ interface Lost {
 }
 
 /**
- * The audit journal of one process. Lines are appended in batches (one event loop turn, or 50 ms under load) and synced
- * within a second. A full or read-only disk never blocks reconciliation: lines wait in a bounded buffer, and any
- * overflow is counted and recorded as a gap line.
+ * The audit journal of one process. Lines are appended in batches, once per event loop turn, or every 50 ms under load.
+ * They are synced to disk within a second. A full or read-only disk never blocks reconciliation, because lines wait in a
+ * bounded buffer. Lines that do not fit are dropped, and a `gap` entry records how many.
  */
 export class Journal {
   readonly #options: JournalOptions;
@@ -142,8 +142,8 @@ export class Journal {
 
   #keep(text: string, at: number): void {
     const isFull = this.#waiting.length >= MOST_LINES || this.#characters + text.length > MOST_CHARACTERS;
-    // Buffer the line if there is room. Once a line has been dropped, drop later lines too until the gap is recorded, so
-    // that the journal stays in order.
+    // Buffer the line if there is room. Once a line has been dropped, also drop later lines until the `gap` entry that
+    // reports the loss is written. This keeps the journal in order.
     if (!isFull && this.#unrecorded === undefined) {
       this.#waiting.push(text);
       this.#characters += text.length;

@@ -7,13 +7,16 @@ import { SecretStore, type SecretStoreOptions } from "./secret-store.ts";
 
 /** The last good version of an overrides directory. */
 export interface StoredOverrides {
-  /** The files, by relative path. Files from additional directories and from environments have a prefix in their path. */
+  /**
+   * The files, by relative path. The path has a prefix if the file comes from an additional `--overrides` directory, or
+   * from an environment such as staging.
+   */
   readonly files: ReadonlyMap<string, Buffer>;
-  /** The folders that were mount points. */
+  /** The folders that were mount points. Stored so that an unmounted volume is not mistaken for an empty folder. */
   readonly mounts: readonly string[];
   /** Changes whenever a user confirms the removal of all overrides. */
   readonly generation?: string | undefined;
-  /** The environments that were selected. */
+  /** The names of the environments that were selected, such as `staging`. */
   readonly environment?: readonly string[] | undefined;
 }
 
@@ -63,8 +66,8 @@ export class OverrideStore {
   }
 
   /**
-   * Stores the overrides. Skips the request if the Secret is known to have this content already; `isLost` forces the write.
-   * Calls must not overlap.
+   * Stores the overrides. Skips the write if the Secret is known to have this content already, unless `isLost` is true.
+   * Must not be called concurrently.
    */
   async save(
     { files, mounts, generation, environment }: StoredOverrides,

@@ -10,7 +10,10 @@ import { type Digest, gunzipOptions, sha256 } from "../object/index.ts";
  */
 export const CHUNK_BYTES: number = 700 * 1024;
 
-/** Maximum uncompressed size of one pack. This bounds the memory that reading or writing a revision needs. */
+/**
+ * Maximum uncompressed size of one pack (a group of manifests that are compressed together). This bounds the memory needed
+ * to read or write a revision.
+ */
 const PACK_CHARACTERS = 4 << 20;
 
 /** Maximum decompressed size, in case another client has planted a Secret with a decompression bomb. */
@@ -37,8 +40,8 @@ export function packText(text: string): Promise<Pack> {
 }
 
 /**
- * Compresses lines like {@link packText}, but without joining them into one string. A single non-Latin-1 character would
- * double the memory that such a string needs.
+ * Compresses lines like {@link packText}, but without joining them into one string. The joined string would need twice the
+ * memory if it contained even one character outside Latin-1.
  */
 export function packLines(lines: readonly string[]): Promise<Pack> {
   const bytes = Buffer.alloc(lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0));
@@ -93,8 +96,8 @@ function packName(bytes: Buffer): string {
 }
 
 /**
- * Splits bodies into groups that each fit into one pack. Sorts by digest, so that the same bodies always give the same
- * packs.
+ * Splits the objects' JSON texts into groups of at most `PACK_CHARACTERS`, each to be compressed separately. Sorts by
+ * digest, so that the same objects always give the same groups.
  */
 export function groupBodies(bodies: Bodies): readonly Bodies[] {
   const groups: Map<Digest, string>[] = [];
@@ -129,14 +132,17 @@ export function readBodies(lines: readonly string[], isWanted: (digest: Digest) 
 }
 
 /**
- * A pack stores an object's ignored fields in an extra line. Returns the key of that line. Older Keelson releases skip the
- * line.
+ * Returns the key under which a second copy of an object's JSON is stored. That copy includes the fields listed in
+ * `keelson.dev/ignore-fields`, and is used to create the object. Older Keelson releases skip it.
  */
 export function initialOf(digest: Digest): Digest {
   return `${digest}+initial`;
 }
 
-/** The text stored under an object's digest: its body, followed by a line with its ignored fields if it has any. */
+/**
+ * Returns the text to store under an object's digest: the object's JSON. If the object has ignored fields, a second line
+ * follows, with a copy of the JSON that includes those fields (see {@link initialOf}).
+ */
 export function storedBody({ digest, body, initial }: ManifestObject): string {
   return initial === undefined ? body : `${body}\n${initialOf(digest)} ${initial}`;
 }

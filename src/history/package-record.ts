@@ -24,7 +24,10 @@ export interface PackageRecord<R = Render> {
   readonly attempts?: readonly Attempt[] | undefined;
   /** The package is `Unmanaged`, so its objects are being orphaned. This continues even if the package's folder is removed. */
   readonly isOrphaning?: boolean | undefined;
-  /** The package was uninstalled. `active` is kept because it has the passwords for the remaining volumes. */
+  /**
+   * The package was uninstalled. `active` is kept because it contains the passwords for the data in the volumes that the
+   * uninstall left behind.
+   */
   readonly isUninstalled?: boolean | undefined;
   /** The record's Secret was restored from a backup, and may be older than the objects. This flag is never stored. */
   readonly isRestored?: boolean | undefined;
@@ -34,13 +37,14 @@ export interface PackageRecord<R = Render> {
   readonly isInstalled: boolean;
   /** Some post-install or post-upgrade hooks of the active render have not run yet. */
   readonly owesHooks?: boolean | undefined;
-  /** The active render was taken from a Helm release that Helm still lists. Keelson has not applied anything yet. */
+  /** The active render was taken over from a Helm release, which Helm still lists. Keelson has not applied anything yet. */
   readonly isMigrating?: boolean | undefined;
   /** The time of the last `keelson refresh` that was carried out. */
   readonly refreshed?: number | undefined;
   /**
-   * Maps an input digest to an alias that is used in its place. Different files can merge to the same input. The alias is
-   * the digest under which pins, revisions and other nodes already know that merged input.
+   * Maps the digest of a package's files to an earlier digest (an alias) to use instead. Two versions of the files can be
+   * equivalent once their chart values are merged. Keelson then keeps using the digest of the earlier version, because
+   * pins, revisions and other nodes already refer to it.
    */
   readonly aliases?: Readonly<Record<Digest, Digest>> | undefined;
   /** The uid of the package's Namespace when its hooks last ran. */
@@ -49,12 +53,12 @@ export interface PackageRecord<R = Render> {
   readonly hookObjects?: readonly HookRef[] | undefined;
 }
 
-/** A previously active render. Its objects are loaded from `pack` only when they are needed. */
+/** A previously active render of the package. Its objects stay in the Secrets that `pack` refers to until they are needed. */
 export interface EarlierRender extends RenderDetails {
   readonly pack: PackRef;
 }
 
-/** An upgrade whose pre hooks did not succeed. */
+/** An upgrade whose pre-upgrade hooks did not succeed. */
 export interface Attempt {
   /** The time at which a newer version replaced this upgrade, in milliseconds since the epoch. */
   readonly at: number;
@@ -81,13 +85,13 @@ export interface Render extends RenderDetails {
 export interface RenderDetails {
   /** The package's folder, relative to the source directory. */
   readonly folder: string;
-  /** The digest of the input that was rendered, or the alias of that digest: see `PackageRecord.aliases`. */
+  /** The digest of the package's files and values that were rendered, or an alias of it: see `PackageRecord.aliases`. */
   readonly input: Digest;
-  /** The digest of the input after merging the values from all sources. Default: `input`. */
+  /** Like `input`, but computed after the chart values from all sources are merged. Default: `input`. */
   readonly merged?: Digest | undefined;
   /**
-   * Identifies the render in revisions. It is the digest of the objects as they were first rendered, and stays the same
-   * after edits that do not trigger an upgrade.
+   * The id by which revisions refer to this render. It is the digest of the objects as they were first rendered. Edits that
+   * do not trigger an upgrade do not change it.
    */
   readonly id?: Digest | undefined;
   /** The digest of the secret values that were masked in the rendered objects. */
@@ -100,30 +104,40 @@ export interface RenderDetails {
    */
   readonly progress?: HookRun | undefined;
   /**
-   * The digest of the current files, computed as older Keelson releases do. It is stored in case an older release becomes
-   * the leader. Absent if an older release stored the render.
+   * The digest of the package's current files, computed the way older Keelson releases compute it. It is stored in case an
+   * instance of an older release becomes the leader. Absent if an older release stored the render.
    */
   readonly legacyInput?: Digest | undefined;
-  /** The package's descriptor sets `hooks: Skip`. */
+  /** The package's `keelson.yaml` sets `hooks: Skip`. */
   readonly skipsHooks?: boolean | undefined;
-  /** The package's descriptor sets `mode: EnsureExists`. */
+  /** The package's `keelson.yaml` sets `mode: EnsureExists`. */
   readonly isEnsureExists?: boolean | undefined;
   readonly namespace: string;
   readonly warnings?: readonly string[] | undefined;
   readonly chart?: ChartVersion | undefined;
   /** The paths of the chart's empty files, in the same form as the file paths in `ManifestObject.origin`. */
   readonly blank?: readonly string[] | undefined;
-  /** The chart's rollback hooks, which never run: `pre-rollback Job undo`. */
+  /** The chart's rollback hooks, which Keelson never runs. Example entry: `pre-rollback Job undo`. */
   readonly rollbackHooks?: readonly string[] | undefined;
-  /** The Jobs that were already deleted when Keelson took over the release, as `NAMESPACE/NAME`. They do not run again. */
+  /**
+   * The Jobs that were already deleted when Keelson took over the Helm release, as `NAMESPACE/NAME`. They are assumed to
+   * have succeeded, and do not run again.
+   */
   readonly succeededJobs?: readonly string[] | undefined;
   readonly expiry?: Expiry | undefined;
   readonly isUpgrade?: boolean | undefined;
   /** The cluster's version and APIs when the chart was last rendered. Absent if the chart does not read the cluster. */
   readonly capabilities?: Capabilities | undefined;
-  /** The keys of the chart's Secrets with generated values. Absent if the chart has no volumes, or if the keys are unknown. */
+  /**
+   * The chart's Secrets that contain generated values, such as passwords, each as `Secret/NAMESPACE/NAME`. An uninstall
+   * keeps these Secrets along with the volumes. Absent if the chart has no volumes, or if it is unknown which Secrets are
+   * generated.
+   */
   readonly generatedSecrets?: readonly string[] | undefined;
-  /** Keelson re-rendered the chart without a user's edit, and the result omits some objects. Their prune is held. */
+  /**
+   * Keelson re-rendered the chart without a user's edit, and the result omits some objects. Those objects are not pruned
+   * until a user confirms their deletion.
+   */
   readonly holdsRemovals?: boolean | undefined;
   /**
    * Keelson re-rendered the chart without a user's edit, but did not apply the result, because that would have replaced
@@ -131,8 +145,8 @@ export interface RenderDetails {
    */
   readonly needsRefresh?: boolean | undefined;
   /**
-   * The parts of the input, so that a plan can show which parts changed. Absent if an earlier Keelson release made the
-   * render.
+   * Separate digests of each chart value and of the rest of the chart's input, so that a plan can show which of them
+   * changed. Absent if an earlier Keelson release rendered the chart.
    */
   readonly parts?: InputParts | undefined;
   /** The contents of the optional `valuesFrom` entries. They stay in use if the referenced objects disappear. */
@@ -143,7 +157,7 @@ export interface RenderDetails {
 export interface Capabilities {
   /** The Kubernetes version, such as `1.34`. */
   readonly version: string;
-  /** A short hash of each served group, version and kind, separated by spaces. */
+  /** A space-separated list of short hashes, one for each group/version/kind that the API server serves. */
   readonly apis: string;
   /** The entries of `apis` that the chart's own CRDs add, and that were not served yet at the time of the render. */
   readonly promised?: string | undefined;

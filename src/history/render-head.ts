@@ -1,27 +1,30 @@
-// A package's head is the Secret `keelson-render.NAME`. It contains the package's record, with a pointer to the pack of
-// each render. Earlier Keelson releases ignore unknown fields and drop them when they write, so every newer field is
-// optional.
+// Each package has a "head": the Secret `keelson-render.NAME`. It contains the package's record, with a reference to the
+// pack (the compressed objects) of each render. Fields that were added later must be optional, because earlier Keelson
+// releases drop unknown fields when they write the Secret.
 import * as v from "valibot";
 import { type Digest, digestOf, fieldOf, type KubeObject } from "../object/index.ts";
 import type { EarlierRender, PackageRecord, Render } from "./package-record.ts";
 import { CHART } from "./revision-secrets.ts";
 
 /**
- * A render in its stored form. `input` contains the digest of the files as earlier Keelson releases compute it, because
- * they compare that field. The input digest in the current format is in `digest`, which earlier releases drop when they
- * write.
+ * A package's render, in the form that is stored in a Secret. Here `input` is the digest of the package's files in the old
+ * format, because earlier Keelson releases compare that field. `digest` is the digest in the current format, and is missing
+ * if an earlier release has rewritten the Secret.
  */
 export interface PackedRender extends Omit<EarlierRender, "legacyInput"> {
   readonly digest?: string | undefined;
 }
 
-/** The content of a package's head Secret. */
+/** A package's record as it is stored in the Secret `keelson-render.NAME`. */
 export type Head = PackageRecord<PackedRender>;
 
-/** The key in the Secret's `data` that contains the head. */
+/** The key in the Secret's `data` that contains the package's record. */
 export const HEAD_KEY = "render.json";
 
-/** How far a new object's managedFields times may precede its creationTimestamp. The API server sets them separately. */
+/**
+ * The maximum time by which a new object's managedFields timestamps may precede its creationTimestamp. The API server sets
+ * them separately, so they can differ.
+ */
 const STAMPED_WITHIN_MS = 5_000;
 
 const FLAG = v.optional(v.boolean());
@@ -94,7 +97,10 @@ const HEAD: v.GenericSchema<string, Head> = v.pipe(
   }),
 );
 
-/** Parses a head; undefined if it is damaged. `manager` is the field manager that writes heads. */
+/**
+ * Parses the package record in a Secret. Returns undefined if the record is damaged. `manager` is the field manager with
+ * which Keelson writes these Secrets.
+ */
 export function parseHead(secret: KubeObject, manager: string): Head | undefined {
   const head = v.safeParse(HEAD, Buffer.from(String(fieldOf(secret.data, HEAD_KEY)), "base64").toString());
   if (!head.success) return undefined;
@@ -103,7 +109,7 @@ export function parseHead(secret: KubeObject, manager: string): Head | undefined
 
 /**
  * Whether the Secret was restored from a backup. A restore leaves one of three signs: managedFields are missing, another
- * field manager owns the data, or our entry is older than the Secret itself.
+ * field manager owns the data, or Keelson's managedFields entry is older than the Secret's creationTimestamp.
  */
 function isRestored({ metadata: { managedFields = [], creationTimestamp } }: KubeObject, own: string): boolean {
   const entry = managedFields.find(

@@ -21,7 +21,10 @@ type InMemory = (render: RenderDetails) => readonly ManifestObject[] | undefined
 const RENDER_LABEL = "keelson.dev/render";
 const PARALLEL_READS = 4;
 
-/** A pack has two lines for each object: this entry, then the body. Entries for a chart's hooks have no `package`. */
+/**
+ * A stored render has two lines for each object: this entry, then the object's JSON. Entries for a chart's hooks have no
+ * `package`.
+ */
 const ENTRY = v.pipe(
   v.string(),
   v.parseJson(),
@@ -36,15 +39,21 @@ const ENTRY = v.pipe(
 );
 
 /**
- * Stores each package's record in Secrets: one head Secret (see `render-head.ts`), and a pack for each render. A pack is
- * written completely before the head points to it.
+ * Stores each package's record in a Secret (see `render-head.ts`). The rendered objects are compressed and stored in
+ * separate Secrets. Those are all written before the record refers to them.
  */
 export class RenderStore {
   readonly #options: SecretStoreOptions;
   readonly #secrets: SecretStore;
-  /** Serialises writes, so that garbage collection never sees a pack whose head is not written yet. */
+  /**
+   * Serialises writes and garbage collection. Without this, the Secrets of a new render could be deleted as unused before
+   * the record that refers to them is written.
+   */
   readonly #writes: Limiter = new Limiter(1);
-  /** The packs that heads already point to. Cached so that saving a hook's progress does not write the packs again. */
+  /**
+   * For each render that a stored record already refers to, the Secrets that contain its objects. Cached so that saving a
+   * hook's progress does not write the objects again.
+   */
   #packs: WeakMap<Render["objects"], PackRef> = new WeakMap();
 
   constructor(options: SecretStoreOptions) {
@@ -52,7 +61,7 @@ export class RenderStore {
     this.#secrets = new SecretStore(options);
   }
 
-  /** Loads all records. A damaged head or render is omitted, and so treated as lost. */
+  /** Loads the records of all packages. A damaged record or render is omitted, as if it had been deleted. */
   async load(inMemory: InMemory, signal: AbortSignal): Promise<readonly PackageRecord[]> {
     const unpack = (render: PackedRender | undefined): Promise<Render | undefined> | undefined =>
       render && this.#unpack(render, inMemory, signal).catch(ifUnreadable);
@@ -71,8 +80,8 @@ export class RenderStore {
   }
 
   /**
-   * Loads the objects of an earlier render. Returns undefined if its pack is gone, which happens because older Keelson
-   * releases delete the packs of earlier renders.
+   * Loads the objects of a previously active render. Returns undefined if their Secrets no longer exist. This can happen
+   * because older Keelson releases delete those Secrets.
    */
   open(render: EarlierRender, signal: AbortSignal): Promise<Render | undefined> {
     return this.#unpack(render, () => undefined, signal).catch(ifUnreadable);
@@ -111,14 +120,17 @@ export class RenderStore {
         const body = JSON.stringify({ apiVersion: "v1", kind: "Secret", type: RENDER_LABEL, metadata, data });
         await this.#secrets.write("apply", { name, body }, signal);
       } catch (error) {
-        // Clear the cache: after a failed write, it is unknown which packs the head points to.
+        // Clear the cache: after a failed write, it is unknown which renders the stored record refers to.
         this.#packs = new WeakMap();
         throw error;
       }
     }, signal);
   }
 
-  /** Returns the records whose head or packs are missing from the cluster. The next {@link save} writes them in full. */
+  /**
+   * Returns the records for which a Secret is missing: either the record's own, or one with its rendered objects. The next
+   * {@link save} writes these records in full.
+   */
   lost(records: readonly PackageRecord[], signal: AbortSignal): Promise<readonly PackageRecord[]> {
     const { set } = this.#options;
     return this.#writes.run(async () => {
@@ -137,7 +149,7 @@ export class RenderStore {
     }, signal);
   }
 
-  /** Calls `onDelete` whenever a Secret of the set is deleted, until `signal` fires. */
+  /** Calls `onDelete` whenever one of Keelson's own Secrets for this add-on set is deleted, until `signal` fires. */
   watchDeletions(clock: Clock, onDelete: () => void, signal: AbortSignal): Promise<void> {
     const { client, set, namespace } = this.#options;
     const labelSelector = Object.entries(ownLabels(set))
@@ -148,12 +160,15 @@ export class RenderStore {
     return new Reflector({ client, clock, ...selection, project: () => true as const, onEvent }).run(signal);
   }
 
-  /** Deletes a package's head. */
+  /** Deletes the Secret that contains a package's record. */
   forget(name: string, signal: AbortSignal): Promise<void> {
     return this.#secrets.delete(renderName(this.#options.set, name), signal);
   }
 
-  /** Deletes the renders that no head points to. Revisions have their own copies. */
+  /**
+   * Deletes the stored renders that no package record refers to. Revisions are not affected, because they have their own
+   * copies of the objects.
+   */
   collect(signal: AbortSignal): Promise<void> {
     return this.#writes.run(async () => {
       const renders = (await this.#heads(signal)).flatMap(({ active, next, earlier = [] }) => [

@@ -9,7 +9,7 @@ export interface RevisionChange {
   /** The object's file in the later revision or, if the object was removed, in the earlier revision. */
   readonly file: string;
   readonly line: number;
-  /** The changed fields, with Secret values masked. Empty if only the mode differs. */
+  /** The changed fields, with Secret values masked. Empty if only the object's mode (such as `EnsureExists`) differs. */
   readonly fields: readonly FieldChange[];
 }
 

@@ -5,7 +5,7 @@ import { addonOfFile } from "../manifest/index.ts";
 import type { Digest } from "../object/index.ts";
 import type { RevisionMode, SetMember } from "./revision.ts";
 
-/** Refers to a pack: its name and its number of chunks. */
+/** Refers to a pack, which is compressed text stored in one or more Secrets. `chunks` is the number of Secrets. */
 export interface PackRef {
   readonly name: string;
   readonly chunks: number;
@@ -17,14 +17,17 @@ export interface IndexEntry extends SetMember {
   readonly digest: Digest;
   readonly file: string;
   readonly line: number;
-  /** The position in {@link RevisionIndex.packs} of the pack that contains the object's body. */
+  /** Where the object's JSON is stored, as a position in {@link RevisionIndex.packs}. */
   readonly pack: number;
   readonly package?: PackageRef | undefined;
-  /** The object only waits for its prune: this revision's version of its add-on no longer declares it. */
+  /**
+   * The object was removed from the source and is waiting to be pruned. It is not part of the add-on version that this
+   * revision records.
+   */
   readonly isLeaving?: true;
 }
 
-/** Which objects a revision has, and where their bodies are. */
+/** Lists a revision's objects, and the Secrets in which their JSON is stored. */
 export interface RevisionIndex {
   readonly packs: readonly PackRef[];
   /** By object key. */
@@ -57,7 +60,10 @@ export function markedAs({ name, namespace, mode }: Omit<PackageRef, "isChart">,
   return { name, namespace, mode, ...(isChart && { isChart }) };
 }
 
-/** Writes an index as lines of JSON: a head with the packs and the keys of the leaving objects, then one for each object. */
+/**
+ * Serialises a revision's index as lines of JSON. The first line contains `packs` and the keys of the objects that are
+ * marked `isLeaving`. Each further line describes one object.
+ */
 export function writeIndex({ packs, entries }: RevisionIndex): string {
   const leaving = [...entries].flatMap(([key, { isLeaving }]) => (isLeaving ? key : []));
   const head = { packs: packs.map(({ name, chunks }) => [name, chunks]), ...(leaving.length > 0 && { leaving }) };
@@ -122,7 +128,7 @@ export function joinIndexes(a: RevisionIndex, b: RevisionIndex): RevisionIndex {
   return { packs: [...a.packs, ...b.packs], entries: new Map([...a.entries, ...shifted]) };
 }
 
-/** The add-on of an entry. */
+/** The name of the add-on that the entry's object belongs to. */
 export function addonOfEntry({ file, package: of }: IndexEntry): string {
   return of?.name ?? addonOfFile(file);
 }

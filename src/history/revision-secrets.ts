@@ -21,13 +21,14 @@ export const CHART: v.GenericSchema<ChartVersion> = v.object({
 });
 
 const TYPE = "keelson.dev/revision";
-/** The label with the set's name; "" for the default set. */
+/** The label with the name of the add-on set. Its value is "" for the default set. */
 const SET_LABEL = "keelson.dev/set";
 /** The label with the revision's number, on the Secret that contains the revision's index. */
 const REVISION_LABEL = "keelson.dev/revision";
 /**
- * The label key for each kind of pack. Every chunk Secret has this label, with the pack's name as its value. Keelson
- * releases without package support know only the `plain` label, so they never garbage-collect the other kinds.
+ * The label keys for the Secrets that store a pack (compressed text), by kind of pack. The label's value is the pack's
+ * name. Keelson releases without package support know only the `plain` label, so they never garbage-collect the other
+ * kinds.
  */
 const PACK_LABELS: Readonly<Record<PackKind, string>> = {
   plain: "keelson.dev/pack",
@@ -35,20 +36,24 @@ const PACK_LABELS: Readonly<Record<PackKind, string>> = {
   render: "keelson.dev/render-pack",
 };
 /**
- * Points to the index of a revision's package objects. That index is separate, so that Keelson releases without package
- * support never apply those objects.
+ * The annotation that points to a second index, which lists the revision's objects that come from packages. That index is
+ * separate, so that Keelson releases without package support never apply those objects.
  */
 const PACKAGE_INDEX_ANNOTATION = "keelson.dev/package-index";
-/** The summary as JSON, so that a metadata-only list of the Secrets returns the whole history. */
+/**
+ * The annotation with the revision's summary as JSON. A metadata-only list of the Secrets therefore returns the whole
+ * history.
+ */
 const SUMMARY_ANNOTATION = "keelson.dev/revision";
 
 /**
- * The names of the packs that contain a revision's objects. If the index needs more than one chunk, its own pack is listed
- * too.
+ * The annotation that lists the packs (compressed texts, stored in Secrets) with a revision's objects. The pack with the
+ * revision's index is listed too, if it needs more than one Secret.
  */
 const PACKS_ANNOTATION = "keelson.dev/packs";
 /**
- * The annotation with the index's pack name and number of chunks. The first chunk is stored in the annotated Secret itself.
+ * The annotation that locates a revision's compressed index, by its name and the number of chunks that it is split into.
+ * The first chunk is stored in the annotated Secret itself.
  */
 const INDEX_ANNOTATION = "keelson.dev/index";
 
@@ -57,25 +62,28 @@ const IMPORTED_ANNOTATION = "keelson.dev/imported";
 
 const VALUE = "gzip";
 
-/** Selects the indexes of a set's revisions. */
+/** The label selector for an add-on set's revision Secrets. Each of them contains the index of one revision. */
 export function revisionSelector(set: string): string {
   return ownSelector(set, REVISION_LABEL);
 }
 
-/** What a pack contains: a revision's plain objects, a revision's package objects, or a stored render. */
+/**
+ * The content of a pack (compressed text, stored in Secrets). `plain`: a revision's objects from plain manifests.
+ * `packaged`: a revision's objects from packages. `render`: a package's stored render.
+ */
 export type PackKind = "plain" | "packaged" | "render";
 
-/** Selects the Secrets of a set that have this label. */
+/** The label selector for the Secrets that Keelson stores for an add-on set and that have `label`. */
 export function ownSelector(set: string, label: string): string {
   return `${PART_OF_LABEL}=keelson,${SET_LABEL}=${set},${label}`;
 }
 
-/** The labels that every Secret of a set has. */
+/** The labels on every Secret that Keelson stores for an add-on set. */
 export function ownLabels(set: string): Readonly<Record<string, string>> {
   return { [PART_OF_LABEL]: "keelson", [SET_LABEL]: set };
 }
 
-/** Selects the chunks of a set's packs. */
+/** The label selector for the Secrets that store an add-on set's compressed data of this kind. */
 export function packSelector(set: string, kind: PackKind = "plain"): string {
   return ownSelector(set, PACK_LABELS[kind]);
 }
@@ -95,12 +103,15 @@ export function failuresName(set: string): string {
   return prefix("keelson-failures", set);
 }
 
-/** The name of a revision's Secret. A set's name cannot contain a dot, so the names of two sets never collide. */
+/**
+ * The name of a revision's Secret. An add-on set's name cannot contain a dot, so the Secret names of two sets never
+ * collide.
+ */
 export function revisionName(set: string, revision: number): string {
   return `${prefix("keelson-revision", set)}.${revision}`;
 }
 
-/** The name of one chunk of a pack. */
+/** The name of the Secret that stores one chunk of the compressed data named `pack`. */
 export function chunkName(set: string, pack: string, chunk: number): string {
   return `${prefix("keelson-objects", set)}.${pack}.${chunk}`;
 }
@@ -121,9 +132,9 @@ export interface SecretContent {
 export interface RevisionMarks {
   readonly summary: RevisionSummary;
   readonly index: PackRef;
-  /** The index of the revision's package objects; undefined if there are none. */
+  /** The index of the revision's objects that come from packages. Undefined if there are no such objects. */
   readonly packageIndex?: PackRef | undefined;
-  /** The names of all packs that the revision needs. */
+  /** The names of all packs (compressed texts, stored in other Secrets) that the revision needs. */
   readonly packs: readonly string[];
 }
 
@@ -159,7 +170,7 @@ function parsePackRef(text = ""): PackRef | undefined {
   return name !== "" && /^[1-9]\d{0,3}$/.test(chunks) ? { name, chunks: Number(chunks) } : undefined;
 }
 
-/** Builds the Secret for one chunk of a pack. */
+/** Builds the Secret that stores one chunk of the compressed data named `pack`. */
 export function chunkSecret(content: SecretContent, pack: string, kind: PackKind): string {
   return secret(content, { [PACK_LABELS[kind]]: pack }, {});
 }
@@ -197,7 +208,7 @@ export function packedValueOf(object: KubeObject): Buffer {
   );
 }
 
-/** The name of the pack that this Secret is a chunk of. */
+/** The name of the pack (compressed text) of which this Secret stores a chunk. */
 export function packOf(object: KubeObject, kind: PackKind): string | undefined {
   return object.metadata.labels?.[PACK_LABELS[kind]];
 }

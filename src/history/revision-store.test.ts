@@ -134,7 +134,7 @@ describe("a store of revisions", () => {
 
     expect((await store.list(signal)).map(({ revision }) => revision)).toEqual([2, 4]);
     expect((await store.load(2, signal)).contents[0]).toEqual(configMap("a", { x: "2" }));
-    // `b` is still in the first revision's pack.
+    // `b` is still read from the Secret that was written for the first revision's objects.
     expect((await store.load(4, signal)).contents[1]).toEqual(configMap("b"));
     expect((await secretNames()).filter((name) => name.startsWith("keelson-objects-edge"))).toHaveLength(3);
   });

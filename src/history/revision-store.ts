@@ -35,7 +35,7 @@ import {
 import type { SecretStoreOptions } from "./secret-store.ts";
 import { SecretStore } from "./secret-store.ts";
 
-/** The options that say where a set's revisions are stored. */
+/** The options that locate the stored revisions of an add-on set. */
 export type RevisionStoreOptions = SecretStoreOptions;
 
 /** The data for a new revision. */
@@ -66,17 +66,20 @@ export interface RevisionDraft {
   readonly stuck?: ReadonlyMap<string, string>;
   /** The keys in `stuck` whose objects are paused. Default: none. */
   readonly paused?: readonly string[];
-  /** The keys of the objects that the source has removed, but that are not pruned yet. Default: none. */
+  /** The keys of the objects that were removed from the source, but are not pruned yet. Default: none. */
   readonly unpruned?: ReadonlySet<string>;
-  /** A rollback or resume caused this revision, so it is never merged with the previous revision in the history. */
+  /**
+   * Set if a rollback or resume caused this revision. The history then lists it as its own entry, and never merges it with
+   * the previous revision.
+   */
   readonly isRequested?: boolean;
   readonly artifact?: RevisionSummary["artifact"] | undefined;
   readonly journal?: RevisionSummary["journal"] | undefined;
 }
 
 /**
- * Once a revision is spread over this many packs, the next revision stores all its objects in new packs. This limits the
- * fragmentation from years of small changes.
+ * Objects are stored in compressed batches (packs). Once a revision is spread over this many, the next revision stores all
+ * its objects again instead of reusing them. This limits the fragmentation from years of small changes.
  */
 const MOST_PACKS = 100;
 const MAX_ATTEMPTS = 4;
@@ -85,8 +88,8 @@ const MAX_UNAPPLIED = 1_000;
 const NOTHING: RevisionIndex = { packs: [], entries: new Map() };
 
 /**
- * Stores a set's revisions as Secrets. Each revision has one Secret that lists its objects, and the object bodies are
- * stored in compressed packs. A body that the previous revision already has is not stored again.
+ * Stores an add-on set's revisions as Secrets. Each revision has one Secret that lists its objects. The objects themselves
+ * are compressed into separate Secrets. An object that is unchanged since the previous revision is not stored again.
  */
 export class RevisionStore {
   readonly #secrets: SecretStore;
@@ -119,7 +122,7 @@ export class RevisionStore {
       wanted.set(pack, digests.add(digest).add(initialOf(digest)));
     }
     const bodies = new Map<Digest, string>();
-    // Read the packs sequentially: each is megabytes of text, and only the needed bodies are kept.
+    // Read one compressed batch at a time: each is megabytes of text, and only the needed objects are kept.
     for (const [at, digests] of wanted) {
       const pack = index.packs[at];
       if (pack === undefined) continue;
@@ -168,7 +171,7 @@ export class RevisionStore {
     }
   }
 
-  /** Deletes all revisions except the newest `limit` and those in `keep`. Then deletes the packs that are no longer needed. */
+  /** Deletes all revisions except the newest `limit` and those in `keep`. Then deletes the Secrets with unused object data. */
   async prune(limit: number, keep: ReadonlySet<number>, signal: AbortSignal): Promise<void> {
     const known = await this.#marks(signal);
     const old = known.slice(0, Math.max(0, known.length - limit));
@@ -180,7 +183,7 @@ export class RevisionStore {
       await this.#secrets.collectPacks("packaged", needed, signal);
   }
 
-  /** Computes a revision's layout digest from its index, because earlier releases did not store that digest. */
+  /** Computes {@link RevisionSummary.layout} from a revision's index, because earlier Keelson releases did not store it. */
   async #layoutOf(revision: number, signal: AbortSignal): Promise<Digest> {
     return layoutDigest([...(await this.members(revision, signal))].map(([key, entry]) => [key, addonOfEntry(entry)]));
   }
@@ -189,13 +192,13 @@ export class RevisionStore {
     what: {
       readonly draft: RevisionDraft;
       readonly last: RevisionSummary | undefined;
-      /** An earlier revision with the same content, whose packs can be reused. */
+      /** An earlier revision with the same content, whose stored objects can be reused. */
       readonly alike: RevisionSummary | undefined;
     },
     signal: AbortSignal,
   ): Promise<RevisionSummary> {
     const { draft, last, alike } = what;
-    // Never reuse an imported revision's packs, because their content cannot be trusted.
+    // Never reuse the objects of a revision that was copied from another namespace, because they cannot be trusted.
     const own = last?.isImported ? undefined : last;
     const before = own === undefined ? NOTHING : (await this.#open(own.revision, signal)).index;
     const sources = alike === undefined ? [before] : [before, (await this.#open(alike.revision, signal)).index];
@@ -245,7 +248,7 @@ export class RevisionStore {
     return summary;
   }
 
-  /** Stores the object bodies that no index in `sources` already has. Returns the pack that contains each body, by digest. */
+  /** Stores the JSON of the objects that no index in `sources` has yet. Returns where each object is stored, by digest. */
   async #store(
     objects: readonly RevisionObject[],
     { sources, kind }: { readonly sources: readonly RevisionIndex[]; readonly kind: PackKind },
@@ -337,10 +340,10 @@ export class RevisionStore {
 }
 
 /**
- * The add-ons to record as unapplied. An add-on that changed is unapplied if all its changed objects are paused or failed.
- * An add-on that did not change stays unapplied if it was before, and any of its objects is still paused or failed.
- * In the first revision every object counts as added, even if it was in the cluster before. So there an add-on is also
- * unapplied if any of its changes is paused.
+ * The add-ons to record as unapplied, meaning that none of their new version was applied. A changed add-on is unapplied if
+ * all its changed objects are paused or failed. An unchanged add-on stays unapplied while any of its objects is paused or
+ * failed. In the first revision, every object counts as added, even if it was already in the cluster. One paused change is
+ * then enough to make an add-on unapplied.
  */
 function unappliedAddons(
   { stuck = new Map(), paused = [] }: RevisionDraft,
@@ -368,8 +371,9 @@ function unappliedAddons(
 }
 
 /**
- * Whether the charts' inputs are unchanged. Comparing objects is not enough, because an upgrade may change only hooks.
- * Revisions from earlier releases have no inputs, and always match.
+ * Whether the new revision's charts have the same files and values as in the stored revision. Comparing objects is not
+ * enough, because an upgrade may change only hooks. Revisions from earlier Keelson releases have no `inputs`, and always
+ * match.
  */
 function hasSameInputs({ details }: RevisionDraft, { inputs = {} }: RevisionSummary): boolean {
   return Object.entries(inputs).every(([name, input]) => (details?.inputs?.[name] ?? input) === input);

@@ -10,7 +10,7 @@ import {
 } from "../object/index.ts";
 import type { ChartVersion } from "../render/index.ts";
 
-/** The mode of a revision's object. */
+/** The addon manager mode of an object in a revision. */
 export type RevisionMode = "Reconcile" | "EnsureExists";
 
 /** One object of a revision. */
@@ -47,7 +47,7 @@ export interface RevisionSummary extends RevisionCounts {
   readonly failed: number;
   /** The add-ons whose source had an error, or whose render or hook had failed. A long list is truncated. */
   readonly failedAddons?: readonly string[];
-  /** The set's name; "" for the default set. */
+  /** The name of the add-on set; "" for the default set. */
   readonly set: string;
   /** The Keelson instance that stored the revision. */
   readonly instance: string;
@@ -61,19 +61,22 @@ export interface RevisionSummary extends RevisionCounts {
   /** The revision was copied from a namespace that other users can write to, so applying it needs a confirmation. */
   readonly isImported?: true;
   /**
-   * Identifies the content of the source directory. Set if there are packages or pinned add-ons, because `digest` alone
-   * then cannot identify that content.
+   * Identifies the content of the source directory. Present if there are packages or pinned add-ons, because then the
+   * directory's files alone do not determine the revision's objects or its `digest`.
    */
   readonly source?: RevisionSource;
-  /** The chart of each add-on that has one. Absent in revisions of earlier releases. */
+  /** The chart of each add-on that has one. Absent in revisions that earlier Keelson releases stored. */
   readonly charts?: Readonly<Record<string, ChartVersion>>;
-  /** The id of the stored render of each chart. Absent in revisions of earlier releases. */
+  /** The id of the stored render of each chart. Absent in revisions that earlier Keelson releases stored. */
   readonly renders?: Readonly<Record<string, string>>;
-  /** For each chart in `renders`: the digest of its merged input. */
+  /** For each chart in `renders`: the digest of its files and merged values. */
   readonly inputs?: Readonly<Record<string, string>>;
   /** A digest of which object belongs to which add-on. Renaming a folder changes this digest, but not `digest`. */
   readonly layout?: Digest;
-  /** When the revision was stored, its source change was still waiting for a render, a hook or a dependency. */
+  /**
+   * The source change that caused this revision was not fully applied yet: part of it was waiting for a render, a hook or a
+   * dependency.
+   */
   readonly isUnfinished?: true;
   /** This revision and the previous revision were both caused by the same source change. */
   readonly continues?: true;
@@ -87,8 +90,8 @@ export interface RevisionSummary extends RevisionCounts {
   /** The OCI artifact that the revision came from. A later artifact with the same objects creates no new revision. */
   readonly artifact?: Artifact;
   /**
-   * The position of the storing instance's audit journal when the revision was stored. A complete journal must contain this
-   * line.
+   * The last line of the instance's audit journal at the time when that instance stored the revision. A complete journal
+   * must contain this line.
    */
   readonly journal?: { readonly sequence: number; readonly hash: string };
 }
@@ -99,8 +102,8 @@ export interface Revision extends RevisionSummary {
 }
 
 /**
- * The digest of a desired set: each object's key ({@link refKey}), mode and content digest. It does not depend on the
- * order of `objects`, or on files and lines. Pure.
+ * The digest of a list of desired objects. It covers each object's key ({@link refKey}), mode and content digest. It does
+ * not depend on the order of `objects`, or on the file and line that declare an object. Pure.
  */
 export function setDigest(objects: readonly Pick<RevisionObject, "key" | "mode" | "manifest">[]): Digest {
   const lines = objects.map(({ key, mode, manifest }) => `${key} ${mode} ${manifest.digest}`).sort();
@@ -113,20 +116,20 @@ export function layoutDigest(addonsByKey: readonly (readonly [key: string, addon
   return digestOfJson(JSON.stringify(addonsByKey.map((each) => each.join(" ")).sort()));
 }
 
-/** The keys that were added, changed and removed between two sets. */
+/** The keys of the objects that were added, changed and removed between two sets of objects. */
 export interface SetDifference {
   readonly added: readonly string[];
   readonly changed: readonly string[];
   readonly removed: readonly string[];
 }
 
-/** The fields by which the objects of two sets are compared. */
+/** The fields that are compared to decide whether an object has changed. */
 export interface SetMember {
   readonly mode: string;
   readonly digest: Digest;
 }
 
-/** Compares two sets by key. Pure. */
+/** Compares two sets of objects, matching the objects by key. Pure. */
 export function compareSets(
   before: ReadonlyMap<string, SetMember>,
   after: ReadonlyMap<string, SetMember>,
@@ -169,6 +172,6 @@ export function manifestOfBody(body: string, { digest, origin }: { digest: Diges
  */
 export interface RevisionSource {
   readonly digest: Digest;
-  /** The input digest of each package in the directory, by package name. */
+  /** The digest of each package's files, by package name. */
   readonly packages: Readonly<Record<string, Digest>>;
 }

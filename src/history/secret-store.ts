@@ -9,16 +9,19 @@ import type { PackRef } from "./revision-index.ts";
 import type { PackKind } from "./revision-secrets.ts";
 import { chunkName, chunkSecret, packedValueOf, packOf, packSelector, SECRETS } from "./revision-secrets.ts";
 
-/** Locates a set's Secrets. */
+/** Locates the Secrets that Keelson stores for an add-on set. */
 export interface SecretStoreOptions {
   readonly client: KubeClient;
-  /** The set's name; "" for the default set. */
+  /** The name of the add-on set; "" for the default set. */
   readonly set: string;
   /** Namespace of the Secrets. */
   readonly namespace: string;
 }
 
-/** Reads and writes the Secrets that store a set's revisions and renders, including packs that span several Secrets. */
+/**
+ * Reads and writes the Secrets that store an add-on set's revisions and rendered packages. This includes packs: compressed
+ * texts that may span several Secrets.
+ */
 export class SecretStore {
   readonly #options: SecretStoreOptions;
 
@@ -65,7 +68,8 @@ export class SecretStore {
   }
 
   /**
-   * Stores a pack's chunks, starting at index `from`. A chunk may already exist, because its name is a content hash.
+   * Stores each chunk of a compressed text in a Secret, starting at index `from`. It is not an error if a Secret already
+   * exists: its name contains a content hash, so it has the same content.
    */
   async writePack(
     pack: Pack,
@@ -82,8 +86,8 @@ export class SecretStore {
   }
 
   /**
-   * Reads a pack. `first` has the leading chunks that the caller has already read. Rejects with `Unreadable` if the pack is
-   * damaged.
+   * Reads a compressed text from its Secrets and decompresses it. `first` has the leading chunks that the caller has
+   * already read. Rejects with `Unreadable` if the data is damaged.
    */
   async readPack(pack: PackRef, first: readonly Buffer[], signal: AbortSignal): Promise<string> {
     return unpackText(await this.#fetch(pack, first, signal));
@@ -106,7 +110,7 @@ export class SecretStore {
     return { name, chunks: pieces };
   }
 
-  /** Deletes all packs of a kind except those that are needed. */
+  /** Deletes the Secrets of all packs (compressed texts) of this kind, except the packs named in `needed`. */
   async collectPacks(kind: PackKind, needed: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
     for (const object of await this.list(packSelector(this.#options.set, kind), signal)) {
       const { name } = object.metadata;

@@ -3,8 +3,8 @@ import { groupVersionKindOf, isJsonObject, parseJson } from "../object/index.ts"
 import type { RevisionObject } from "./revision.ts";
 
 /**
- * The apiVersions and kinds (`example.dev/v1 Widget`) in a revision that neither the API server nor the revision's own CRDs
- * serve. Sorted, without duplicates. The revision can be applied only if the list is empty.
+ * Lists the kinds in a revision (`example.dev/v1 Widget`) that the API server does not serve and that no CRD in the
+ * revision defines. Sorted, without duplicates. The revision can be applied only if the list is empty.
  */
 export async function unservedKinds(
   contents: readonly RevisionObject[],

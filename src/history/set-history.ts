@@ -1,5 +1,5 @@
-// Selects the revisions that are shown in the set's history. Some revisions are stored but not shown: the intermediate
-// revisions of a source change, and revisions that are kept only as an earlier version of one add-on. Pure.
+// Selects the revisions that are shown in an add-on set's history. Some revisions are stored but not shown: the
+// intermediate revisions of a source change, and revisions that are kept only as an earlier version of one add-on. Pure.
 import { NO_CHANGE } from "./addon-changes.ts";
 import type { RevisionSummary } from "./revision.ts";
 
@@ -7,8 +7,8 @@ import type { RevisionSummary } from "./revision.ts";
 export const FIRST_REVISION = "first revision";
 
 /**
- * Merges the revisions of each source change into one entry, oldest first. An entry is the change's last revision, with the
- * counts and causes of all its revisions.
+ * Merges the revisions that one source change caused into one history entry. Each entry is a copy of the change's last
+ * revision, with the counts and causes of all its revisions. Returns the entries oldest first.
  */
 export function changesOfSet(
   all: readonly RevisionSummary[],
