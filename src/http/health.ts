@@ -2,7 +2,7 @@ import type { Reply, Route, RouteRequest } from "./route.ts";
 
 /** One health check. */
 export interface HealthComponent {
-  /** One word: `leader`, `files`, `watches`. */
+  /** A single word, such as `leader`, `files` or `watches`. */
   readonly name: string;
   readonly ok: boolean;
   /** The component's state, or why it is unhealthy. */

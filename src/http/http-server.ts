@@ -124,7 +124,7 @@ export class HttpServer {
           : this.#createTls(certificate, { ...limits, handshakeTimeout: timeout }, onRequest);
       server.maxRequestsPerSocket = 1000;
       server.on("connection", (socket: Socket) => connections.add(socket));
-      // This idle timeout also disconnects a client that does not read its response.
+      // Disconnect idle clients, including a client that does not read its response.
       server.setTimeout(timeout * 2, (socket: Socket) => socket.destroy());
       return server;
     } catch (error) {

@@ -1,12 +1,12 @@
 /**
  * # http: the daemon's HTTP server
  *
- * A small server made of {@link Route}s: probes, metrics, and those that other folders add. A request passes the guards
- * in `answer.ts` in a fixed order (host, path, method, origin, access, body) before it reaches a route.
+ * A small server for {@link Route}s: probes, metrics, and routes that other modules add. Before a request reaches a route,
+ * `answer.ts` checks its host, path, method, origin, authorization and body, in that order.
  *
  * Invariants: a client cannot tie up resources for long, stop reconciliation or lock out probes. Cross-origin pages
- * cannot make a browser perform actions here. Except on loopback, every route that is not `open` needs authorization. A
- * route's exceptions are only logged, never sent. Shutdown closes all connections immediately.
+ * cannot make a browser perform actions here. Except on loopback, every route needs authorization unless it is marked
+ * `open`. A route's exceptions are logged, but never sent to the client. Shutdown closes all connections immediately.
  *
  * The server does not decide health or permissions: {@link HealthSource} and {@link AccessControl} do.
  */

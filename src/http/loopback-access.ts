@@ -3,8 +3,9 @@ import type { AccessControl, Permit } from "./access.ts";
 import type { RouteMethod } from "./route.ts";
 
 /**
- * Access control for a server that only this machine can reach. Anyone may read, as the user `local`. Actions still need a
- * cluster token and RBAC permission, because a Pod on the host network must not be able to roll back the cluster's add-ons.
+ * Access control for a server that only this machine can reach. Anyone may read, as the user `local`. POST requests still
+ * need a Kubernetes token and RBAC permission. Without that check, any Pod on the host network could roll back the
+ * cluster's add-ons.
  */
 export class LoopbackAccess implements AccessControl {
   readonly anyone = { name: "local" } as const;
@@ -22,7 +23,8 @@ export class LoopbackAccess implements AccessControl {
     if (asked.method === "POST") return this.#reviews.permit(request, asked);
     if (request.headers.authorization === undefined) return LOCAL;
     const permit = await this.#reviews.permit(request, asked);
-    // If the token's user may not read this path, allow the request as `local`, as if it carried no token.
+    // Anyone may read. So if RBAC denies the token's user access to this path, allow the request as the user `local`, as if
+    // it carried no token.
     const mayReadAllTheSame = permit.kind === "refused" && permit.reply.status === 403;
     return mayReadAllTheSame ? LOCAL : permit;
   }

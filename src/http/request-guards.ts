@@ -10,8 +10,8 @@ export function refuseForeignHost(request: IncomingMessage): Reply | undefined {
 }
 
 /**
- * Rejects cross-site request forgery: a POST that is not JSON (a form), or that comes from another origin. Cross-origin
- * JSON needs a CORS preflight, which this server never grants.
+ * Guards against cross-site request forgery: rejects a POST that is not JSON (such as an HTML form), or that comes from
+ * another origin. A browser sends cross-origin JSON only after a CORS preflight, which this server never grants.
  */
 export function refuseForeignPost(request: IncomingMessage): Reply | undefined {
   const { headers } = request;

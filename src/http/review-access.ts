@@ -25,7 +25,10 @@ const ALLOWED_MS = 5 * 60_000;
 const DENIED_MS = 30_000;
 const NO_TOKEN_MS = 10_000;
 const MAX_ENTRIES = 256;
-/** Rate limit for reviews, so that a client that sends many invalid tokens cannot make Keelson flood the API server. */
+/**
+ * Rate limit for TokenReviews and SubjectAccessReviews, so that a client that sends many invalid tokens cannot make Keelson
+ * flood the API server.
+ */
 const MAX_REVIEWS_A_SECOND = 20;
 const REVIEW_TIMEOUT_MS = 10_000;
 

@@ -1,7 +1,7 @@
 import { KeelsonError } from "../errors/index.ts";
 import { fieldOf, isJsonObject } from "../object/index.ts";
 
-/** The part of an API client that reviews need. */
+/** The part of an API client that is needed to send TokenReviews and SubjectAccessReviews. */
 export interface ReviewApi {
   /** @throws KeelsonError if the API server is unreachable or rejects the request */
   raw(
@@ -19,7 +19,7 @@ export interface ReviewedUser {
   readonly extra: Readonly<Record<string, unknown>>;
 }
 
-/** A non-resource request. */
+/** The request that a SubjectAccessReview checks, as its `nonResourceAttributes`. */
 export interface ReviewedRequest {
   /** The method in lower case. */
   readonly verb: string;

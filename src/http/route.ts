@@ -25,8 +25,8 @@ export interface RouteRequest {
   /** Returns the header with this lower-case name. Several values are joined with `, `. */
   header(name: string): string | undefined;
   /**
-   * Whether this user is authorized for another method and path. Pages use it to enable or disable buttons. The result is
-   * cached.
+   * Whether this user is authorized for another method and path. Web pages use this to enable or disable buttons. The
+   * result is cached.
    */
   isAllowed(method: RouteMethod, path: string): Promise<boolean>;
 }

@@ -1,7 +1,7 @@
 import { generateKeyPairSync, randomBytes, sign } from "node:crypto";
 import { isIP } from "node:net";
 
-/** A certificate and its key, PEM. */
+/** A certificate and its private key, both PEM-encoded. */
 export interface KeyPair {
   readonly cert: string;
   readonly key: string;
@@ -42,7 +42,7 @@ export function selfSigned({ names, from, until }: SelfSignedOptions): KeyPair {
   };
 }
 
-// ASN.1 tags, DER.
+// The ASN.1 tags, as encoded in DER.
 const BOOLEAN = 0x01;
 const INTEGER = 0x02;
 const BIT_STRING = 0x03;
