@@ -87,7 +87,7 @@ describe("classify", () => {
       invalid("FieldValueForbidden", "Forbidden: field is immutable when `immutable` is set"),
       "Immutable",
     ],
-    // The message of Kubernetes 1.34. Later versions say "field is immutable".
+    // This is the message of Kubernetes 1.34. Later versions say "field is immutable".
     ["422 of a role", 422, invalid("FieldValueInvalid", "Invalid value: {}: cannot change roleRef"), "Immutable"],
     ["422 of a cluster IP", 422, invalid("FieldValueInvalid", "Invalid value: may not change once set"), "Immutable"],
     [

@@ -107,7 +107,8 @@ function isHeldByBudget({ details }: ApiStatus): boolean {
 }
 
 function notFoundCode({ isStatus, message, details }: ApiStatus, asked: Asked): ErrorCode {
-  // Unknown groups and CRDs that are not established yet get the router's plain-text 404.
+  // A plain-text 404 comes from the API server's request router. It means that the API group is unknown, or that the CRD is
+  // not established yet.
   if (!isStatus) return "NoMatch";
   if (message === "the server could not find the requested resource") return "NoMatch";
   if (
@@ -131,11 +132,12 @@ const IMMUTABLE_WORDS: readonly RegExp[] = [
 ];
 
 function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
-  // Report a conflict if a JSON patch fails without causes. Either a `test` operation failed or a path is missing, so the
-  // object changed after the caller read it.
+  // Report a conflict if a JSON patch is rejected and the Status lists no `causes`. Either a `test` operation failed or a
+  // path is missing, so the object changed after the caller read it.
   if (asked.isJsonPatch && details.causes.length === 0) return "Conflict";
   const { causes } = details;
-  // The uid in the request differs from the live object's uid, so the object was deleted and recreated in the meantime.
+  // Report a conflict if the uid is rejected. The request's uid then differs from the live object's uid, so the object was
+  // deleted and recreated in the meantime.
   if (causes.some((cause) => cause.field === "metadata.uid")) return "Conflict";
   const isImmutable = causes.some(
     ({ reason, message }) =>
@@ -146,9 +148,9 @@ function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
 }
 
 /**
- * Error messages caused by a managedFields entry for an old version of a CRD. The first message appears if that version was
- * removed. The other two appear if that version lacks a field that has a default in another version. SCHEMA_ERRORS is
- * checked first, because a schema error can contain the same text.
+ * Error messages that occur when an object's managedFields still have an entry for an old version of its CRD. The first
+ * message appears if that version was removed from the CRD. The other two appear if that version lacks a field that has a
+ * default in another version. SCHEMA_ERRORS is checked first, because a schema error can contain the same text.
  */
 const UNRELIABLE_TRACKING = [
   "request to convert CR to an invalid group/version",

@@ -200,7 +200,7 @@ describe("requests", () => {
 
     await client.get(configMaps, x);
     for await (const _ of client.list(configMaps)) {
-      // Only the requests matter.
+      // Discard the pages: the test checks only the requests.
     }
     await client.raw("GET", "/version");
 

@@ -239,7 +239,8 @@ class HttpKubeClient implements KubeClient {
     const value = parseResponse(answer.text, describeTarget(resource, target));
     if (value.kind === "Status" && value.apiVersion === "v1") return { kind: "deleted", warnings };
     const object = toKubeObject(value, resource);
-    // Some kinds return the object on DELETE. The object is already gone unless it has a deletionTimestamp.
+    // For some kinds, DELETE returns the object instead of a Status. Treat the object as deleted, unless it has a
+    // deletionTimestamp.
     return object.metadata.deletionTimestamp === undefined
       ? { kind: "deleted", warnings }
       : { kind: "terminating", object, warnings };

@@ -1,7 +1,7 @@
 /** Environment variables. Callers pass them in, because nothing in this folder reads `process.env`. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** PEM text, or the file that contains it (reloaded when it rotates). */
+/** PEM text, or the path of a PEM file. A file is reloaded when its certificate or key is rotated. */
 export type PemSource =
   | { readonly kind: "inline"; readonly pem: string }
   | { readonly kind: "file"; readonly path: string };
@@ -10,7 +10,7 @@ export type PemSource =
 export interface TlsSettings {
   /** Default: the system's root certificates. */
   readonly certificateAuthority?: PemSource | undefined;
-  /** Sources of system root certificates: `rootsFile` is the value of SSL_CERT_FILE, `rootsDirectories` of SSL_CERT_DIR. */
+  /** The value of SSL_CERT_FILE. This and `rootsDirectories` (SSL_CERT_DIR) locate the system's root certificates. */
   readonly rootsFile?: string | undefined;
   /** A file of additional root certificates, from a flag such as `--registry-ca`. */
   readonly extraRootsFile?: string | undefined;

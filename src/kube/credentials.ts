@@ -121,7 +121,9 @@ function bearer(token: string): Credential {
 
 /** Minimum delay before rerunning a plugin that failed or whose credential was rejected. */
 const PLUGIN_PAUSE_MS = 5_000;
-/** How long before expiry a credential is renewed. A short-lived credential uses a tenth of its lifetime instead. */
+/**
+ * How long before expiry a credential is renewed. If a tenth of the credential's lifetime is shorter, that is used instead.
+ */
 const MAX_RENEWAL_LEAD_MS = 60_000;
 
 /**
@@ -147,8 +149,8 @@ class PluginCredentials implements CredentialSource {
     const held = this.#held;
     const now = this.#clock.now();
     if (held === undefined || now >= held.expiresAt) return (await this.#run()).credential;
-    // Renew in the background and ignore a failure, because the credential is still valid. Failures are reported once it
-    // has expired.
+    // Renew in the background and ignore a failure, because the current credential is still valid. Callers see a renewal
+    // error only after that credential has expired.
     if (now >= held.renewAt) this.#run().catch(() => {});
     return held.credential;
   }

@@ -28,8 +28,8 @@ export function dialAny(
 }
 
 /**
- * Returns all root certificates that {@link dialAny} trusts, in PEM. The system's roots are included because flags such as
- * Helm's `--ca-file` replace the system's roots instead of adding to them.
+ * Returns all root certificates that {@link dialAny} trusts, in PEM: those in `caFile` and the system's. The result suits
+ * flags such as Helm's `--ca-file`, which replace the system's roots instead of adding to them.
  */
 export async function trustedRoots(environment: Environment, caFile: string): Promise<string> {
   await requireCertificate(caFile);

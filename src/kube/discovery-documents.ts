@@ -1,7 +1,7 @@
 import { isJsonObject, type JsonObject } from "../object/index.ts";
 import type { ApiResource } from "./resource.ts";
 
-/** The resources of one group-version. Versions are listed in the server's order of preference. */
+/** The resources of one group-version. In a list of these, the server's preferred version of a group comes first. */
 export interface ServedVersion {
   readonly group: string;
   readonly version: string;

@@ -23,12 +23,15 @@ export interface RecordedEvent {
   readonly note: string;
   /** The action that was taken or attempted, in CamelCase. Defaults to `reason`. */
   readonly action?: string | undefined;
-  /** Events with the same object, reason and `about` count as repetitions of one Event. Defaults to `note`. */
+  /**
+   * A key for grouping repeats: Events with the same object, reason and `about` count as one Event series. Defaults to
+   * `note`.
+   */
   readonly about?: string | undefined;
   /**
    * Marks a routine, high-volume Event. Minor Events share one rate limit across all objects: a burst of 25, then five per
-   * second. So that they do not slow down the work that they report, they are written only after half a second without a
-   * new minor Event, or after 30 s at the latest.
+   * second. They are buffered until no new minor Event has arrived for half a second, but for at most 30 s. This keeps
+   * Event writes from slowing down the controller's other requests.
    */
   readonly isMinor?: boolean;
 }
@@ -36,7 +39,7 @@ export interface RecordedEvent {
 export interface EventRecorderOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
-  /** Default `keelson`. */
+  /** The Events' `reportingController`. Defaults to `keelson`. */
   readonly component?: string | undefined;
   /** The reporting instance: the name of this host or Pod. */
   readonly instance: string;
@@ -46,7 +49,7 @@ export interface EventRecorderOptions {
 
 /** Writes Kubernetes Events in the background. */
 export interface EventRecorder {
-  /** Never blocks, never throws. */
+  /** Queues an Event for writing. Never blocks and never throws. */
   record(event: RecordedEvent): void;
   /** The number of Events that were not written because of the rate limit, a full queue, or rejection by the server. */
   readonly dropped: number;
@@ -99,10 +102,10 @@ class SeriesRecorder implements EventRecorder {
   readonly #series: Map<string, Series> = new Map();
   readonly #buckets: TokenBuckets;
   readonly #minor: TokenBuckets;
-  /** Minor Events that are not written yet, because more minor Events keep arriving. */
+  /** Buffered `isMinor` Events. They are written once no new one has arrived for `LULL_MS`, or after `MAX_HELD_MS`. */
   #held: Series[] = [];
   #cancelRelease: (() => void) | undefined;
-  /** The time of the last minor Event, on the monotonic clock. */
+  /** The time of the last `isMinor` Event, on the monotonic clock. */
   #lastMinorAt = 0;
   #heldSince = 0;
   readonly #closed = new AbortController();
@@ -225,7 +228,7 @@ class SeriesRecorder implements EventRecorder {
     }
   }
 
-  /** Queues a write. Writes run one at a time, so that Events never compete with the work that they report. */
+  /** Queues a write. Writes run one at a time, so that Events do not slow down the controller's other requests. */
   #enqueue(write: () => Promise<void>): void {
     if (this.#queued >= MAX_QUEUED) {
       this.#dropped += 1;

@@ -79,7 +79,8 @@ function run(plugin: ExecPlugin, clock: Clock, login: LoginOptions): Promise<str
       stderr = (stderr + text).slice(-MAX_STDERR);
       for (const line of printable(text).split("\n")) if (line !== "") login.onOutput?.(line);
     });
-    // On success, do not wait for "close": a browser that the plugin started keeps stderr open.
+    // On success, do not wait for the "close" event, which fires only after all pipes are closed. A browser that the plugin
+    // started can keep stderr open.
     const finish = (): void => {
       if (child.exitCode !== 0 || child.stdout?.readableEnded !== true) return;
       cancelTimeout();

@@ -3,7 +3,8 @@ import type { KubeClient, RequestOptions } from "./kube-client.ts";
 /**
  * Wraps a client so that `check` runs right before every write is sent, including retries. If `check` throws, the call
  * fails with that error. A leader uses this to stop writing once it has lost leadership. An AbortSignal is not enough:
- * a process that resumes after a suspension handles pending responses before any timer can fire the signal.
+ * a process that resumes after a suspension handles pending responses before any timer can fire the signal, so it could
+ * send another write first.
  *
  * @param signal aborts requests that have no signal of their own
  */

@@ -23,7 +23,10 @@ export function warningsOf(headers: IncomingHttpHeaders): readonly string[] {
   );
 }
 
-/** `Impersonate-…` headers. Keys of extra fields are percent-encoded, since header names are case-insensitive. */
+/**
+ * Builds the `Impersonate-…` headers. Keys of extra fields become part of a header name, so they are lowercased and
+ * percent-encoded.
+ */
 export function impersonationHeaders(impersonation: Impersonation | undefined): Record<string, string | string[]> {
   if (impersonation === undefined) return {};
   const { user, uid, groups, extra } = impersonation;

@@ -69,7 +69,7 @@ export class Identity {
     return this.#credentials.renew(credential);
   }
 
-  /** Makes the next request reload all files, after a 401 or an untrusted server certificate. */
+  /** Makes the next request reload all files. Called after a 401, or when the server's certificate is not trusted. */
   expire(): void {
     this.#readAt = Number.NEGATIVE_INFINITY;
     this.#tls?.expire();

@@ -2,9 +2,12 @@ import type { Clock } from "../async/index.ts";
 
 /** Shortest idle timeout that is detected. If a stream is cut after a shorter silence, the cause is something else. */
 const MIN_IDLE_MS = 4_000;
-/** Longest idle timeout that is detected. Bookmarks arrive every minute, so a longer silence has another cause. */
+/**
+ * Longest idle timeout that is detected. A healthy watch receives a bookmark every minute, so a longer silence means that
+ * the stream was already broken.
+ */
 const MAX_IDLE_MS = 75_000;
-/** Two silences count as equally long if they differ by at most this fraction. */
+/** Two periods of silence on a watch count as equally long if they differ by at most this fraction. */
 const TOLERANCE = 0.15;
 /**
  * How long a detected idle timeout is trusted. It expires because the load balancer may be reconfigured, or the detection
@@ -46,8 +49,8 @@ export class IdleTimeout {
     const last = this.#lastSilenceMs;
     this.#lastSilenceMs = ms;
     const isIdle = ms >= MIN_IDLE_MS && ms <= MAX_IDLE_MS && Math.abs(ms - last) <= ms * TOLERANCE;
-    // A silence longer than `watchSeconds` is not an idle timeout. A running server would have ended the watch by then, so
-    // the server is down.
+    // Do not count a cut as an idle timeout if the silence lasted `watchSeconds` or longer. A running API server would have
+    // ended the watch by then, so the server must be down.
     if (!isIdle || ms >= (this.watchSeconds ?? Number.POSITIVE_INFINITY) * 1000) return false;
     this.#detected = { ms: Math.min(ms, last), at };
     return true;

@@ -1,14 +1,14 @@
 /**
  * # kube: the API client
  *
- * Kubeconfig and in-cluster credentials, one keep-alive transport, the verbs, discovery, watch, a reflector that caches
- * a projection of one kind's objects, and the Event recorder.
+ * Provides kubeconfig and in-cluster credentials, one keep-alive transport, the API verbs, discovery, watch, a reflector
+ * that caches selected fields of one kind's objects, and the Event recorder.
  *
  * Invariants: every failure is a `KeelsonError`, classified once from the server's response (`classify.ts`). A request
  * that may have been executed is retried only if that is harmless. An aborted call leaves no socket open. Whole objects
  * are never cached. Credentials never appear in a message.
  *
- * It deliberately does not decide what to write, does not know any kind's fields beyond metadata, and has no
+ * This module deliberately does not decide what to write, does not know any kind's fields beyond metadata, and has no
  * client-side apply, no strategic merge of its own, no HTTP/2, no protobuf and no SPDY (exec, attach, port-forward).
  */
 export { type ClientSettings, createClient } from "./client.ts";

@@ -1,7 +1,10 @@
 import { isAborted, isKeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "./kube-client.ts";
 
-/** Checks once whether the API server is ready. Rejects with its error response or the connection error. */
+/**
+ * Checks once whether the API server is ready. If it is not, rejects with the server's error response or the connection
+ * error.
+ */
 export async function requireServing(client: KubeClient, signal: AbortSignal): Promise<void> {
   try {
     await client.raw("GET", "/readyz", { signal, once: true });

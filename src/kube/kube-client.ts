@@ -51,7 +51,7 @@ export interface Selection {
 }
 
 export interface ListOptions extends Selection, ReadOptions {
-  /** Objects per page; default 500, or 50 for whole CRDs. */
+  /** Objects per page. Defaults to 500, or to 50 when listing CRDs without `metadataOnly`. */
   readonly limit?: number;
 }
 
@@ -91,8 +91,8 @@ export interface Patch {
 
 export interface WriteResult {
   /**
-   * The stored object, with managedFields. Callers should check `deletionTimestamp`, because applying a terminating object
-   * succeeds.
+   * The stored object, with managedFields. Callers should check `deletionTimestamp`, because an apply succeeds even if the
+   * object is being deleted.
    */
   readonly object: KubeObject;
   /** True if the write created the object (HTTP 201). */
@@ -172,7 +172,7 @@ export interface KubeClient {
   readonly discovery: Discovery;
   /** Upper limit for retry delays. Applies to this client's requests, and to reflectors that use this client. */
   readonly maxRetryDelayMs?: number | undefined;
-  /** Obtains credentials in advance, which may run a login plugin. Otherwise the first request obtains them. */
+  /** Obtains credentials in advance, which may run a login plugin. If this is not called, the first request obtains them. */
   authenticate?(signal?: AbortSignal): Promise<void>;
   get(resource: ApiResource, target: Target, options?: GetOptions): Promise<KubeObject>;
   /** Yields pages of the latest state, in the server's order. Throws `Expired` if the continue token expires. */

@@ -9,7 +9,7 @@ export class Fields {
   readonly #fields: JsonObject;
   readonly #place: string;
 
-  /** `place` names the mapping in messages: `/root/.kube/config: user admin`. */
+  /** `place` identifies the mapping in error messages, for example `/root/.kube/config: user admin`. */
   constructor(value: unknown, place: string) {
     if (value !== undefined && value !== null && !isJsonObject(value)) {
       throw new KeelsonError("InvalidKubeconfig", `${place}: must be a mapping`);

@@ -141,7 +141,7 @@ function parseYaml(text: string, path: string): unknown {
   }
 }
 
-/** Keeps only the start of the parser's message. The rest quotes nearby lines, which may contain a token. */
+/** Returns only the start of a YAML parser's error message. The rest quotes nearby lines, which may contain a token. */
 function reasonOf(error: unknown): string {
   return (
     messageOf(error)

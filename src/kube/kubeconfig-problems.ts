@@ -89,7 +89,10 @@ function* execProblems(exec: ExecEntry, userName: string): Iterable<string> {
   }
 }
 
-/** Reports unreadable files at startup instead of at the first request. */
+/**
+ * Checks that the certificate, key and token files are readable, so that a problem shows at startup instead of at the first
+ * request.
+ */
 async function fileProblems({ cluster, user, clusterName, userName }: ChosenEntries): Promise<readonly string[]> {
   const files = [
     [`cluster ${clusterName}: certificate-authority`, cluster.certificateAuthority],

@@ -5,7 +5,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { ManualClock } from "../async/index.ts";
 import { clientFor, respond, startServer, until } from "./test-server.case.ts";
 
-/** A request whose plugin waits for the user. Like a browser, a child of the plugin keeps stderr open. */
+/**
+ * Starts a request whose exec credential plugin waits for the user to log in. The plugin starts a child process that keeps
+ * stderr open, as a browser would.
+ */
 async function startLogin(signal?: AbortSignal) {
   const directory = mkdtempSync(join(tmpdir(), "keelson-login-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));

@@ -61,8 +61,8 @@ export class OidcTokens {
         headers: { "content-type": "application/x-www-form-urlencoded", ...headers },
         body: new URLSearchParams({ grant_type: "refresh_token", refresh_token: token, ...fields }).toString(),
       });
-    // Send the client credentials in a header first, then in the form, as kubectl does. Issuers may accept either way (RFC
-    // 6749, 2.3.1).
+    // Send the client credentials in the Authorization header. If that fails, send them in the form body, as kubectl does.
+    // Issuers differ in which of the two they accept (RFC 6749, 2.3.1).
     const basic = btoa([id, secret].map(encodeURIComponent).join(":"));
     const { id_token: idToken, refresh_token: next } = await post({ authorization: `Basic ${basic}` }, {}).catch(() =>
       post({}, { client_id: id, ...(secret !== "" && { client_secret: secret }) }),

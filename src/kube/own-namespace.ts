@@ -7,8 +7,8 @@ const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced:
 
 /**
  * Runs `write`, which writes to one of Keelson's own namespaces. If the write fails because the namespace is missing,
- * creates the namespace and retries the write. The usual case therefore needs no extra request. If creating the namespace
- * is forbidden, rejects with a `Forbidden` error that suggests the command to create it.
+ * creates the namespace and retries the write. Writing first avoids an extra request in the usual case, when the namespace
+ * exists. If creating the namespace is forbidden, rejects with a `Forbidden` error that suggests the command to create it.
  */
 export async function inOwnNamespace<T>(
   client: Pick<KubeClient, "create">,

@@ -9,20 +9,23 @@ export interface Stored<R> {
 }
 
 interface Entry<R> extends Stored<R> {
-  /** The sequence number of the latest list request at the time when the object was last seen. */
+  /**
+   * LISTs are numbered as they start. This is the number that was current when the object was last seen. `endList` removes
+   * entries with a lower number.
+   */
   list: number;
 }
 
 /**
- * The cached records of one kind, keyed by a `namespace/name` string, which uses less memory than a Target. It tracks
- * which records the current list has returned, and removes the others only when the list is complete.
+ * The cached records of one kind, keyed by a `namespace/name` string, which uses less memory than a Target. During a LIST,
+ * the store tracks which objects the server has returned. It removes the other objects only when the LIST is complete.
  */
 export class RecordStore<R> {
   readonly #entries: Map<string, Entry<R>> = new Map();
   #list = 0;
   /**
-   * The sequence number of the first list whose resourceVersions are trusted. {@link distrust} sets it to the number of the
-   * next list.
+   * The sequence number of the first LIST whose resourceVersions are trusted. {@link confirm} returns false for entries
+   * that were last seen before that LIST. {@link distrust} sets this field to the number of the next LIST.
    */
   #trustedSince = 0;
 

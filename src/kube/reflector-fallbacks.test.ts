@@ -79,7 +79,7 @@ test.each([403, 429, 503])("after HTTP %d a reflector never waits longer than th
   onTestFinished(() => client.close());
   const waits: number[] = [];
   const note = (what: string, ms: number): void => {
-    // Subtract the two minutes of slack in the heartbeat deadline to get the back-off delay.
+    // The heartbeat deadline is the back-off delay plus two minutes of slack. Subtract the slack to get the delay.
     if (what === "waiting to try again") waits.push(ms - 120_000);
   };
   const heartbeat = { expect: note, rest: () => {}, stop: () => {}, fail: () => {} };

@@ -66,7 +66,10 @@ export function reflect(server: TestServer, options: Partial<ReflectorOptions<un
   return { clock, reflector, events, story: () => events.map(describeEvent), stop, ended };
 }
 
-/** A resourceVersion ahead of all others in the tests, as on a server that was never restored from a backup. */
+/**
+ * A resourceVersion higher than any other in the tests. The test server reports it as its current resourceVersion, so the
+ * reflector never suspects an etcd restore.
+ */
 const far = "1000000";
 
 /**

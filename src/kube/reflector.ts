@@ -33,7 +33,7 @@ export interface ReflectorOptions<R> extends Selection {
 const BOOKMARK_SILENCE_MS = 150_000;
 /** How long a stream may outlast its `timeoutSeconds` before the client gives up on it. */
 const END_SLACK_MS = 30_000;
-/** Maximum gap between the initial events of a WatchList. A server with a fresh cache sends them without pauses. */
+/** Maximum gap between a WatchList's initial events. A server with an up-to-date watch cache sends them at once. */
 const LISTING_SILENCE_MS = 15_000;
 /** Added to the expected end of a stream or back-off to get the heartbeat deadline. */
 const HEARTBEAT_SLACK_MS = 2 * 60_000;
@@ -41,7 +41,7 @@ const HEARTBEAT_SLACK_MS = 2 * 60_000;
 const LIST_WITHIN_MS = 15 * 60_000;
 /** After this many interrupted WatchLists, a plain list is used. */
 const MAX_UNFINISHED_LISTS = 2;
-/** Probe the server after this long without an event. Watches shortened for a load balancer often get no bookmark. */
+/** Check for an etcd restore after this long without an event. Watches shortened by `IdleTimeout` often get no bookmark. */
 const UNCONFIRMED_MS = 10 * 60_000;
 /** If a stream ends sooner than this, the reflector backs off as if the server had rejected the watch. */
 const SHORT_STREAM_MS = 1_000;
@@ -78,7 +78,7 @@ export class Reflector<R> {
   #unfinishedLists = 0;
   /** The time at which the current WatchList started or last delivered an initial event. */
   #listedAt = 0;
-  /** The time at which an event or a probe last showed that the server has reached our resourceVersion. */
+  /** The time at which an event or `#checkServer` last showed that the server has reached our resourceVersion. */
   #confirmedAt = 0;
   /** Whether the server sends periodic bookmarks, so that silence means a dead stream. */
   #hasBookmarks = false;
@@ -86,7 +86,7 @@ export class Reflector<R> {
   #timeoutSeconds = 0;
   /** Consecutive error responses from a reachable server. */
   #errorResponses = 0;
-  /** Whether to probe the server before the next stream, because the server or its etcd may have been replaced. */
+  /** Whether to check for an etcd restore or a replaced server before the next stream. See `#checkServer`. */
   #mustCheckServer = false;
   #unavailable: ErrorCode | undefined;
 
@@ -183,8 +183,8 @@ export class Reflector<R> {
   }
 
   /**
-   * Reads the server's current resourceVersion with a one-item list. Distrusts the cache if the server is behind us. A list
-   * is used because, unlike a watch, it states the cause if it fails.
+   * Reads the server's current resourceVersion with a one-item list. If it is older than ours, etcd was restored, so a
+   * relist is forced. This uses a list request because, unlike a watch, a failed list reports its cause.
    */
   async #checkServer(signal: AbortSignal): Promise<void> {
     const { client, resource, namespace, fieldSelector } = this.#options;
@@ -197,7 +197,7 @@ export class Reflector<R> {
         break;
       }
     } catch (error) {
-      // The server may be down for an etcd restore, so distrust the cache. A 429 is exempt: the server is still up.
+      // Force a relist, because the server may be down for an etcd restore. Skip this after a 429: the server is up.
       if (!isKeelsonError(error, "TooManyRequests") && !isAborted(error)) this.#forget();
       throw error;
     }
@@ -246,7 +246,7 @@ export class Reflector<R> {
   }
 
   #silenceMs(timeoutSeconds: number): number {
-    // While listing, only ADDED events extend the deadline. A server that ignores `sendInitialEvents` then times out.
+    // While listing, only ADDED events extend the deadline, so we time out if the server ignores `sendInitialEvents`.
     if (this.#isListing) return Math.max(1, this.#listedAt + LISTING_SILENCE_MS - this.#options.clock.monotonic());
     return this.#hasBookmarks ? BOOKMARK_SILENCE_MS : timeoutSeconds * 1000 + END_SLACK_MS;
   }
@@ -392,7 +392,7 @@ function targetOf({ metadata }: KubeObject): Target {
   return { namespace: metadata.namespace ?? "", name: metadata.name ?? "" };
 }
 
-/** Wraps an exception from a projection or consumer as `Internal`, so that this bug does not stop the watch for good. */
+/** Wraps an exception from `project` or `onEvent` as `Internal`, so that the watch is retried instead of ending. */
 function asKeelsonError(error: unknown, resource: ApiResource): KeelsonError {
   if (error instanceof KeelsonError) return error;
   const about = describeTarget(resource, { namespace: "", name: "(all)" });

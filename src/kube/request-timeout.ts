@@ -2,8 +2,9 @@ import { KeelsonError } from "../errors/index.ts";
 import { DEFAULT_REQUEST_TIMEOUT_MS } from "./cluster-config.ts";
 
 /**
- * Milliseconds per Go duration unit. For microseconds, Go accepts both the micro sign and the Greek mu. Both are written as
- * escapes, because a single character beyond Latin-1 makes V8 store Keelson's whole source with two bytes per character.
+ * Milliseconds per Go duration unit. For microseconds, Go accepts both the micro sign and the Greek mu. They are written as
+ * escapes to save memory: one character outside Latin-1 would make V8 store Keelson's whole source with two bytes per
+ * character.
  */
 const UNIT_MS: Readonly<Record<string, number>> = {
   ns: 1e-6,

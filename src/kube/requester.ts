@@ -52,8 +52,8 @@ export interface RequesterOptions {
 const HEADERS_TIMEOUT_MS = 30_000;
 
 /**
- * Maximum number of immediate retries after a stale keep-alive socket. Each retry discards one such socket, so further
- * failures must have another cause.
+ * Maximum number of immediate retries after a request fails on a keep-alive socket that the server has closed. Each retry
+ * discards one such socket. If the request still fails after this many, the cause is something else.
  */
 const MAX_IMMEDIATE_RETRIES = 4;
 
@@ -157,7 +157,7 @@ export class Requester {
       return answer;
     } catch (error) {
       report(0);
-      // The CA may have been rotated, so reload the files before the next attempt.
+      // The CA may have been rotated, so reload the certificate files before the next attempt.
       if (error instanceof ConnectionFailure && isTrustFailure(error.cause)) identity.expire();
       throw error;
     }
@@ -223,8 +223,8 @@ class Retries {
   }
 
   /**
-   * Returns `ms`, or undefined to give up if waiting that long would pass the deadline. The caller can still read
-   * `retryAfterMs` from the error.
+   * Returns the delay `ms` if it ends before the deadline, otherwise undefined to give up. After giving up, the caller can
+   * still read the server's `retryAfterMs` from the error.
    */
   #within(ms: number): number | undefined {
     return this.#clock.monotonic() + ms < this.#deadline ? ms : undefined;

@@ -61,7 +61,10 @@ export class TlsMaterial {
     return context;
   }
 
-  /** Makes the next connection reload the files, after a 401 or an untrusted server certificate. */
+  /**
+   * Makes the next connection reload the certificate files. Called after a 401, or when the server's certificate is not
+   * trusted.
+   */
   expire(): void {
     this.#checkedAt = Number.NEGATIVE_INFINITY;
   }

@@ -18,8 +18,8 @@ export interface WireRequest {
   readonly pool: "request" | "watch";
   readonly context: SecureContext | undefined;
   /**
-   * Monotonic deadline for the whole response, or for the headers of a stream. Includes the wait for a socket. Infinity
-   * for none.
+   * The time on the monotonic clock by which the whole response must have arrived, or Infinity for no deadline. For a
+   * stream, only the headers must have arrived. Time spent waiting for a socket counts too.
    */
   readonly deadline: number;
   readonly signal?: AbortSignal | undefined;
@@ -106,7 +106,7 @@ export class Transport {
     }
   }
 
-  /** Sends a request and returns the response stream. The signal also destroys that stream. */
+  /** Sends a request and returns the response stream. Aborting `wire.signal` later also destroys that stream. */
   async open(wire: WireRequest): Promise<WireStream> {
     const exchange = this.#start(wire);
     try {
@@ -288,7 +288,7 @@ export function readText(response: IncomingMessage): Promise<string> {
     response.once("end", () => resolve(Buffer.concat(chunks).toString("utf8")));
     response.on("error", reject);
     response.once("close", () => {
-      // "close" also follows a complete response.
+      // Reject only if the body is incomplete, because "close" also fires after a complete response.
       if (!response.complete) reject(new KeelsonError("Unreachable", "the response was cut off"));
     });
   });

@@ -9,7 +9,10 @@ import { toKubeObject } from "./object-of.ts";
 import type { ApiResource } from "./resource.ts";
 import type { WireStream } from "./transport.ts";
 
-/** Maximum size of one watch event. A request body is at most 3 MiB, but managedFields make the stored object larger. */
+/**
+ * Maximum size of one watch event. Well above the API server's 3 MiB limit for a request body, because managedFields make
+ * the stored object larger.
+ */
 const MAX_EVENT_BYTES = 32 << 20;
 
 const INITIAL_EVENTS_END = "k8s.io/initial-events-end";
