@@ -7,7 +7,8 @@
  * - {@link LeaseHolder} leads while it holds Keelson's own Lease.
  * - {@link alwaysLeader} always leads.
  *
- * {@link runWhileLeading} runs work during each term and aborts it as soon as the loss of leadership is detected.
+ * A term is one uninterrupted period of leadership. {@link runWhileLeading} runs work during each term, and aborts the
+ * work as soon as the loss of leadership is detected.
  *
  * Invariants: an instance gives up leadership before another can acquire it. No decision depends on the wall clock. The
  * work of two terms never overlaps. The Lease is released only after the work has ended.

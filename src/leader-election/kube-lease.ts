@@ -75,8 +75,8 @@ export function kubeLease(options: KubeLeaseOptions): LeaseStore & LeaseWatch {
 }
 
 /**
- * Converts a reflector event to a Lease event. The result of a list is reported on the "synced" event, and the list's
- * "upsert" is ignored. A relist emits no "upsert" for an unchanged Lease, but always emits "synced".
+ * Converts a reflector event to a Lease event. After a list, the Lease is reported on "synced", and the list's "upsert" is
+ * ignored. This way every relist is reported: it always emits "synced", but emits no "upsert" if the Lease is unchanged.
  */
 function leaseEvent(
   event: ReflectorEvent<StoredLease>,

@@ -38,15 +38,15 @@ const IDLE_SILENCE_MS = 60_000;
 const READ_TIMEOUT_MS = 4000;
 /** How long the Lease must be missing before a host may lead alone. A controller manager creates it within seconds. */
 const NO_LEASE_MS = 30_000;
-/** The term ID of a host that leads without a Lease. */
+/** The ID of the leadership term when this host leads without a Lease. */
 const ALONE = "alone";
 const OVERDUE_SLACK_MS = 1000;
 const NOT_LEADER = "Not the leader: {reason}";
 
 /**
- * Leads if this host's kube-controller-manager leads. Like kube-addon-manager, it only checks holderIdentity, so the
- * holder of an expired Lease still leads. Reconciliation then continues while the controller manager restarts, and
- * there cannot be two leaders because all instances read the same identity.
+ * Leads if this host's kube-controller-manager leads. Like kube-addon-manager, it checks only holderIdentity and
+ * ignores whether the Lease has expired, so reconciliation continues while the controller manager restarts. There still
+ * cannot be two leaders, because all instances read the same holderIdentity.
  *
  * If the Lease does not exist, this instance leads only after the Lease has been missing for 30 s, and only if this
  * host is the only control-plane node.
@@ -70,7 +70,8 @@ export class LeaseFollower implements LeaderElector {
   }
 
   get state(): LeaderState {
-    // Check the clock instead of relying on the timer, which fires late if the process was suspended.
+    // Check the deadline on every read of the state. The timer alone is not enough, because it fires late if the process
+    // was suspended.
     this.#stepDownIfOverdue();
     return this.#cell.state;
   }
@@ -104,8 +105,9 @@ export class LeaseFollower implements LeaderElector {
         this.#readAt(soon, signal);
         break;
       case "unavailable":
-        // Only a non-leader changes its state here. The leader keeps leading until its next direct read of the Lease,
-        // because the API server may just be restarting, and no other host can acquire the Lease for 15 s.
+        // Switch to the "unknown" state only if this instance is not the leader. The leader keeps leading until its next
+        // direct read of the Lease. The API server may just be restarting, and no other host can acquire the Lease for 15
+        // seconds.
         if (this.state.kind !== "leading") {
           this.#missingSince = undefined;
           this.#settle(unreadable(this.#name, event.why));

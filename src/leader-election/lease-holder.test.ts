@@ -144,7 +144,8 @@ describe("LeaseHolder", () => {
       return answer;
     };
 
-    // The renewal is sent at 2 s and its response arrives at 5 s. Later renewals fail.
+    // The renewal is sent at 2 s and its response arrives at 5 s. Later renewals fail, so leadership ends at 12 s, 10 s
+    // after that renewal was sent.
     await clock.advance(11_999);
     expect(elector.state.kind).toBe("leading");
     await clock.advance(1);

@@ -41,9 +41,9 @@ interface Observation {
 
 /**
  * An elector that leads while it holds its own Lease, like client-go's leader election. Timestamps in the Lease are never
- * compared with a local clock. Expiry is measured on the local monotonic clock from the last observed change, so neither
- * clock skew nor a wall clock jump can produce two leaders. The leader measures its own deadline from the time at which it
- * sent the renewal, which is before any other instance can have seen that renewal.
+ * compared with a local clock. Instead, a candidate measures expiry on its monotonic clock, from when it last saw the Lease
+ * change. Clock skew or a wall clock jump therefore cannot produce two leaders. The leader measures its own deadline from
+ * when it sent the renewal, so its countdown always starts before that of any other candidate.
  */
 export class LeaseHolder implements LeaderElector {
   readonly #options: LeaseHolderOptions;
@@ -60,7 +60,8 @@ export class LeaseHolder implements LeaderElector {
   }
 
   get state(): LeaderState {
-    // Check the clock instead of relying on the timer, which fires late if the process was suspended.
+    // Check the deadline on every read of the state. The timer alone is not enough, because it fires late if the process
+    // was suspended.
     this.#stepDownIfExpired();
     return this.#cell.state;
   }
@@ -71,7 +72,7 @@ export class LeaseHolder implements LeaderElector {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
-    // Jitter keeps the followers from all trying at the moment the Lease expires.
+    // Add jitter, so that the candidates do not all try to acquire the Lease at the moment it expires.
     const retry = new Backoff({ baseMs: RETRY_PERIOD_MS * 2, maxMs: RETRY_PERIOD_MS * 2, jitter: 0.5 }, clock);
     while (!signal.aborted) {
       await this.#tryOnce(signal);
@@ -97,8 +98,8 @@ export class LeaseHolder implements LeaderElector {
   }
 
   /**
-   * Acquires or renews the Lease. The leader normally needs one request: it updates the version that it wrote last, and
-   * reads the Lease only if another client has changed it since then.
+   * Acquires or renews the Lease. The leader normally needs one request: an update with the resourceVersion from its last
+   * write. It reads the Lease only if that update fails because another client has changed or deleted the Lease.
    */
   async #acquireOrRenew(limit: AbortSignal): Promise<StoredLease> {
     const known = this.state.kind === "leading" ? this.#observed?.lease : undefined;
@@ -174,7 +175,7 @@ export class LeaseHolder implements LeaderElector {
     const reason = `the Lease ${lease} cannot be read or renewed: ${why}`;
     const message = "the Lease {lease} cannot be read or renewed: {error}";
     this.#changeLog.report({ key: "lease", level: "warn", message, fields: { lease, error: why } });
-    // The leader keeps leading until its renew deadline, so one failed attempt does not end the term.
+    // The leader keeps leading until its renew deadline, so one failed attempt does not end its leadership.
     if (this.state.kind !== "leading") this.#stepDown({ kind: "unknown", reason });
   }
 
@@ -218,8 +219,8 @@ export class LeaseHolder implements LeaderElector {
     try {
       await store.update(free, held.resourceVersion, limit);
     } catch (error) {
-      // On a conflict, reread the Lease and retry if we still hold it. Our own last renewal may have reached the server
-      // even though the shutdown aborted it.
+      // On a conflict, reread the Lease and retry if we still hold it. The conflict may come from our own last renewal,
+      // which can reach the server even though the shutdown aborted the request.
       if (!isKeelsonError(error, "Conflict")) throw error;
       const current = await store.get(limit);
       if (current?.holderIdentity === identity) await store.update(free, current.resourceVersion, limit);

@@ -7,7 +7,7 @@ export interface Lease {
   /** RFC 3339 with microseconds. Informational only: never compared with a local clock. */
   readonly acquireTime: string;
   readonly renewTime: string;
-  /** How often the holder has changed. */
+  /** The number of times that the holder has changed. */
   readonly leaseTransitions: number;
 }
 
@@ -17,7 +17,7 @@ export interface StoredLease extends Lease {
   readonly resourceVersion: string;
 }
 
-/** One Lease in a cluster. */
+/** Reads and writes one Lease in a cluster. */
 export interface LeaseStore {
   /** Undefined if the Lease does not exist. */
   get(signal: AbortSignal): Promise<StoredLease | undefined>;

@@ -4,15 +4,18 @@ import type { LeaderElector, LeaderState } from "./leader-elector.ts";
 
 /** One period of leadership. */
 export interface LeadingTerm {
-  /** Identifies the term. It differs from the previous term's ID if another instance may have led in between. */
+  /**
+   * Identifies this period of leadership. It differs from the previous period's ID if another instance may have led in
+   * between.
+   */
   readonly id: string;
   /** Fires as soon as the loss of leadership is detected (reason: `NotLeader`), or on shutdown. */
   readonly signal: AbortSignal;
   /** Fires only on loss of leadership, including a loss during a graceful shutdown. */
   readonly lost: AbortSignal;
   /**
-   * Throws if leadership has been lost. Call it right before a write, because `signal` alone is not enough: when a
-   * suspended process resumes, it handles pending responses before any timer can fire the signal.
+   * Throws if leadership has been lost. Call it right before each write. `signal` alone is not enough: when a suspended
+   * process resumes, it handles pending responses first, and could send a write before a timer fires the signal.
    */
   check(): void;
 }
@@ -20,15 +23,16 @@ export interface LeadingTerm {
 /** Options of {@link runWhileLeading}. */
 export interface RunWhileLeadingOptions {
   readonly elector: LeaderElector;
-  /** Runs once per term. A new term waits until the previous term's work has ended. */
+  /** Runs once per period of leadership. A new run starts only after the previous one has ended. */
   readonly work: (term: LeadingTerm) => Promise<void>;
   /** Aborting this signal stops the work first and then the elector, so that the Lease is released after the last write. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Joins the election and runs `work` in each term. Resolves when `signal` has fired, or when `work` returns while this
- * instance still leads. Rejects if `work` or the elector fails. An abort caused by losing leadership is not a failure.
+ * Joins the election and runs `work` each time this instance becomes the leader. Resolves when `signal` has fired, or when
+ * `work` returns while this instance still leads. Rejects if `work` or the elector fails. An abort caused by losing
+ * leadership is not a failure.
  */
 export async function runWhileLeading(options: RunWhileLeadingOptions): Promise<void> {
   const { elector, signal } = options;
@@ -59,7 +63,7 @@ export async function waitUntilDecided(elector: LeaderElector, signal: AbortSign
   return waitForState(elector, (state) => state.kind !== "unknown", signal);
 }
 
-/** Waits for leadership and runs the work for one term. Returns true if the work finished without being aborted. */
+/** Waits to become the leader, then runs `work` once. Returns true if `work` finished without being aborted. */
 async function runOneTerm(options: RunWhileLeadingOptions, stop: AbortSignal): Promise<boolean> {
   const { elector, work } = options;
   const state = await waitForState(elector, ({ kind }) => kind === "leading", stop);
@@ -93,7 +97,7 @@ async function runOneTerm(options: RunWhileLeadingOptions, stop: AbortSignal): P
   }
 }
 
-/** Whether an error only means that the term has ended. */
+/** Whether an error only means that the work was aborted or that leadership was lost. */
 function isEnd(error: unknown): boolean {
   return isAborted(error) || (error instanceof KeelsonError && error.code === "NotLeader");
 }

@@ -6,8 +6,9 @@ const NODES = defineResource("v1", "Node", "nodes", { namespaced: false });
 const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
 
 /**
- * Returns undefined if this host is provably the only control-plane node, and otherwise the reason why that is not proven.
- * Finding no control-plane Nodes proves nothing, because hosted control planes have none.
+ * Checks that this host is the only control-plane node. Returns undefined if it is, and otherwise the reason why this
+ * cannot be confirmed. An empty list of control-plane Nodes is no confirmation, because hosted control planes have no such
+ * Nodes.
  */
 export async function obstacleToSoleControlPlane(
   client: KubeClient,
