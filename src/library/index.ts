@@ -12,11 +12,11 @@
 
 // The embedded API server.
 export { type ApiServer, type ApiServerOptions, type StoreSnapshot, startApiServer } from "../apiserver/index.ts";
-// Time, and errors.
+// Clocks.
 export { type Clock, ManualClock, systemClock } from "../async/index.ts";
 // Add-ons: converts labelled manifests to the engine's input.
 export { addonIdentity, desiredAddons, namesOf, type SetNames } from "../controllers/addon/index.ts";
-// The engine.
+// The reconciliation engine.
 export {
   type Change,
   type Cluster,
@@ -49,7 +49,7 @@ export {
   type Template,
   type TemplateData,
 } from "../gotemplate/index.ts";
-// The client.
+// The Kubernetes API client.
 export {
   type ApiResource,
   type ClientSettings,
@@ -79,7 +79,7 @@ export {
   type Origin,
   type Problem,
 } from "../manifest/index.ts";
-// Ownership.
+// Field ownership (managedFields).
 export {
   coversDesired,
   type DriftedField,
