@@ -11,7 +11,7 @@ const MASK = "[redacted]";
 
 /** Names of fields that contain credentials or Secret data, in any object. */
 const SECRET_NAMES: ReadonlySet<string> = new Set(["token", "password", "authorization", "data", "stringdata"]);
-/** Matches credential field names by their suffix: `bearerToken`, `access_token`, `client-key-data`. */
+/** Matches the names of credential fields by their suffix, for example `bearerToken`, `access_token` or `client-key-data`. */
 const SECRET_SUFFIX = /(?:token|password|secret|key-data|keydata)$/;
 /** Credentials in free text: an Authorization header, or a kubectl flag. */
 const SECRET_IN_TEXT = /(\bbearer\s+|--(?:token|password)[=\s]\s*)[^\s"']+/giu;

@@ -14,7 +14,7 @@ export interface Logger {
   info(message: string, fields?: LogFields): void;
   warn(message: string, fields?: LogFields): void;
   error(message: string, fields?: LogFields): void;
-  /** A logger that adds `fields` to every line; the call's own fields win. */
+  /** Returns a logger that adds `fields` to every line. Fields passed to a log call override those with the same name. */
   child(fields: LogFields): Logger;
 }
 

@@ -100,7 +100,8 @@ class RotatingFile implements LineSink {
       for (let n = this.#files - 1; n > 1; n -= 1) rename(`${this.#path}.${n - 1}`, `${this.#path}.${n}`);
       rename(this.#path, `${this.#path}.1`);
     } catch {
-      // A log file that is a mount point (a hostPath volume of type File) cannot be renamed, so keep appending to it.
+      // If the rename fails, keep appending to the same file and try again later. For example, a log file that is a mount
+      // point (a hostPath volume of type File) cannot be renamed.
       this.#rotateAt = this.#size + this.#maxBytes;
     }
     this.open();

@@ -5,11 +5,14 @@ export interface LineSink {
    * failure must not stop reconciliation.
    */
   write(line: string): boolean;
-  /** Flushes as much as possible without blocking, and releases the sink's resources. Later lines are dropped. */
+  /** Flushes what can be written within a brief wait, and releases the sink's resources. Later lines are dropped. */
   close(): void;
 }
 
-/** Wraps `sink` so that it reports dropped lines. Once writing works again, it first writes the line `note(count)`. */
+/**
+ * Wraps `sink` to count dropped lines. When writes succeed again, the wrapper first writes the line `note(lost)`, where
+ * `lost` is that count.
+ */
 export function lossNotingSink(sink: LineSink, note: (lost: number) => string): LineSink {
   let lost = 0;
   return {

@@ -52,8 +52,8 @@ function formatValue(value: unknown): string {
 }
 
 /**
- * Quotes a value, escaping only double quotes. Backslashes are not escaped, because that would double the backslashes with
- * which `cleanText` has escaped control characters.
+ * Quotes a value, escaping only double quotes. Backslashes are left alone, because `cleanText` has already turned control
+ * characters into backslash escapes, which must not be escaped twice.
  */
 function quote(value: string): string {
   return `"${value.replaceAll('"', '\\"')}"`;
