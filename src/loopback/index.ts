@@ -21,7 +21,7 @@ export function isForeignHost(host: string | undefined): boolean {
   return !isLoopbackName((match?.[1] ?? match?.[2] ?? host).toLowerCase());
 }
 
-/** Whether an `Origin` header names a page of another machine. */
+/** Whether an `Origin` header names a web page that was served by another machine. */
 export function isForeignOrigin(origin: string | undefined): boolean {
   if (origin === undefined) return false;
   return !URL.canParse(origin) || isForeignHost(new URL(origin).host);
