@@ -1,4 +1,7 @@
-/** Handles fields that a controller maintains. Manifests often contain them as a placeholder, or from exported YAML. */
+/**
+ * Handles fields that a controller maintains, such as an injected `caBundle`. Manifests often contain these fields anyway,
+ * either as a placeholder or because the YAML was exported from a cluster.
+ */
 import { fieldOf, isJsonObject, type JsonObject, parseApiVersion } from "../object/index.ts";
 
 const LEADER = "control-plane.alpha.kubernetes.io/leader";

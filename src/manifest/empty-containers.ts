@@ -2,10 +2,11 @@ import { isJsonObject, type JsonObject } from "../object/index.ts";
 
 /**
  * Drops certain empty lists and maps, because they make the API server write the object on every apply although nothing
- * changes. (Seen on 1.37. For NetworkPolicies and webhooks, the write even increments `metadata.generation`.) In metadata,
- * drops `labels`, `annotations`, `finalizers` and `ownerReferences`. In a NetworkPolicy, drops `ingress`, `egress`, `from`,
- * and a podSelector's `matchLabels`. In a webhook, drops `rules` and `matchConditions`. For each of these, empty means the
- * same as absent. Other empty values are kept: `podSelector: {}` selects all Pods, and `emptyDir: {}` is a volume.
+ * changes. (Seen on Kubernetes 1.37. For NetworkPolicies and webhooks, the write even increments `metadata.generation`.) In
+ * metadata, drops `labels`, `annotations`, `finalizers` and `ownerReferences`. In a NetworkPolicy, drops `ingress`,
+ * `egress`, `from`, and a podSelector's `matchLabels`. In a webhook, drops `rules` and `matchConditions`. For each of
+ * these, empty means the same as absent. Other empty values are kept: `podSelector: {}` selects all Pods, and
+ * `emptyDir: {}` is a volume.
  */
 export function stripEmptyContainers(object: JsonObject): JsonObject {
   const stripped = change(object, "metadata", (metadata) => withoutEmpty(metadata, METADATA));

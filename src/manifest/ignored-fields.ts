@@ -46,9 +46,9 @@ export function withoutIgnoredFields(object: JsonObject, paths: readonly Path[])
 }
 
 /**
- * The manifest to apply to `live`, without its ignored fields. There are two exceptions. Ignored fields inside an atomic
- * list or map get their live values, because an apply replaces the list or map as a whole. Ignored fields in a new list
- * item keep the manifest's values.
+ * Returns the manifest to apply to `live`, with the ignored fields removed. There are two exceptions. An ignored field
+ * inside an atomic list or map is set to its live value, because an apply replaces the whole list or map. An ignored field
+ * in a list item that `live` does not have yet keeps the manifest's value.
  */
 export function withLiveIgnoredFields(object: JsonObject, live: KubeObject): JsonObject {
   const root = { value: live, fields: shapeOf(live) };

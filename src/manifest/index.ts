@@ -6,7 +6,7 @@
  * Invariants: a broken document does not affect other documents. Every object and every problem has a file and line.
  * Neither file text nor parsed trees stay in memory.
  *
- * It does not interpret labels, detect duplicate objects (that needs the context's namespace and each kind's scope), or
+ * It does not interpret labels, detect duplicate objects (that needs the default namespace and each kind's scope), or
  * handle objects that were removed from the source.
  */
 

@@ -4,8 +4,8 @@ import { detach } from "../object/index.ts";
 const NO_ENTRIES: Readonly<Record<string, string>> = {};
 
 /**
- * Keeps one copy of each repeated string. Each new string is copied, because a substring would keep its whole file's
- * text in memory for as long as the snapshot lives.
+ * Keeps one copy of each repeated string. Each new string is copied first, because a substring keeps the text of its whole
+ * file in memory for as long as the substring is in use.
  */
 export class Interner {
   readonly #known: Map<string, string> = new Map();

@@ -56,8 +56,8 @@ type LoadError = Pick<ProblemParts, "message" | "identity"> & {
 };
 
 /**
- * Converts one item of a document to an object. On error, returns a function that builds the `Problem`. The caller can then
- * skip building problems once a file has too many.
+ * Converts one item of a document to an object. On error, returns a function that builds the `Problem` instead of the
+ * `Problem` itself, so that the caller can skip that work once a file has too many problems.
  */
 export function loadObject(item: FlatItem, context: DocumentContext): ManifestObject | (() => Problem) {
   return new ObjectLoader(item, context).load();
@@ -90,8 +90,8 @@ class ObjectLoader {
     const { fault: lossy } = normalised;
     if (lossy !== undefined) return () => this.#problem({ ...lossy, identity });
     const remarks = [...findings, ...normalised.findings, ...mistypedMarks(normalised.object.metadata)];
-    // A placeholder outside the identity fields is only a warning. The API server may accept the object, so it is applied,
-    // as kubectl would do.
+    // A template placeholder outside `apiVersion`, `kind`, the name and the namespace is only a warning. The API server may
+    // accept the object, so it is applied, as kubectl would do.
     if (placeholder !== undefined) remarks.push({ message: placeholderMessage(placeholder), path: placeholder.path });
     return this.#object(normalised, identity, remarks);
   }
@@ -182,7 +182,10 @@ function identityOf(object: JsonObject): ManifestIdentity | LoadError {
   };
 }
 
-/** The name and kind of a document whose identity is incomplete. Undefined if the name is missing or is a placeholder. */
+/**
+ * The name and kind of a document that could not be fully identified as an object. Undefined if the name is missing or
+ * contains a template placeholder.
+ */
 function nameIn(value: unknown): DocumentName | undefined {
   const metadata = isJsonObject(value) ? value.metadata : undefined;
   if (!isJsonObject(value) || !isJsonObject(metadata)) return undefined;

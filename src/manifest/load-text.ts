@@ -21,7 +21,7 @@ export interface LoadedText {
   /** In the order in which they appear in the file. */
   readonly objects: readonly ManifestObject[];
   readonly problems: readonly Problem[];
-  /** The file contains kustomize configuration, which is not an API object. */
+  /** True if the file contains kustomize configuration, which is not an API object. */
   readonly isKustomization: boolean;
 }
 

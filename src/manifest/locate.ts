@@ -24,8 +24,8 @@ export function lineOf(text: string | Uint8Array, line: number, path: string): n
 }
 
 /**
- * Finds line numbers in one document. Finding a field's line requires parsing the document again. That result and the line
- * index are cached, because a List may have thousands of items with an error in each.
+ * Finds line numbers in one document. Finding a field's line requires parsing the document a second time. The result of
+ * that parse and the line index are cached, because a List may have thousands of items with an error in each.
  */
 export class DocumentLines {
   readonly #document: ValueDocument;
@@ -76,7 +76,7 @@ function offsetIn(positions: Positions, value: unknown, path: readonly Selector[
 interface Step {
   readonly key: string | number;
   readonly value: unknown;
-  /** How many selectors this step consumes. More than one if the key contains dots, because the path parser splits at dots. */
+  /** How many selectors this step consumes. The path parser splits at dots, so a key such as `a.b` takes two selectors. */
   readonly length: number;
 }
 

@@ -29,7 +29,7 @@ export interface Normalised {
    */
   readonly initial: JsonObject | undefined;
   readonly findings: readonly Finding[];
-  /** Why the object cannot be applied without changing its meaning. */
+  /** Set if the object cannot be applied without changing its meaning. Gives the reason. */
   readonly fault?: Finding | undefined;
 }
 
@@ -37,17 +37,17 @@ export interface Normalised {
  * Normalises an object for server-side apply, without modifying the input.
  *
  * - Server-set fields are stripped: status, managedFields, resourceVersion, uid, creationTimestamp, generation,
- *   selfLink, deletionTimestamp, the last-applied annotation, and our own applied annotation. If they show that the
- *   YAML was exported from a cluster, one warning is reported. The empty fields that kubectl and controller-gen write
- *   (`status: {}`, `creationTimestamp: null`) cause no warning.
- * - null fields are dropped, because a server-side apply would own them. The content of a custom resource keeps them,
- *   because null can be a value there.
+ *   selfLink, deletionTimestamp, kubectl's last-applied annotation, and `keelson.dev/applied`. These fields suggest
+ *   that the YAML was exported from a cluster, so one warning is reported. The empty fields that kubectl and
+ *   controller-gen write (`status: {}`, `creationTimestamp: null`) cause no warning.
+ * - null fields are dropped, because a server-side apply would take ownership of them. In a custom resource, nulls
+ *   outside `metadata` are kept, because null can be a value there.
  * - Placeholders for values that a controller fills in are dropped ({@link withoutPlaceholders}).
  * - A Secret's stringData is merged into data and takes precedence. Applying stringData would leave removed keys in the
  *   cluster (kubernetes#108008).
  * - `rules` is dropped if `aggregationRule` is set, because each forced apply would remove the aggregated rules.
- * - Keyed lists keep the last item of each key ({@link withoutDuplicateKeys}). It is an error if that changes the
- *   meaning.
+ * - If list items have the same key, only the last is kept ({@link withoutDuplicateKeys}). It is an error if that
+ *   changes the object's meaning.
  * - Empty lists and maps are dropped only if they make the server write on every apply ({@link stripEmptyContainers}).
  * - The fields of `keelson.dev/ignore-fields` are dropped; {@link Normalised.initial} has them.
  */

@@ -10,7 +10,10 @@ export function inPackage(manifest: ManifestObject, of: PackageRef): ManifestObj
   return withPackage({ ...manifest, digest: detach(digestOf([manifest.digest, of.name, of.mode])) }, of);
 }
 
-/** Like {@link inPackage}, but keeps the digest. For stored objects, whose digest already includes the package. */
+/**
+ * Like {@link inPackage}, but keeps the digest. Use it for objects loaded from a stored revision or a stored render, whose
+ * digest already covers the package.
+ */
 export function withPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
   return { ...manifest, package: of, labels: { [MODE_LABEL]: of.mode, ...manifest.labels, [PACKAGE_LABEL]: of.name } };
 }
@@ -36,6 +39,6 @@ export function addonOf(manifest: Pick<ManifestObject, "origin" | "package">): s
 /** The add-on name for a file outside any package: its top-level folder, or else the file name. */
 export function addonOfFile(file: string): string {
   const slash = file.indexOf("/");
-  // Return the whole path if it has no folder, or if it is absolute, as the path of an override file is.
+  // Return the whole path if it has no folder, or if it is absolute. Override files have absolute paths.
   return slash <= 0 ? file : file.slice(0, slash + 1);
 }

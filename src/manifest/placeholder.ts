@@ -27,10 +27,10 @@ const FREE_TEXT = new Set([
 /**
  * Finds a leftover `{{ … }}` or `__NAME__` in a parsed object.
  *
- * Only objects with a kube-addon-manager label are checked, starting with their identity. All strings are checked
- * except free text: `data`, `stringData`, `binaryData`, `annotations`, `args`, `command`, `env`, descriptions,
- * messages, expressions and a CRD's schema. In custom resources, only `metadata` and fields named `image` are checked,
- * because rules, dashboards and pipelines use such braces legitimately.
+ * Only objects with a kube-addon-manager label are checked. `apiVersion`, `kind`, the name and the namespace are
+ * checked first. Then all strings are checked except free text: `data`, `stringData`, `binaryData`, `annotations`,
+ * `args`, `command`, `env`, descriptions, messages, expressions and a CRD's schema. In custom resources, only
+ * `metadata` and fields named `image` are checked, because rules, dashboards and pipelines use such braces legitimately.
  */
 export function findPlaceholder(object: JsonObject): Placeholder | undefined {
   const { metadata } = object;

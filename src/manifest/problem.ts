@@ -11,7 +11,7 @@ export interface ProblemParts {
   readonly holds: boolean;
   readonly digest: string;
   readonly identity?: ManifestIdentity | undefined;
-  /** Default: derived from `identity`. */
+  /** The document's kind and name. By default they are taken from `identity`. */
   readonly named?: DocumentName | undefined;
 }
 

@@ -3,7 +3,7 @@ import type { Digest, FieldChange } from "../object/index.ts";
 
 /** Where an object is declared. */
 export interface Origin {
-  /** Path relative to the snapshot's root, with `/`; byte-exact, never normalised. */
+  /** The path relative to the source directory, with `/` as the separator. It is byte-exact and never normalised. */
   readonly file: string;
   /** 1-based line on which the object's document (or its item of a List) starts. */
   readonly line: number;
@@ -51,8 +51,8 @@ export interface ManifestObject extends ManifestIdentity {
   /** The events in the object's `helm.sh/hook` annotation. Absent if the object is not a hook. */
   readonly hooks?: readonly string[];
   /**
-   * Lets a later render skip parsing a chart's unchanged CRD. `text` is the digest of the CRD's text in Helm's output, and
-   * `digest` is the object's digest right after parsing.
+   * Set on a CRD from a Helm chart, so that the next render can skip parsing the CRD if it is unchanged. `text` is the
+   * digest of the CRD's text in Helm's output. `digest` is the object's digest right after parsing.
    */
   readonly parsedFrom?: { readonly text: string; readonly digest: Digest };
   /**
@@ -61,8 +61,8 @@ export interface ManifestObject extends ManifestIdentity {
    */
   readonly generated?: { readonly fields: readonly string[]; readonly digest: Digest };
   /**
-   * The fields that overrides have changed, in merge order. Absent if no override applies, and always absent in stored
-   * revisions.
+   * The fields that overrides (patches to the manifest) have changed, in the order in which the overrides were merged.
+   * Absent if no override applies, and always absent in stored revisions.
    */
   readonly overridden?: readonly OverriddenField[];
 }
@@ -73,12 +73,12 @@ export interface OverriddenField extends FieldChange {
   readonly origin: Origin;
 }
 
-/** The settings of a package's descriptor that apply to each of its objects. */
+/** The settings from a package's `keelson.yaml` that apply to each object of the package. */
 export interface PackageRef {
   readonly name: string;
   /** The default for namespaced objects that specify no namespace. */
   readonly namespace: string;
-  /** The default for objects without a mode label. */
+  /** The default for objects without the label `addonmanager.kubernetes.io/mode`. */
   readonly mode: "Reconcile" | "EnsureExists";
   /** Set if the object comes from a chart. This flag is not part of any digest. */
   readonly isChart?: true;
@@ -102,16 +102,17 @@ export interface Problem {
   readonly code: ErrorCode;
   /** What is wrong and how to fix it, without the location. */
   readonly message: string;
-  /** Path relative to the root, with `/`; "" for the root itself. */
+  /** The path relative to the source directory, with `/` as the separator; "" for the directory itself. */
   readonly file: string;
   /** 1-based line of the error; undefined if it affects the whole file. */
   readonly line: number | undefined;
   /**
-   * True if the file or document may declare objects that we cannot identify, because it is unreadable, does not parse, or
-   * has no kind or name. A prune could then delete an object that is still in the source.
+   * Whether this problem blocks pruning. True if the file or document may declare objects that we cannot identify, because
+   * it is unreadable, does not parse, or has no kind or name. A prune could then delete an object that is still in the
+   * source.
    */
   readonly holds: boolean;
-  /** Digest of the unusable bytes or document text; the system error code if nothing could be read. */
+  /** The digest of the file or document that has the problem. If nothing could be read, the system error code instead. */
   readonly digest: string;
   /** Identifies the problem across snapshots: `FILE@DIGEST`. */
   readonly key: string;
@@ -126,7 +127,7 @@ export interface Problem {
   readonly addon?: string;
 }
 
-/** The readable part of an unusable document's identity. */
+/** The kind and name that could still be read from an invalid document. */
 export interface DocumentName {
   /** Undefined if it is missing or not a string. */
   readonly kind: string | undefined;
@@ -176,7 +177,10 @@ export interface Artifact {
 export interface SourceFailure {
   /** What failed and what to do. */
   readonly message: string;
-  /** The digest of the artifact that the tag points to, if that artifact was rejected for its signature or its content. */
+  /**
+   * The digest of the OCI artifact that the tag points to. Set only if that artifact was rejected because of its signature
+   * or its content.
+   */
   readonly rejected?: string | undefined;
 }
 
@@ -185,7 +189,8 @@ export interface Environments {
   /** The folders in `_environments`, sorted; undefined if the source has no such folder. */
   readonly available: readonly string[] | undefined;
   /**
-   * The selected environments, in merge order. Each is read like an overrides directory whose root is `_environments/NAME`.
+   * The selected environments, in the order in which their patches are merged. `directory` is a snapshot of
+   * `_environments/NAME`, which is read in the same way as an overrides directory.
    */
   readonly selected: readonly { readonly name: string; readonly directory: ManifestSnapshot }[];
 }
@@ -207,9 +212,9 @@ export interface ManifestSnapshot {
   readonly files: number;
   /**
    * Files that disappeared, shrank or lost an object, each with the time of its last change in monotonic milliseconds. Such
-   * a file may be only half written, and end between two documents. Its missing objects must therefore not be pruned until
-   * the file has been unchanged for the prune settle time. Each further write resets the file's time and produces a new
-   * snapshot. Entries expire after ten minutes.
+   * a file may be only half written, and still be valid YAML if it ends between two documents. Its missing objects must
+   * therefore not be pruned until the file has been unchanged for `PrunePolicy.settleMs`. Each further write resets the
+   * file's time and produces a new snapshot. Entries expire after ten minutes.
    */
   readonly reduced: ReadonlyMap<string, number>;
   /** Files that exist but are empty or contain only comments. Removed files are not listed. */
@@ -218,22 +223,22 @@ export interface ManifestSnapshot {
   readonly mounts: ReadonlySet<string>;
   /**
    * The most recent addition, removal or content change of a manifest. For a file that is still being written, the time is
-   * that of the last write. Ignores files that are not manifests, and changes to timestamps only. Undefined before the
-   * first read.
+   * that of the last write. Ignores files that are not manifests, and files of which only the timestamp changed. Undefined
+   * before the first read.
    */
   readonly lastChange: ContentChange | undefined;
   /** Files that are being written. For these files, the snapshot still has the objects from before the write began. */
   readonly unsettled: ReadonlySet<string>;
-  /** The time at which the first of this snapshot's changes was detected, in milliseconds on the monotonic clock. */
+  /** The time at which the earliest change since the previous snapshot was detected, in monotonic milliseconds. */
   readonly oldestChange: number | undefined;
   /**
-   * The manifest files in sub-folders, by path, from which packages are built. Absent if the source is not a directory.
+   * The manifest files in subfolders, keyed by path. Packages are built from them. Absent if the source is not a directory.
    */
   readonly nested?: ReadonlyMap<string, SourceFile>;
   /**
-   * The snapshot of the first overrides directory, if any. That snapshot has no objects: all of its files are in `nested`,
-   * with their bytes. Further overrides directories are chained through its `overrides` field, and later ones take
-   * precedence.
+   * The snapshot of the first overrides directory (a directory of patches to the manifests), if any. That snapshot has no
+   * objects: all of its files are in `nested`, with their bytes. Its own `overrides` field points to the next such
+   * directory, and so on. Later directories take precedence.
    */
   readonly overrides?: ManifestSnapshot;
   /**
@@ -248,7 +253,7 @@ export interface ManifestSnapshot {
   readonly configMaps?: readonly string[];
   /** Present if the source has the folder `_environments`, or if an environment is selected. */
   readonly environments?: Environments;
-  /** Present if the files come from an OCI artifact. All nodes follow the same tag, so no node lags behind another. */
+  /** Present if the files come from an OCI artifact. All nodes pull the same tag, so no node's files lag behind another's. */
   readonly artifact?: Artifact;
   /**
    * Present while the source is unavailable or unverified. Any files in the snapshot are this node's last good copy, which

@@ -28,8 +28,8 @@ function fieldPatch(name: string, { from, to }: Pair<unknown>, strategy: Strateg
   if (equalJson(from, to)) return [];
   if (isJsonObject(from) && isJsonObject(to) && strategy.kind === "default")
     return [[name, mappingPatch({ from, to }, strategy.type)]];
-  // If the whole list was removed, treat it as empty. The patch then deletes each item separately, and so keeps any item
-  // that a later upgrade adds.
+  // If the whole list was removed, treat it as an empty list. The patch then deletes the items one by one instead of
+  // deleting the list. Items that a later version of the manifest adds are therefore kept.
   const items = to ?? [];
   if (Array.isArray(from) && Array.isArray(items)) {
     if (strategy.kind === "keyed") return keyedPatch(name, { from, to: items }, strategy);

@@ -33,9 +33,9 @@ export function matchingItem(items: readonly unknown[], wanted: PatchItem, list:
 }
 
 /**
- * Orders a merged list as the API server does. The items that appear in the patch (`named`) keep the patch's order. An item
- * that is not in the patch comes before a patch item only if it also did in `original`. As a result, new items are placed
- * as early as possible.
+ * Orders a merged list as the API server does. `named` has the items that appear in the patch, and they keep the patch's
+ * order. `original` is the list before the patch. An item that is not in the patch goes before a patch item only if it came
+ * before that item in `original`. So new items are placed as early as possible.
  */
 export function inPatchOrder(
   merged: readonly unknown[],

@@ -28,7 +28,10 @@ export interface Editors {
   readonly editors: readonly string[];
 }
 
-/** One field's value in the manifest and in the live object, and its managedFields entries by owner. */
+/**
+ * One field's value in the manifest and in the live object. `ours` and `manual` are the parts of managedFields that cover
+ * this field: `ours` for Keelson, and `manual` for tools such as kubectl.
+ */
 interface Field {
   readonly declared: unknown;
   readonly live: unknown;
@@ -38,7 +41,8 @@ interface Field {
   readonly shape: FieldSet | undefined;
   /**
    * True if Keelson created the object and has never applied it, so managedFields has no Apply entry for Keelson. In that
-   * case, managedFields does not list the manifest's zero values that the API server dropped.
+   * case, managedFields does not list zero values (such as `false` or `""`) that the API server dropped from the manifest.
+   * Such a missing value must not be mistaken for a manual removal.
    */
   readonly isCreated: boolean;
 }
@@ -77,8 +81,8 @@ function editedValue(field: Field): unknown {
   const isAtomic = shape !== undefined && isLeaf(shape);
   if (isJsonObject(live) && !isAtomic) return editedMapping(field);
   if (Array.isArray(live) && shape !== undefined && !isAtomic) return editedList(field, live, shape);
-  // Use the live value only if we no longer own the field, because a manual change transfers ownership. If we still own the
-  // field, the API server or a webhook rewrote our value.
+  // Use the live value only if we no longer own the field, because a manual change transfers ownership. If we still own it,
+  // the difference comes from the API server or a webhook, so keep the manifest's value.
   return ours === undefined ? live : declared;
 }
 
@@ -134,9 +138,9 @@ function editedList(field: Field, items: readonly unknown[], shape: FieldSet): r
 }
 
 /**
- * Whether a manifest's list item and a live list item have the same value in one key field. If the manifest omits the
- * field, the live value is assumed to be a default, because a custom resource's defaults are unknown. UDP and SCTP are
- * exceptions, because a port's protocol defaults to TCP.
+ * Whether a manifest's list item and a live list item have the same value in the field `key`. If the manifest omits the
+ * field, the live value may be a default. A custom resource's defaults are unknown, so any live value matches, except UDP
+ * and SCTP. Those two cannot be defaults, because a port's protocol defaults to TCP.
  */
 function hasSameKey(declared: unknown, live: unknown, key: string): boolean {
   const [written, actual] = [fieldOf(declared, key), fieldOf(live, key)];

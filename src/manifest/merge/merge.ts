@@ -99,8 +99,8 @@ function mergeObject(target: JsonObject, patch: JsonObject, place: Place): JsonO
 }
 
 /**
- * If the patch sets a key of `stringData` to null, removes that key from `data`. Loading a Secret moves `stringData` into
- * `data`, so the patch alone would not remove the key.
+ * If the patch sets a key of `stringData` to null, removes that key from `data`. This is needed because the loader has
+ * already moved the Secret's `stringData` into `data`, where the patch would not find the key.
  */
 function withoutRemovedData(secret: JsonObject, patch: JsonObject): JsonObject {
   if (!isJsonObject(secret.data)) return secret;

@@ -1,7 +1,7 @@
 import { fieldOf, type JsonObject } from "../../object/index.ts";
 import { shapeOfField } from "../keyed-lists.ts";
 
-/** The directives of a strategic merge patch. The last two are followed by the name of a list. */
+/** The directives of a strategic merge patch. Those that end in `/` are prefixes: the name of a list field follows. */
 export const PATCH = "$patch";
 export const RETAIN_KEYS = "$retainKeys";
 export const SET_ORDER = "$setElementOrder/";

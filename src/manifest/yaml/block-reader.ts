@@ -15,7 +15,8 @@ const LINE_END = / *\n| +#/y;
 
 /**
  * The fast path's limits on the number of values and on indentation. Larger documents are left to the general parser, which
- * enforces MAX_TOKENS and MAX_DEPTH. Dividing by 8 is safe, because a key with its value takes at most six tokens.
+ * enforces MAX_TOKENS and MAX_DEPTH. A key with its value takes at most six tokens, so a document with MAX_TOKENS / 8
+ * values cannot exceed MAX_TOKENS.
  */
 const MAX_VALUES = MAX_TOKENS / 8;
 const MAX_COLUMN = MAX_DEPTH / 4;

@@ -4,7 +4,7 @@ import { YamlError } from "./yaml-fault.ts";
 /** The maximum characters that one document's aliases may expand to. Equal to the file size limit. */
 const MAX_EXPANDED = 20 * 1024 * 1024;
 
-/** The cost of expanding one alias to a node. */
+/** The cost of expanding one YAML alias. */
 export interface Cost {
   /** The number of nodes that the aliased node contains, with nested aliases expanded. */
   readonly nodes: number;
@@ -21,8 +21,8 @@ export interface Mark {
 }
 
 /**
- * Limits a document's nesting depth and alias expansion. It counts nodes like Go's library, so that it accepts the same
- * documents.
+ * Limits a document's nesting depth and alias expansion. It counts nodes like the Go YAML library that kubectl uses, so
+ * that both accept the same documents.
  */
 export class Budget {
   #nodes = 0;
@@ -85,8 +85,8 @@ export class Budget {
 }
 
 /**
- * The maximum fraction of a document's nodes that may come from aliases. Go's library uses the same limit to prevent
- * exponential alias expansion.
+ * The maximum fraction of a document's nodes that may come from aliases. kubectl's YAML library uses the same limit to
+ * prevent exponential alias expansion.
  */
 function allowedShare(nodes: number): number {
   const [low, high] = [400_000, 4_000_000];

@@ -43,7 +43,10 @@ interface Anchor {
   readonly cost: Cost;
 }
 
-/** An anchor is `open` from its `&` until its node is complete. An alias must not refer to an open anchor. */
+/**
+ * An anchor is `open` while its node is still being parsed. An alias must not refer to an open anchor, because the node
+ * would then contain itself.
+ */
 type AnchorState = Anchor | "open";
 
 class Composer {
@@ -249,7 +252,7 @@ class Composer {
     return value;
   }
 
-  /** Composes a pair inside a flow sequence, as in `[a: 1]`, to a mapping with one key. */
+  /** Converts a key-value pair inside a flow sequence, as in `[a: 1]`, to a mapping with one key. */
   #singlePair(): JsonObject {
     this.#at += 1;
     this.#budget.count();

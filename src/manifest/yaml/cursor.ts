@@ -106,9 +106,9 @@ export class Cursor {
   }
 
   /**
-   * Matches a sticky pattern at the cursor, and returns the end of the match, or the cursor's position if there is no
-   * match. A regular expression is faster than a loop here: V8 compiles it immediately, but would interpret a loop for most
-   * of a short CLI run. The speed matters because half of a large CRD is indentation to skip.
+   * Matches a sticky pattern at the cursor. Returns the end of the match, or the cursor's position if there is no match. A
+   * regular expression is faster than a loop here. V8 compiles a regular expression immediately, but a loop would stay
+   * interpreted for most of a short CLI run. Speed matters because half of a large CRD is indentation.
    */
   endOf(pattern: RegExp): number {
     pattern.lastIndex = this.pos;

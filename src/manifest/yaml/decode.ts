@@ -29,7 +29,7 @@ function encodingOf(bytes: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
 
 function decode(bytes: Uint8Array, encoding: string): string | undefined {
   try {
-    // Keep a UTF-8 byte order mark: each document may start with one.
+    // Do not strip a UTF-8 byte order mark here. Any document in the file may start with one, so the scanner skips it.
     return new TextDecoder(encoding, { fatal: true, ignoreBOM: encoding === "utf-8" }).decode(bytes);
   } catch {
     return undefined;

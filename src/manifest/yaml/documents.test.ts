@@ -14,7 +14,7 @@ const golden = JSON.parse(readFileSync(new URL("../testdata/kubectl-yaml.golden.
   readonly cases: readonly GoldenCase[];
 };
 
-/** Cases that we reject on purpose, because kubectl silently loses content. */
+/** Cases that Keelson rejects on purpose. kubectl accepts them, but silently drops some of their content. */
 const STRICTER = new Map([
   ["dup-top", "a key stands twice"],
   ["json", "a key stands twice"],

@@ -11,13 +11,16 @@ export interface JsonRead {
   /** The offset after the value. */
   readonly end: number;
   readonly positions: Positions;
-  /** A duplicate key. It is valid JSON, but kubectl silently keeps only the last value. */
+  /**
+   * The first key that occurs twice in one object, if any. JSON allows this, but kubectl silently keeps only the last
+   * value.
+   */
   readonly duplicate: { readonly key: string; readonly offset: number } | undefined;
 }
 
 /**
- * Reads one JSON value that starts at `from`. As in YAML, integers from 2^53 up to 64 bits become bigint. Throws
- * YamlError if the text is not JSON.
+ * Reads one JSON value that starts at `from`. As in the YAML reader, an integer becomes a bigint if it fits in 64 bits but
+ * is too large for an exact JavaScript number. Throws YamlError if the text is not JSON.
  */
 export function readJson(text: string, from: number, withParts = false): JsonRead {
   const reader = new JsonReader(text, from, newPositions(withParts));

@@ -1,4 +1,4 @@
-/** The range of integers that Go keeps exact: int64, or uint64 if there is no sign. */
+/** The range of integers that kubectl's YAML library keeps exact: int64, or uint64 if the number has no sign. */
 const MIN_INT64 = -(2n ** 63n);
 const MAX_INT64 = 2n ** 63n - 1n;
 const MAX_UINT64 = 2n ** 64n - 1n;
@@ -18,21 +18,24 @@ const FIRST_OF_NUMBER = "+-0123456789";
 
 /** A scalar's typed value. `isFloat` distinguishes `1e6` from `1000000`, which become different strings as map keys. */
 export interface Resolved {
-  /** string, boolean, null, number (NaN and infinities too), or bigint beyond 2^53. */
+  /** A string, boolean, null or number (including NaN and the infinities). An integer beyond 2^53 is a bigint. */
   readonly value: unknown;
   readonly isFloat: boolean;
 }
 
 const INTEGER = /^[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+|0[0-7]*|[1-9][0-9]*)$/;
 const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
-/** Matches a float with a leading dot. Go uses a separate parser for these numbers, which allows `_` only between digits. */
+/**
+ * Matches a float with a leading dot. kubectl's YAML library parses these numbers separately, and allows `_` in them only
+ * between digits.
+ */
 const DOT_FLOAT = /^\.[0-9](?:_?[0-9])*(?:[eE][-+]?[0-9](?:_?[0-9])*)?$/;
-/** A quirk of Go's library: it accepts a sign after the `0b` prefix. */
+/** Matches a binary number with a sign after the prefix, such as `0b-1`. kubectl's YAML library accepts this form. */
 const SIGN_BEHIND_PREFIX = /^0b[-+][01]+$/;
 
 /**
- * Resolves a plain scalar without a tag to its value. Follows YAML 1.1 as Go's library implements it, so base-60 numbers
- * and dates stay strings.
+ * Resolves a plain scalar without a tag to its value. Follows YAML 1.1 as kubectl's YAML library implements it, so base-60
+ * numbers and dates stay strings.
  */
 export function resolvePlain(text: string): Resolved {
   // Fast path: text that starts with a letter and is longer than `false` is always a string.
@@ -56,7 +59,7 @@ function resolveNumber(text: string): Resolved | undefined {
   return SIGN_BEHIND_PREFIX.test(digits) ? { value: Number.parseInt(digits.slice(2), 2), isFloat: false } : undefined;
 }
 
-/** As in Go, a number beyond the range of a float64 stays a string. */
+/** Returns the float, or its source text if it is beyond the range of a float64. kubectl does the same. */
 function finiteOrText(value: number, text: string): Resolved {
   return Number.isFinite(value) ? { value, isFloat: true } : { value: text, isFloat: false };
 }
@@ -152,7 +155,10 @@ export function keyText({ value, isFloat }: Resolved): string | undefined {
   return isFloat ? floatKeyText(value) : String(value);
 }
 
-/** Formats a float key like Go: with the fewest digits that round-trip as a float32, and with an exponent from 1e+06 on. */
+/**
+ * Formats a float that is used as a map key, as Go does. Uses the fewest digits that round-trip as a float32, and exponent
+ * notation for 1e+06 and above.
+ */
 function floatKeyText(value: number): string {
   if (Number.isNaN(value)) return ".nan";
   const single = Math.fround(value);

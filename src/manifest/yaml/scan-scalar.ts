@@ -16,8 +16,8 @@ import {
 const FLOW_ENDS = ",?[]{}";
 
 /**
- * Matches printable ASCII other than `#` and `:`, up to the end of a word. Outside `[]` and `{}`, none of these characters
- * can end a plain scalar.
+ * Matches a run of printable ASCII characters other than `#` and `:`, without trailing spaces. Outside `[]` and `{}`, none
+ * of these characters can end a plain scalar.
  */
 const PLAIN_WORDS = /[ !"$-9;-~]*[!"$-9;-~]/y;
 
@@ -243,7 +243,7 @@ function scanEscape(cursor: Cursor): string {
   if (simple !== undefined) return simple;
   const hex = cursor.text.slice(cursor.pos, cursor.pos + (digits ?? 0));
   const value = /^[0-9a-fA-F]+$/.test(hex) && hex.length === digits ? Number.parseInt(hex, 16) : Number.NaN;
-  // Unlike JSON, YAML does not allow escaped surrogate pairs.
+  // Reject invalid code points, including surrogates. Unlike JSON, YAML does not allow escaped surrogate pairs.
   if (!(value <= 0x10ffff) || (value >= 0xd800 && value <= 0xdfff)) {
     throw cursor.fault("an escape in a double-quoted string is not a valid character", cursor.pos - 2);
   }

@@ -17,7 +17,7 @@ import { scanBlock, scanPlain, scanQuoted } from "./scan-scalar.ts";
 import { TOKEN, type TokenKind, TokenList } from "./tokens.ts";
 import { YamlError } from "./yaml-fault.ts";
 
-/** The maximum nesting depth. Go's library allows 10,000 levels, but real manifests stay far below 1,000. */
+/** The maximum nesting depth. kubectl allows 10,000 levels, but real manifests stay far below 1,000. */
 export const MAX_DEPTH = 1000;
 
 export const CONTENT_BEHIND = 'content after the end of the document: separate it by "---"';
@@ -29,7 +29,10 @@ const MAX_SIMPLE_KEY = 1024;
 
 const WORD_KEY = /[A-Za-z][\w./-]{0,255}(?=:[ \n])/y;
 
-/** Characters that cannot start a plain scalar. `-`, `?` and `:` can, unless a blank follows. */
+/**
+ * Characters that cannot start a plain scalar. `-`, `?` and `:` are not listed: they can start one if a non-blank character
+ * follows.
+ */
 const INDICATORS = ",[]{}#&*!|>'\"%@`";
 
 /**
@@ -48,9 +51,9 @@ interface SimpleKey {
 }
 
 /**
- * Tokenises one document. Indentation becomes explicit block start and end tokens. So that a document means the same as in
- * kubectl, the scanner follows the YAML 1.1 rules of libyaml, like Go's YAML library. These rules differ from YAML 1.2 in
- * where tabs are allowed, what ends a plain scalar, and which keys may be written without `?`.
+ * Tokenises one document. Indentation becomes explicit block start and end tokens. Like Go's YAML library, the scanner
+ * follows the YAML 1.1 rules of libyaml, so that Keelson and kubectl read a document the same way. These rules differ from
+ * YAML 1.2 in where tabs are allowed, what ends a plain scalar, and which keys may be written without `?`.
  */
 export class Scanner {
   readonly tokens: TokenList = new TokenList();
@@ -92,8 +95,9 @@ export class Scanner {
   }
 
   /**
-   * A fast path for `word:` in a block, which starts most lines. It emits the same tokens as the general path. Unlike that
-   * path, it looks ahead for the `:`, so it need not insert the key token afterwards.
+   * Fast path for a one-word key such as `name:` in a block mapping. Most lines start with such a key. The general path
+   * emits the same tokens, but inserts the key token only when it reaches the `:`. This path looks ahead for the `:`
+   * instead.
    */
   #scanWordKey(): boolean {
     if (!this.#isKeyAllowed || this.#flowDepth > 0) return false;
@@ -146,8 +150,8 @@ export class Scanner {
   }
 
   /**
-   * Consumes `...` and the rest of the text. Allows only blank lines and comments, because kubectl would silently ignore
-   * any content.
+   * Consumes the document end marker `...` and the rest of the text. Only blank lines and comments may follow the marker,
+   * because kubectl would silently ignore anything else.
    */
   #endDocument(): void {
     const cursor = this.#cursor;
