@@ -1,10 +1,10 @@
-/** Counts the events of one controller's engine. Cheap, and never throws. */
+/** Counts what one controller's reconcile engine does. All methods are cheap and never throw. */
 export interface EngineMeter {
   /** Counts one operation on an object, such as an apply or a prune, by its outcome. */
   changed(outcome: string): void;
   /** Counts reverted drift. `managers` are the field managers that caused the drift; empty if they are unknown. */
   repaired(kind: string, managers: Iterable<string>): void;
-  /** Records the duration of a finished pass over all objects. */
+  /** Records the duration of a finished reconcile pass over all objects. */
   passed(ms: number): void;
   conflictBegan(): void;
   selfCheckMissed(): void;

@@ -7,7 +7,7 @@ export interface MetricSpec {
   readonly buckets?: readonly number[];
 }
 
-/** Buckets for API requests. They range from a cached response on the same host up to a timeout. */
+/** Buckets for API request durations. They range from a cached response from the same host to a request that times out. */
 const REQUEST_SECONDS = [0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 60];
 /** Buckets for reconcile passes. They start at 1 ms, because a pass that needs no API requests runs entirely in memory. */
 const PASS_SECONDS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60];
@@ -70,8 +70,8 @@ export type MetricName =
   | "nodejs_eventloop_busy_seconds_total";
 
 /**
- * Every metric, by name. Units and suffixes follow Prometheus' conventions; the values of every label are bounded, and
- * none names an object. `docs/reference/metrics.md` is checked against this table.
+ * Every metric, by name. Units and suffixes follow Prometheus' conventions. Every label has bounded cardinality, and no
+ * label contains an object's name. `docs/reference/metrics.md` is checked against this table.
  */
 export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
   keelson_build_info: { type: "gauge", labels: ["version", "node"], help: "Always 1; the labels identify the build." },

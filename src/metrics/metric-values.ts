@@ -4,20 +4,23 @@ export interface Count<L extends string> {
   readonly count: number;
 }
 
-/** Metrics of revisions and the journal. */
+/** Metrics of the revision history and the audit journal. */
 export interface HistoryMetrics {
   /** Number of the latest revision; undefined before there is one. */
   readonly revision: number | undefined;
   /** The number of revisions that this instance has recorded since it started. */
   readonly recorded: number;
-  /** The number of the pinned revision. Undefined if no revision is pinned, so that Keelson follows the source. */
+  /**
+   * The number of the pinned revision. Undefined if no revision is pinned, in which case Keelson applies the current
+   * source.
+   */
   readonly heldRevision: number | undefined;
-  /** Add-ons that are pinned individually. */
+  /** The number of add-ons that a rollback has pinned individually to an earlier revision. */
   readonly pinnedAddons?: number | undefined;
-  /** Active pauses. */
+  /** The number of active pauses. A pause suspends reconciliation of an add-on, a file or an object. */
   readonly pauses: number;
   readonly isJournalWritable: boolean;
-  /** The number of gaps in the journal since this instance started. */
+  /** The number of gaps in the audit journal since this instance started. */
   readonly journalGaps: number;
   readonly journalLostLines: number;
 }
@@ -50,7 +53,7 @@ export interface SetMetrics {
   readonly isConverged: boolean;
   /** Whether every desired object is ready. False until the desired objects have been loaded for the first time. */
   readonly isHealthy: boolean;
-  /** Desired objects. Readiness is a kstatus status, `NotFound` or `Unknown`. */
+  /** The number of desired objects, by add-on mode and readiness. Readiness is a kstatus status, `NotFound` or `Unknown`. */
   readonly objects: readonly Count<"mode" | "readiness">[];
   readonly converged: number;
   readonly blocked: number;
@@ -58,7 +61,7 @@ export interface SetMetrics {
   readonly failed: readonly Count<"code">[];
   /** The number of planned operations on objects, by action (such as apply or prune). */
   readonly steps: readonly Count<"action">[];
-  /** The number of prunes that are blocked until a user confirms them, by the safety rule that blocks them. */
+  /** The number of prunes that wait for a user's confirmation, grouped by the safety rule that blocks them. */
   readonly held: readonly Count<"reason">[];
   /** Objects that were removed from the source but stay until a user deletes them. */
   readonly leftOver: number;
@@ -73,7 +76,7 @@ export interface ControllerMetrics extends SetMetrics {
   readonly isLeading: boolean;
   readonly problems: number;
   readonly packages?: readonly PackageMetrics[] | undefined;
-  /** The active OCI artifact. */
+  /** The OCI artifact that the manifests are currently read from. */
   readonly artifact?:
     | { readonly digest: string; readonly revision?: string | undefined; readonly source?: string | undefined }
     | undefined;

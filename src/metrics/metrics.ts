@@ -17,7 +17,10 @@ export interface MetricsOptions {
   readonly now: () => number;
 }
 
-/** The maximum number of distinct field managers and kinds in labels. Keelson does not control these values. */
+/**
+ * The maximum numbers of distinct field managers and kinds in label values. Without a limit, other clients of the cluster
+ * could make the number of time series grow without bound.
+ */
 const MAX_MANAGERS = 50;
 const MAX_KINDS = 200;
 
@@ -35,7 +38,7 @@ export class Metrics {
     this.#store.set("keelson_build_info", { version: options.version, node: process.version }, 1);
   }
 
-  /** The meter for the API client. */
+  /** Records metrics of the API client's requests and watches. */
   readonly requests: RequestMeter = {
     requested: (verb, resource, { code, ms }) => {
       const labels = { verb, resource: this.#kinds.of(resource), code: String(code) };
@@ -47,7 +50,7 @@ export class Metrics {
     },
   };
 
-  /** The meter for one controller's engine. Initialises its counters to zero. */
+  /** Returns the object that records the metrics of one controller's reconcile engine. Initialises its counters to zero. */
   engine(controller: string): EngineMeter {
     const store = this.#store;
     const labels = { controller };
