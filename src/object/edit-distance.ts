@@ -1,4 +1,7 @@
-/** Levenshtein distance, for "did you mean". Any distance above 3 may be reported as 4. */
+/**
+ * The Levenshtein distance between two strings, used for "did you mean" suggestions. Any distance above 3 may be reported
+ * as 4.
+ */
 export function editDistance(a: string, b: string): number {
   if (Math.abs(a.length - b.length) > 3) return 4;
   let row = Array.from({ length: b.length + 1 }, (_, column) => column);

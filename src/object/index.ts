@@ -4,8 +4,9 @@
  * References and group-kinds, labels and selectors, JSON that preserves big integers, canonical digests, and
  * functions that parse, compare and hash managedFields.
  *
- * Invariants: all functions are pure. Live values are compared only with other live values, except in checks such as
- * {@link coversDesired}, where wrongly reporting a difference only costs one no-op apply.
+ * Invariants: all functions are pure. The API server normalises values, so a live value is normally compared only with
+ * another live value. Checks such as {@link coversDesired} do compare a live object with its manifest. That is safe: if
+ * they report a false difference, the only cost is one no-op apply.
  *
  * This module does not talk to a cluster and knows no schema.
  */

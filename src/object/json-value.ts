@@ -1,7 +1,8 @@
 import { isJsonObject } from "./json.ts";
 
 /**
- * The field `name` of `value`, or undefined. Inherited properties are ignored, because a label may be called `constructor`.
+ * The field `name` of `value`, or undefined. Inherited properties are ignored. Otherwise, looking up a label named
+ * `constructor` could return a property of `Object.prototype`.
  */
 export function fieldOf(value: unknown, name: string): unknown {
   return isJsonObject(value) && Object.hasOwn(value, name) ? value[name] : undefined;

@@ -7,8 +7,8 @@ export function isJsonObject(value: unknown): value is JsonObject {
 }
 
 /**
- * Matches a number literal with at least 16 integer digits. It also matches inside some strings, though not in a digest
- * such as `v1:…`. A false match is harmless: it only selects the slower parser.
+ * Matches a number literal with at least 16 integer digits. It can also match text inside a string, which is harmless: a
+ * match only selects the slower parser. It does not match a digest (`v1:…`) whose hash starts with 16 digits.
  */
 const LONG_INTEGER = /(?:^\s*|":\s*|[,[]\s*|"\s+:\s*)-?\d{16}/;
 
@@ -23,7 +23,8 @@ export function parseJson(text: string): unknown {
 }
 
 /**
- * Writes single-line JSON like Go, except for HTML escapes: bigint is exact, `-0` is `0`, undefined fields are omitted.
+ * Writes single-line JSON like Go's encoder, but does not escape HTML characters. A bigint keeps its exact value, `-0`
+ * becomes `0`, and undefined fields are omitted.
  */
 export function stringifyJson(value: unknown): string {
   // Try JSON.stringify first, because it is ten times as fast as `write`. It throws a TypeError if the value contains a
@@ -180,7 +181,7 @@ class ExactReader {
     if (this.#text.charAt(this.#at) !== close) {
       this.#at += 1;
       this.#skipSpace();
-      if (this.#text.charAt(this.#at) !== close) return true; // valid JSON has no trailing comma: only `{}` and `[]`
+      if (this.#text.charAt(this.#at) !== close) return true; // false only for an empty `{}` or `[]`
     }
     this.#at += 1;
     return false;

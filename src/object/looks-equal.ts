@@ -3,8 +3,9 @@ import { equalJson, fieldNamesOf, fieldOf, isEmptyContainer } from "./json-value
 import type { JsonObject } from "./types.ts";
 
 /**
- * Whether the live value could be the desired value after normalisation by the API server: a quantity in another notation,
- * a dropped zero value, or defaults inside an atomic value. This is a heuristic: it knows no schema, and can be wrong.
+ * Whether the live value could be the desired value after normalisation by the API server. The server may write a quantity
+ * in another notation, drop a zero value, or add defaults inside an atomic value (a list or map that is owned as a whole).
+ * This is a heuristic: it knows no schema, and can be wrong.
  */
 export function looksEqual(desired: unknown, live: unknown): boolean {
   if (equalJson(desired, live)) return true;
@@ -29,7 +30,7 @@ export function looksEqual(desired: unknown, live: unknown): boolean {
 
 /**
  * Whether the manifest omits `protocol`, which means TCP, while the live item has another protocol. This needs a special
- * case because `protocol` is the only key field of a list item that manifests leave to its default.
+ * case, because `protocol` is the only list key that manifests omit in order to get its default.
  */
 function isProtocolChanged(desired: JsonObject, live: JsonObject): boolean {
   return fieldOf(desired, "protocol") === undefined && ["UDP", "SCTP"].includes(String(fieldOf(live, "protocol")));

@@ -35,8 +35,8 @@ const USER_ANNOTATIONS: ReadonlyMap<string, string | undefined> = new Map([
 ]);
 
 /**
- * Label and annotation keys that Keelson writes itself. They are not mistakes in a manifest, which may have been exported
- * from a cluster.
+ * Label and annotation keys that Keelson writes itself. The typo check accepts them in a manifest, because the manifest may
+ * have been exported from a cluster.
  */
 const OWN_KEYS: ReadonlySet<string> = new Set([
   APPLIED_ANNOTATION,

@@ -18,7 +18,7 @@ export function isSecret({ apiVersion, kind }: Pick<KubeObject, "apiVersion" | "
 }
 
 /**
- * Replaces all values of a Secret with `***`, except its metadata and key names. This covers every field, because a
+ * Replaces all values of a Secret with `***`, except its metadata and key names. Unknown fields are masked too, because a
  * misspelled `stringdata` or a misplaced `data` is just as confidential. For objects of any kind, it also masks the fields
  * that the `keelson.dev/masked` annotation lists.
  */

@@ -8,8 +8,8 @@ import { LAST_APPLIED_ANNOTATION } from "./well-known.ts";
 
 /**
  * The annotation that lists the confidential fields, as paths without list indexes: `spec.containers.env.value`. An
- * override (a patch to a manifest) appends a suffix to this key, so that it does not overwrite the list of the object that
- * it patches.
+ * override (a patch to a manifest) lists its own confidential fields under this key plus a suffix. That way, the patch does
+ * not overwrite the manifest's annotation.
  */
 export const MASKED_ANNOTATION = "keelson.dev/masked";
 
@@ -43,7 +43,10 @@ export function leavesOf(value: unknown, keys: readonly string[] = []): readonly
   return value === null || value === undefined ? [] : [{ keys, value }];
 }
 
-/** Adds an annotation that lists the paths of these leaves. If the list is too long, it lists their parents instead. */
+/**
+ * Returns `object` with an annotation that lists the paths of `leaves` as confidential. If that list is too long, the
+ * annotation lists their parent paths instead.
+ */
 export function withMaskedLeaves(
   object: JsonObject,
   leaves: readonly Leaf[],

@@ -3,18 +3,18 @@ import { replaceParentPatches } from "./replace-parent.ts";
 import type { KubeObject } from "./types.ts";
 
 /**
- * The maximum number of patches to try. Enough to widen the patch level by level, from a list item in a container up to the
- * Pod template.
+ * The maximum number of patches to try. Each attempt replaces a larger part of the object. Six attempts are enough to get
+ * from a list item in a container up to the whole Pod template.
  */
 const MOST_PATCHES = 6;
 
 type Causes = readonly { readonly field?: string }[];
 
 /**
- * Fixes an object whose apply is rejected, by trying the patches from {@link replaceParentPatches} from narrowest to
- * widest. If the API server rejects a patch, nothing was written, and a wider patch is tried. If the patch succeeds but the
- * next apply is rejected, a wider patch is tried only for errors that the original apply also had. An unrelated error
- * therefore cannot make us overwrite other managers' fields.
+ * Fixes an object whose apply is rejected, by replacing a parent of the invalid fields. Tries the patches from {@link
+ * replaceParentPatches} in order, from the narrowest to the widest. If the API server rejects a patch, nothing was written,
+ * and a wider patch is tried. If a patch succeeds but the next apply is rejected, a wider patch is tried only for errors
+ * that the first apply also had. This keeps an unrelated error from making us overwrite other managers' fields.
  */
 export class ParentRepair {
   readonly #desired: KubeObject;

@@ -6,7 +6,7 @@ import { fieldOf } from "./json-value.ts";
 /** The annotation that defines when an object counts as ready. */
 export const READY_WHEN_ANNOTATION = "keelson.dev/ready-when";
 
-/** A parsed annotation. */
+/** The parsed value of a `keelson.dev/ready-when` annotation. */
 export type ReadyWhen =
   | { readonly kind: "create" }
   | { readonly kind: "condition"; readonly type: string; readonly status: string }
@@ -27,7 +27,8 @@ export function parseReadyWhen(written: string): ReadyWhen {
   if (text.toLowerCase() === "create") return { kind: "create" };
   const [, type, status = "true"] = /^condition=([^=\s]+)(?:=(\S+))?$/i.exec(text) ?? [];
   if (type !== undefined) return { kind: "condition", type, status };
-  // Accept quotes around the JSONPath. Users copy it from a command line, where the shell would have removed them.
+  // Parse the `jsonpath=` form, and accept quotes around the path. Users copy it from a kubectl command line, including the
+  // quotes that were meant for the shell.
   const [, , braced, bare, value] =
     /^jsonpath=(['"]?)(?:\{([^{}]+)\}|((?:==|[^{}=])+?))\1(?:=([^=].*))?$/.exec(text) ?? [];
   const path = (braced ?? bare)?.trim().replace(/^\$/, "");
@@ -92,8 +93,8 @@ function parseStep(text: string): { readonly length: number; readonly select: Se
 }
 
 /**
- * Evaluates the comparison in a JSONPath filter. Returns false for values of different types, for which kubectl reports an
- * error.
+ * Evaluates the comparison in a JSONPath filter. If the values have different types, it returns false, whereas kubectl
+ * reports an error.
  */
 function compare(left: unknown, operator: string, literal: string): boolean {
   const right = /^['"]/.test(literal)

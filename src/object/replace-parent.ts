@@ -7,11 +7,11 @@ import { looksEqual } from "./looks-equal.ts";
 import type { KubeObject } from "./types.ts";
 
 /**
- * Builds patches for drift that an apply cannot fix. If another manager changed a list key or a union member (or the
- * manifest conflicts with a server default), the apply merges the old and new values and is always rejected with 422.
- * Each patch replaces a parent (a list item or struct) of each field in `causes` (the response's
- * `status.details.causes`) with its desired value, guarded by resourceVersion. The caller then applies, and drops the
- * Update entry that the patch leaves.
+ * Builds patches for drift that an apply cannot fix. This happens if another manager changed a list item's key or switched
+ * a one-of field (such as a volume's type), or if the manifest conflicts with a server default. The apply then merges the
+ * old and new values and is always rejected with 422. `causes` (the response's `status.details.causes`) names the invalid
+ * fields. Each patch replaces a parent (a list item or struct) of each such field with its desired value, guarded by
+ * resourceVersion. The caller then applies again, and drops the Update entry that the patch added to managedFields.
  *
  * The narrowest patch comes first. That patch or the following apply may be rejected too, for example if a volume is
  * replaced without the field that refers to it. Each further patch is one level wider, up to a field of `spec`;
@@ -65,8 +65,9 @@ function narrowest(root: Place, field: string | undefined): readonly Place[] {
 }
 
 /**
- * Follows the rejected field's path, and returns the deepest parents that exist in both the live and the desired object.
- * Never returns a whole top-level field such as `spec`, but its child on the path instead.
+ * Follows the rejected field's path, and returns the deepest parents that exist in both the live and the desired object. If
+ * that would be a whole top-level field such as `spec`, it returns the next field on the path instead, such as
+ * `spec.selector`.
  */
 function descend(place: Place, [step, ...rest]: Steps): readonly Place[] {
   if (step === undefined) return [place];
@@ -79,8 +80,8 @@ function descend(place: Place, [step, ...rest]: Steps): readonly Place[] {
 function descendList(place: Place, rest: Steps): readonly Place[] {
   const { live, desired, pointer } = place;
   if (!Array.isArray(live) || !Array.isArray(desired)) return [place];
-  // Match live and desired items by guessed keys. The guess prefers `name` to the schema's key, so that a named port is
-  // still matched after its number has changed.
+  // Pair the live and desired items by key fields, which `guessKeyNames` infers from the items. It prefers `name` to the
+  // schema's list key, so that a named port is still paired after its number has changed.
   const names = guessKeyNames(live, desired);
   if (names === undefined) return [place];
   const identity = (item: unknown): string => canonicalJson(keyOf(item, names));
@@ -101,13 +102,15 @@ function hasField({ live, desired }: Place, step: string | number | undefined): 
   return fieldOf(live, step) !== undefined || fieldOf(desired, step) !== undefined;
 }
 
-/** Whether the patch can be widened to this position's parent. The parent must lie below a top-level field such as `spec`. */
+/**
+ * Whether the patch may replace the parent of `place` instead. That parent must be inside a top-level field such as `spec`.
+ */
 function isWidenable(place: Place): place is Place & { readonly parent: Place } {
   return place.parent !== undefined && place.parent.pointer.length > 1;
 }
 
 /**
- * The patch operations that set the field at this position to its desired value. A field that the desired object lacks is
+ * The patch operations that set the field at `pointer` to its desired value. If the desired object lacks the field, it is
  * removed only if it is a direct child of a top-level field such as `spec`.
  */
 function replacement({ live, desired, pointer }: Place): readonly JsonPatchOperation[] {

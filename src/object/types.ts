@@ -70,5 +70,5 @@ export type Uid = string & { readonly __brand?: "Uid" };
 /** An object's `metadata.resourceVersion`: a decimal number. Each API group's storage has its own sequence. */
 export type ResourceVersion = string & { readonly __brand?: "ResourceVersion" };
 
-/** Digest of canonical content: `v1:` and 32 hexadecimal digits. */
+/** A hash of a value's canonical serialisation: `v1:` followed by 32 hexadecimal digits. */
 export type Digest = string & { readonly __brand?: "Digest" };

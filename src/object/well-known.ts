@@ -10,13 +10,16 @@ export const CLUSTER_SERVICE_LABEL = "kubernetes.io/cluster-service";
  * namespace and name, to detect copies.
  */
 export const APPLIED_ANNOTATION = "keelson.dev/applied";
-/** Annotation: `true` on an object that existed before an add-on declared it. */
+/** Annotation: `true` on an object that already existed in the cluster before it was added to an add-on's manifests. */
 export const ADOPTED_ANNOTATION = "keelson.dev/adopted";
 /** Annotation: `disabled` keeps an object from being pruned. */
 export const PRUNE_ANNOTATION = "keelson.dev/prune";
 /** Annotation in a manifest: `allowed` lets Keelson delete and recreate the object if an immutable field changes. */
 export const RECREATE_ANNOTATION = "keelson.dev/recreate";
-/** Annotation in a manifest: comma-separated paths of fields that are left to other managers. */
+/**
+ * Annotation in a manifest: comma-separated paths of fields that Keelson sets only on creation and then leaves to other
+ * managers.
+ */
 export const IGNORE_FIELDS_ANNOTATION = "keelson.dev/ignore-fields";
 /** kubectl's client-side apply annotation. */
 export const LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";
@@ -24,7 +27,7 @@ export const LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-confi
 export const PART_OF_LABEL = "app.kubernetes.io/part-of";
 /** Prefix of all annotations and labels of Keelson. */
 export const KEELSON_PREFIX = "keelson.dev/";
-/** Label on every object of a package: the package's name. */
+/** Label on every object of a package (an add-on with a `keelson.yaml`). Its value is the package's name. */
 export const PACKAGE_LABEL = "keelson.dev/package";
 /** Namespaces that every cluster has. */
 export const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
@@ -53,11 +56,14 @@ export function holdsData(kind: GroupKind): boolean {
 }
 
 /**
- * Annotation on an object that a Helm hook created: identifies the attempt to run the hook that created it. The chart may
- * also contain the same object as a regular resource.
+ * Annotation on an object that a Helm hook created. Its value identifies the attempt to run the hook. The chart may also
+ * contain the same object as a regular resource.
  */
 export const HOOK_ATTEMPT_ANNOTATION = "keelson.dev/hook-attempt";
-/** Label on Keelson's state objects and on SR-IOV operands: the name of the add-on set that wrote them. */
+/**
+ * Label on the objects in which Keelson stores its state, and on the objects that the SR-IOV operator deploys. Its value is
+ * the name of the add-on set (one Keelson installation) that wrote them.
+ */
 export const SET_LABEL = "keelson.dev/set";
-/** The field manager of the objects that hooks create. */
+/** The field manager of the objects that Helm hooks create. */
 export const HOOK_MANAGER = "keelson-hook";

@@ -1,6 +1,9 @@
 import { fieldNamesOf } from "../json-value.ts";
 
-/** Identity and server-set metadata, which managedFields never contain (apimachinery, `stripMeta`). */
+/**
+ * Metadata fields that identify the object or are set by the API server. managedFields never list them (see `stripMeta` in
+ * apimachinery).
+ */
 const UNOWNED_METADATA: ReadonlySet<string> = new Set([
   "clusterName",
   "creationTimestamp",

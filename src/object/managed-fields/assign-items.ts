@@ -8,10 +8,10 @@ export interface KeyedList {
 }
 
 /**
- * Pairs each list item with at most one owned item from managedFields, and uses each owned item only once. Items that set
- * all key fields are paired first. An item that omits a key field is paired only if exactly one remaining owned item fits;
- * otherwise its result is undefined. If owned items could be reused, the ports `53/UDP` and `53` would both match `53/UDP`,
- * and a change to `53/TCP` would go undetected.
+ * Returns, for each list item, the matching owned item from managedFields, or undefined. Items that set all key fields are
+ * matched first. An item that omits a key field is matched only if exactly one remaining owned item fits. Each owned item
+ * is used only once. Otherwise, the ports `53/UDP` and `53` (no protocol) would both match the owned `53/UDP`, and a change
+ * to the port `53/TCP` would go undetected.
  */
 export function alignItems(items: readonly unknown[], owned: KeyedList): readonly (KeyedItem | undefined)[] {
   const free = new Map(owned.items.map((item) => [item.text, item]));

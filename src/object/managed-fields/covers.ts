@@ -24,8 +24,8 @@ function covers(fields: FieldSet | undefined, value: unknown, level: Level): boo
 
 function coversObject(fields: FieldSet, value: object, level: Level): boolean {
   const names = appliedNames(value, level);
-  // If the field set has no children here, it owns the map as a whole, which covers any content. An empty map must be
-  // recorded in that way too. Neither rule applies to the root or to `metadata`.
+  // A managedFields node without children means that the whole map is owned, so it covers any desired map. An empty desired
+  // map is covered only by such a node. Neither rule applies to the object's root or to `metadata`.
   if (level === "content" && (names.length === 0 || isLeaf(fields))) return isLeaf(fields);
   let covered = 0;
   for (const name of names) {

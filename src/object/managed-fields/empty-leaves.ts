@@ -16,7 +16,10 @@ export type EmptyLeaves =
        * is not drift.
        */
       readonly isStored: boolean;
-      /** Whether the value was still empty right after our apply. The server may have added schema defaults to it. */
+      /**
+       * Whether the live value was still empty right after our apply. False if the server filled it, for example with
+       * schema defaults, or if the response to the apply is not available.
+       */
       readonly wasEmpty: boolean;
     }
   | { readonly kind: "object"; readonly fields: ReadonlyMap<string, EmptyLeaves> }
@@ -76,7 +79,7 @@ function ofValue(desired: unknown, baseline: Baseline): EmptyLeaves | undefined 
       wasEmpty: baseline.isKnown && wasEmpty,
     };
   }
-  // Do not search inside an atomic value, such as the versions of a CRD, because it is hashed as a whole.
+  // Do not search inside an atomic value, such as the versions of a CRD. Drift detection hashes such a value as a whole.
   if (baseline.fields !== undefined && isLeaf(baseline.fields)) return undefined;
   if (Array.isArray(desired)) return ofList(desired, baseline);
   return isJsonObject(desired) ? ofObject(desired, fieldNamesOf(desired), baseline) : undefined;

@@ -29,8 +29,8 @@ export function ownsField(entry: ManagedFieldsEntry | undefined, path: FieldPath
 }
 
 /**
- * Whether the managedFields entry owns the label `key`. Used to prove that an object is ours: a copy of the object would
- * have our label too, but not our Apply entry.
+ * Whether the managedFields entry owns the label `key`. Used to prove that Keelson manages an object. If a user copies the
+ * object, the copy has Keelson's label too, but not Keelson's Apply entry.
  */
 export function ownsLabel(entry: ManagedFieldsEntry | undefined, key: string): boolean {
   return ownsField(entry, ["metadata", "labels", key]);

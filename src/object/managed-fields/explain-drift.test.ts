@@ -7,7 +7,10 @@ import { appliedEntry, appliedSet, deployment, foreignEntry, liveOf, withoutFiel
 const podSpec = ["spec", "template", "spec"];
 const fieldsOfContainer = ["f:spec", "f:template", "f:spec", "f:containers", 'k:{"name":"dns"}'];
 
-/** The live object after another manager's write, which removed `lost` from our entry and added `gained` to its own entry. */
+/**
+ * The live object after another manager's write. The write removed the field `lost` from our managedFields entry, and added
+ * the fields `gained` to the other manager's entry.
+ */
 function edited(
   change: readonly [readonly (string | number)[], unknown],
   { lost = [], gained = {} }: { lost?: readonly string[]; gained?: FieldSet } = {},

@@ -49,9 +49,10 @@ export interface DriftedField {
 }
 
 /**
- * Lists the fields of `live` that have drifted since `manager` applied `desired`, with their current owners. A field that
- * differs but that we still own is listed only if no other drift is found, because usually the API server has just
- * normalised the value. managedFields do not record who removed a field or reordered a list.
+ * Lists the fields of `live` that have drifted since `manager` applied `desired`, with their current owners. If a field
+ * differs but we still own it, usually the API server has only normalised the value. Such a field is listed only if no
+ * other drift is found. Removed fields and reordered lists cannot be attributed, because managedFields do not record who
+ * made those changes.
  */
 export function explainDrift(live: KubeObject, desired: KubeObject, manager: string): readonly DriftedField[] {
   const entries = live.metadata.managedFields ?? [];
@@ -117,8 +118,9 @@ function childPlace({ desired, live, fields, ours, path }: Place<object>, name: 
 }
 
 /**
- * Returns `all` if we own an atomic value at this position, and otherwise `ours`. A leaf in our entry means an atomic
- * value, unless some manager owns a field below it. In that case we own only an empty map or list.
+ * Returns `all` if we own the whole value at this position because it is atomic. Otherwise returns `ours` unchanged. A leaf
+ * in our managedFields entry normally means an atomic value. But if any manager owns a field below that leaf, then we
+ * applied only an empty map or list, and do not own its content.
  */
 function oursAt(ours: FieldSet | undefined, fields: FieldSet | undefined): Place["ours"] {
   return ours !== undefined && isLeaf(ours) && (fields === undefined || isLeaf(fields)) ? "all" : ours;
@@ -160,7 +162,10 @@ function visitKeyedList(
   compareOrder(search, path, { desired: kept, live: items.filter((item) => kept.includes(item)), name: labelOf });
 }
 
-/** The list items or set members that a field set contains, indexed by their identifying `text`. */
+/**
+ * The list items or set members that a field set contains. The map's key is a list item's serialised key values, or a set
+ * member's serialised value.
+ */
 function itemsOf(fields: Place["ours"]): ReadonlyMap<string, FieldSet> {
   const owned = fields === undefined || fields === "all" ? NO_LIST : listFieldsOf(fields);
   if (owned.kind === "keyed") return new Map(owned.items.map((item) => [item.text, item.fields]));
@@ -210,7 +215,8 @@ function compareOrder<Item>(search: Search, path: FieldPath, { desired, live, na
 
 function compare(search: Search, { desired, live, fields, ours, path }: Place): void {
   const isOurs = ours !== undefined;
-  // Check whether other managers own content here. Their content is not drift if we applied the map or list empty.
+  // Check whether other managers own anything inside this map or list. If we applied it as `{}` or `[]`, the content that
+  // they added is not drift.
   const isOthers = fields !== undefined && !isLeaf(fields);
   const isEmpty = isEmptyContainer(desired);
   const isSame = equalJson(desired, live) || (isEmpty && live !== undefined && isOthers);

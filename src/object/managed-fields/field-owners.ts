@@ -51,7 +51,7 @@ interface Walk {
 
 interface Place<Value = unknown> {
   readonly value: Value;
-  /** The fields of all managers at this position; undefined if there are none. */
+  /** The union of all managers' `fieldsV1` subtrees for this value. Undefined if no manager has one. */
   readonly shape: FieldSet | undefined;
   readonly path: FieldPath;
 }
@@ -87,8 +87,8 @@ function visitItems(walk: Walk, place: Place<readonly unknown[]>): void {
 }
 
 /**
- * Returns a function that computes the path step of each list item. It uses the keys from managedFields if there are any,
- * and otherwise guesses them. Returns undefined if the list is treated as one value.
+ * Returns a function that computes the path segment of each list item, such as `[name=c]`. The function uses the key fields
+ * from managedFields if there are any, and otherwise guesses them. Returns undefined if the list is treated as one value.
  */
 function stepsInto(
   list: readonly unknown[],

@@ -56,8 +56,8 @@ export type ListFields =
 export const NO_LIST: ListFields = { kind: "none" };
 
 /**
- * Reads the list items of a node. All items of one list have the same form: keyed, set members, or indexed (not seen in
- * practice).
+ * Reads the list items of a `fieldsV1` node. All items of one list have the same form: keyed (`k:`), set members (`v:`), or
+ * indexed (`i:`, not seen in practice).
  */
 export function listFieldsOf(fields: FieldSet): ListFields {
   // Decide by the prefix of the first key, before parsing any keys. This is a hot path, and most nodes are not lists.
@@ -146,8 +146,9 @@ export type Ownership = "none" | "below" | "owned";
 
 /**
  * Whether the field set owns the field at `path`. Returns `owned` if the set contains the field or an atomic parent of it,
- * and `below` if the set only contains something inside the field. A leaf along the path counts as atomic, unless `shape`
- * (the fields of all managers) has children at that position. In that case the leaf is only an empty map or list.
+ * and `below` if the set only contains something inside the field. A parent that is a leaf in `fields` counts as atomic,
+ * unless it has children in `shape` (the union of all managers' field sets). In that case, the parent is a map or list that
+ * this manager applied empty.
  */
 export function ownershipOf(fields: FieldSet | undefined, path: FieldPath, shape?: FieldSet): Ownership {
   // An empty `fieldsV1` owns nothing. Only below the root does an empty node mean that the field is owned.

@@ -14,9 +14,10 @@ export interface GivingUp {
 }
 
 /**
- * The fields that we must stop owning so that they keep their live values: the ignored fields and `spec.replicas`, if we
- * own them but `desired` lacks them. An apply would otherwise remove them. `spec.replicas` is included because users remove
- * it when an autoscaler takes over, and the API server's default would then scale the workload to one replica.
+ * The fields that we own but that `desired` lacks, and whose live values must be kept. We must stop owning them before the
+ * next apply, or it would remove them. Only `spec.replicas` and the fields listed in `keelson.dev/ignore-fields` qualify.
+ * Users remove `spec.replicas` from a manifest when an autoscaler takes over. If the apply removed that field, the API
+ * server's default would scale the workload to one replica.
  */
 export function givenUpFields(
   live: KubeObject,
@@ -44,8 +45,8 @@ export function giveUpPatch(live: KubeObject, manager: string, of: GivingUp): Js
 }
 
 /**
- * Returns `desired` plus the live values of {@link givenUpFields}. A dry run of the result shows what the real apply will
- * change.
+ * Returns `desired` plus the live values of {@link givenUpFields}. A real apply keeps those values, so a dry run must
+ * include them to show the same changes.
  */
 export function withGivenUp(live: KubeObject, manager: string, of: GivingUp): KubeObject {
   // Skip fields inside lists, because the list items would have to be matched again. The dry run may therefore wrongly show

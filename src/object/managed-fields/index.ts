@@ -1,9 +1,9 @@
 /**
  * # managed-fields: who owns which field of an object (KEP-555)
  *
- * Reads `metadata.managedFields` to check that our entry covers the desired object, to hash the fields that we own for
- * later comparison, and to find who changed them. Builds new entries to take over from client-side tools, to migrate
- * between API versions, and to orphan an object.
+ * Reads `metadata.managedFields` to check that our entry lists exactly the manifest's fields, to hash the fields that we own
+ * for later comparison, and to find who changed them. Builds new entries to take over fields from client-side tools, to
+ * migrate between API versions, and to orphan an object.
  *
  * Invariants: all functions are pure. The hashes of a live object are compared only with hashes of a live object. When in
  * doubt, a comparison with a manifest reports a difference, which only costs one no-op apply. Every patch has the

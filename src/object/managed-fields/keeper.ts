@@ -33,8 +33,8 @@ function ownsContent({ fieldsV1 }: ManagedFieldsEntry): boolean {
 }
 
 /**
- * Whether this part of a field set owns anything other than `caBundle`. The key fields of list items, such as a webhook's
- * name, are ignored, because a CA injector has to apply them too.
+ * Whether this part of a field set owns anything other than `caBundle`. Ignores the key fields of list items, such as a
+ * webhook's name: a CA injector must apply them to identify the item whose `caBundle` it sets.
  */
 function ownsMoreThanCa(field: string, below: unknown): boolean {
   if (field === "f:caBundle") return false;

@@ -8,12 +8,13 @@ import { type OwnedExtra, ownedBeyond } from "./owned-beyond.ts";
 const BEFORE_FIRST_APPLY = "before-first-apply";
 
 /**
- * A patch that removes leaked fields, which an apply should have removed: we owned them (`ownedBefore`), `desired`
- * lacks them, `live` (the apply's response) still has them, and no manager owns them now. Fields leak if our entry was
- * lost or named a removed API version. Undefined if nothing leaked.
+ * A patch that removes leaked fields, or undefined if there are none. A field has leaked if an apply should have removed
+ * it but did not: we owned it (`ownedBefore`), `desired` lacks it, `live` (the apply's response) still has it, and no
+ * manager owns it now.
  *
- * Call this only in those two cases. Otherwise it would also remove fields that the API server defaulted after they were
- * removed from the manifest, because those fields have no owner either.
+ * Leaks have two causes: our managedFields entry was lost, or it named a removed API version. Call this only in those
+ * cases. At other times, the patch would also remove fields that the API server defaulted after they were removed from the
+ * manifest, because those fields have no owner either.
  */
 export function leakPatch(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): JsonPatch | undefined {
   const operations = leaks(live, ownedBefore, desired).map(
@@ -35,8 +36,8 @@ export function withoutLeaks(live: KubeObject, ownedBefore: FieldSet, desired: K
 
 function leaks(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): readonly OwnedExtra[] {
   const entries = (live.metadata.managedFields ?? []).filter((entry) => entry.manager !== BEFORE_FIRST_APPLY);
-  // Add the fields that we used to own to `shape`, which is used to recognise atomic values. Otherwise a list would look
-  // atomic if we used to own its items and now apply it empty.
+  // Include the fields that we used to own in `shape`, because a field without children in `shape` counts as atomic. If we
+  // left them out, a list that we now apply as `[]` would look atomic, and we would still seem to own its old items.
   const shape = unionFields(shapeOf(live), ownedBefore);
   const isOwned = (path: FieldPath): boolean =>
     entries.some((entry) => ownershipOf(entry.fieldsV1, path, shape) !== "none");

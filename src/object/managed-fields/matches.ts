@@ -22,13 +22,13 @@ export function matchesDesired(live: KubeObject, desired: KubeObject, fieldsV1: 
 interface Place<Desired> {
   readonly live: unknown;
   readonly desired: Desired;
-  /** Our fields at this position. */
+  /** The subtree of our `fieldsV1` for the value being compared. */
   readonly fields: FieldSet | undefined;
-  /** The fields of all managers at this position. */
+  /** The union of all managers' `fieldsV1` subtrees for the value being compared. */
   readonly shape: FieldSet | undefined;
   /** Defaults that the server may have added inside an atomic value. */
   readonly defaults: ReadonlyMap<string, unknown>;
-  /** The zero values that the API server omits at this position (a subtree of {@link omittedZerosOf}). */
+  /** The zero values that the API server omits from the value being compared (a subtree of {@link omittedZerosOf}). */
   readonly zeros: unknown;
 }
 
@@ -37,8 +37,8 @@ function matches(place: Place<unknown>, level: Level): boolean {
   if (live === undefined && desired === zeros) return true;
   if (isEmptyContainer(desired)) return level !== "content" || matchesEmpty(place);
   const isAtomic = fields === undefined || isLeaf(fields);
-  // Compare an atomic value as a whole. It is a mismatch if any manager owns a field inside the value, because our entry
-  // then owns only an empty map or list.
+  // Our entry lists no fields inside this value, so compare the value as a whole. If another manager owns a field inside
+  // it, report a mismatch: the value is then not atomic, and our entry owns only an empty map or list.
   if (isAtomic && level === "content")
     return (shape === undefined || isLeaf(shape)) && equalsAtomic(live, desired, defaults);
   if (Array.isArray(desired)) return matchesList({ ...place, desired });
@@ -46,8 +46,9 @@ function matches(place: Place<unknown>, level: Level): boolean {
 }
 
 /**
- * Whether the live value matches a map or list that we apply empty. The live value may contain fields that other managers
- * own. Content without an owner is a mismatch, because the value may be atomic.
+ * Whether the live value matches a map or list that the manifest sets to `{}` or `[]`. The live value may contain fields
+ * that other managers own. If it has content but no manager owns anything inside it, it does not match: the value may be
+ * atomic, and an apply would then empty it.
  */
 function matchesEmpty({ live, desired, shape }: Place<unknown>): boolean {
   if (equalJson(live, desired)) return true;

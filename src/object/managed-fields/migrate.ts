@@ -18,8 +18,8 @@ export interface ManagersMigration {
 }
 
 /**
- * The field managers of client-side tools. Names must match exactly, not by prefix, because `kubectl-edit` and
- * `kubectl-rollout` indicate manual changes.
+ * The field managers of client-side tools. Names must match exactly. A prefix match on `kubectl` would include
+ * `kubectl-edit` and `kubectl-rollout`, which indicate manual changes.
  */
 export const CLIENT_SIDE_MANAGERS: readonly string[] = [
   "kubectl-client-side-apply",
@@ -41,11 +41,11 @@ export interface TakeOverOptions {
 }
 
 /**
- * Transfers the fields of client-side tools to our Apply entry, so that the next apply removes fields that were removed
- * from the manifest (like client-go's csaupgrade). It takes over the Update entries of the managers in `options`, and of
- * any manager that owns kubectl's last-applied annotation. If we have no Apply entry, the most recent of those entries
- * becomes our Apply entry. The others are merged into ours: fully if they have the same apiVersion, otherwise only their
- * metadata fields. Subresource entries stay. Undefined if there is nothing to do.
+ * Transfers the fields of client-side tools to our Apply entry, like client-go's csaupgrade. The next apply then removes
+ * the fields that are no longer in the manifest. Returns undefined if there is nothing to do. Takes over the Update entries
+ * of the managers in `options`, and of any manager that owns kubectl's last-applied annotation. Subresource entries stay.
+ * If we have no Apply entry, the newest entry taken over becomes our Apply entry. The rest are merged into it. From an
+ * entry with a different apiVersion, only the metadata fields are merged.
  */
 export function takeOver(live: KubeObject, options: TakeOverOptions): ManagersMigration | undefined {
   const { manager, clientSideManagers = CLIENT_SIDE_MANAGERS, formerManager } = options;
@@ -93,21 +93,21 @@ function absorb(
 }
 
 /**
- * Drops our Update entry from managedFields. We get that entry by fixing drift with a JSON patch, and it would keep a later
- * apply from removing its fields. Call this only while our Apply entry owns the same fields. Returns undefined if we have
- * no Update entry.
+ * Drops our Update entry from managedFields. The API server adds that entry when we revert drift with a JSON patch. As long
+ * as the entry owns a field, an apply cannot remove that field. Call this only while our Apply entry owns the same fields.
+ * Returns undefined if we have no Update entry.
  */
 export function dropUpdateEntry(live: KubeObject, manager: string): ManagersMigration | undefined {
   const entries = live.metadata.managedFields ?? [];
   const kept = entries.filter((entry) => !isEntryOf(entry, manager, "Update"));
-  // Never write an empty list: that would reset managedFields, and we would lose our proof of ownership.
+  // Never write an empty list: that would reset managedFields, which are our proof that we manage this object.
   return kept.length === entries.length || kept.length === 0 ? undefined : migration(live, kept, {});
 }
 
 /**
  * Rewrites all managedFields entries to the API version of `live`. This fixes entries that name a removed version, which
- * make every apply return 500. It also fixes problems with a new version's defaults. Entries that then have the same
- * manager, operation and subresource are merged. Returns undefined if all entries already have that version.
+ * make every apply return 500. Entries that then have the same manager, operation and subresource are merged. Returns
+ * undefined if all entries already have that version.
  */
 export function migrateApiVersion(live: KubeObject): ManagersMigration | undefined {
   const entries = live.metadata.managedFields ?? [];

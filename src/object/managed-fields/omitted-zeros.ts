@@ -36,9 +36,10 @@ const BY_KIND: Readonly<Record<string, JsonObject>> = {
 };
 
 /**
- * Zero values that manifests often spell out and the API server omits. The result is nested like the object, but without
- * list levels. Only fields that are not pointers in Go belong here: an absent `automountServiceAccountToken` does not mean
- * `false`.
+ * The zero values (such as `false`) that manifests of this kind often set, but that the API server omits from the live
+ * object. The result is nested like the object, except that a single map of item fields stands in for each list. Do not add
+ * fields that are pointers in Go, because for those, absent and zero differ: an absent `automountServiceAccountToken` does
+ * not mean `false`.
  */
 export function omittedZerosOf({ apiVersion, kind }: KubeObject): unknown {
   return fieldOf(BY_KIND, `${apiVersion} ${kind}`);

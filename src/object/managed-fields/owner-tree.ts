@@ -4,7 +4,7 @@ import type { JsonObject, ManagedFieldsEntry } from "../types.ts";
 import { type FieldSet, isLeaf, keyText } from "./fields.ts";
 
 interface Node {
-  /** Entries that name this field or something below it, in the order of managedFields. */
+  /** The managedFields entries that own this field or something inside it, in their original order. */
   readonly owners: ManagedFieldsEntry[];
   readonly children: Map<string, Node>;
   /** The key fields of the items, if this is a keyed list. */

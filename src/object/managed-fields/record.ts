@@ -18,13 +18,13 @@ export interface OwnedRecord {
 }
 
 /**
- * Hashes the fields of `live` that our Apply entry owns. If the result equals the result for our last apply's response, and
- * {@link trackingReliable} is true, another apply would change nothing. Compute both results with the same `emptyLeaves`
- * ({@link emptyLeavesOf}).
+ * Hashes the fields of `live` that our Apply entry owns, to detect drift. Compare the result with the record computed from
+ * the response to our last apply. If they are equal and {@link trackingReliable} is true, another apply would change
+ * nothing. Compute both records with the same `emptyLeaves` ({@link emptyLeavesOf}).
  *
- * Each hash has 22 characters. If the entry is missing, both hashes are "", which never equals the result for an apply.
- * Fuzzing on a real API server showed that `setHash` alone is not enough: only `valueHash` detects reordered items, and
- * applies by other clients under our manager name.
+ * Each hash has 22 characters. If the entry is missing, both hashes are "", which never matches the record of an apply's
+ * response. Fuzzing on a real API server showed that `setHash` alone is not enough: only `valueHash` detects reordered
+ * items, and applies by other clients under our manager name.
  */
 export function ownedRecord(
   live: KubeObject,
@@ -32,7 +32,7 @@ export function ownedRecord(
   emptyLeaves?: EmptyLeaves,
 ): OwnedRecord {
   if (entry?.fieldsV1 === undefined) return { setHash: "", valueHash: "" };
-  // The server writes fieldsV1 sorted, so its text needs no sorting here.
+  // Serialise the field set with plain `JSON.stringify`. The API server already sorts the keys of fieldsV1.
   const set = `${entry.apiVersion ?? ""}\n${JSON.stringify(entry.fieldsV1)}`;
   const stray = emptyLeaves === undefined ? 0 : countStrayContent(live, entry, emptyLeaves);
   const values = project(entry.fieldsV1, live, emptyLeaves);

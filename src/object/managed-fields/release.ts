@@ -10,8 +10,8 @@ export interface ReleaseOptions {
   /** The labels that select an object for pruning. They are removed regardless of their owner. */
   readonly classLabels: readonly string[];
   /**
-   * True if another Keelson add-on set also manages the object. Labels and annotations that the other set co-owns are then
-   * kept. Default false.
+   * True if another Keelson installation (an add-on set) also manages the object. Labels and annotations that it co-owns
+   * are then kept. Default false.
    */
   readonly isShared?: boolean;
   /** Keep the labels and annotations that the manifest declared, to hand the object over unchanged. Default false. */

@@ -59,7 +59,10 @@ export function appliedEntry(object: KubeObject, manager = "keelson"): ManagedFi
   };
 }
 
-/** The live object after our apply: with defaulted keys, our entry, and any `others`. */
+/**
+ * The live object after our apply. Its list items have defaulted key fields, and its managedFields are `entry` and
+ * `others`.
+ */
 export function liveOf(
   object: KubeObject,
   {

@@ -37,9 +37,10 @@ export function becomeSoleOwner(live: KubeObject, options: SoleOwnerOptions): Ma
 }
 
 /**
- * Returns `theirs` without the fields in `ours`. If an Update entry created a list item (`created-item`), the entry also
- * owns the server's defaults in that item, such as a probe's `timeoutSeconds`. These defaults are removed from the entry
- * too. Otherwise they would remain in the object after the probe is removed from the manifest.
+ * Returns another manager's field set (`theirs`) without the fields in `ours`. If that manager created a shared list item
+ * with an Update (`created-item`), it also owns the server's defaults in the item, such as a probe's `timeoutSeconds`.
+ * Those defaults are removed from `theirs` too, or they would stay in the object after the probe is removed from the
+ * manifest.
  */
 function unshared(theirs: FieldSet, ours: FieldSet, within: "apply" | "update" | "created-item"): FieldSet {
   const rest: Record<string, FieldSet> = {};

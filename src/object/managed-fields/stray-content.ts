@@ -15,8 +15,8 @@ import {
 
 /**
  * Counts the maps and lists that were empty after our apply and now have content that no other manager owns. Such content
- * is drift: any other manager would own what it had added, so the value must be atomic, and a client must have written it
- * under our manager name.
+ * is drift: another manager would own anything that it had added. The content must therefore have been written under our
+ * manager name, into a value that we own as a whole (an atomic value).
  */
 export function countStrayContent(live: KubeObject, ours: ManagedFieldsEntry, leaves: EmptyLeaves): number {
   // Fast path: usually all these values are still empty, so the other managers' fields need not be computed.
@@ -28,9 +28,9 @@ export function countStrayContent(live: KubeObject, ours: ManagedFieldsEntry, le
 
 interface Place {
   readonly live: unknown;
-  /** Our fields at this position. */
+  /** The subtree of our `fieldsV1` for the value `live`. */
   readonly fields: FieldSet | undefined;
-  /** Other managers' fields at this position. */
+  /** The union of the other managers' `fieldsV1` subtrees for the value `live`. */
   readonly shape: FieldSet | undefined;
 }
 

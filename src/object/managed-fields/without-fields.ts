@@ -23,8 +23,8 @@ export function withoutFields(fields: FieldSet, taken: FieldSet): FieldSet {
 
 /**
  * A patch that removes our fields from the managedFields entry of `before-first-apply`; undefined if there is nothing to
- * do. After managedFields are reset, the next apply makes that manager a co-owner of all existing fields. A field that is
- * later removed from the manifest would then stay in the object forever.
+ * do. After managedFields are reset, the next apply makes that manager a co-owner of all existing fields. Without this
+ * patch, a field that is later removed from the manifest would stay in the object forever.
  */
 export function restoreOwnershipPatch(live: KubeObject, manager: string): JsonPatch | undefined {
   const ours = entryOf(live, manager, "Apply")?.fieldsV1;
