@@ -15,7 +15,7 @@ export interface KubeconfigReport {
   readonly account: string;
   /** The time at which the token expires. */
   readonly expires: string;
-  /** The parts of the directory that the ServiceAccount's permissions do not cover. */
+  /** Problems in the add-on directory. The ServiceAccount's permissions do not cover the affected manifests. */
   readonly problems: RbacReport["problems"];
 }
 
@@ -33,7 +33,7 @@ const HEADER =
 
 const DAY_SECONDS = 86_400;
 
-/** Creates a least-privilege ServiceAccount for the directory, and writes a kubeconfig for it. */
+/** Creates a ServiceAccount with only the permissions that the add-on directory needs, and writes a kubeconfig for it. */
 export async function kubeconfig(
   settings: Settings,
   { path, days }: KubeconfigOptions,

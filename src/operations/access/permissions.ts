@@ -17,7 +17,7 @@ export interface Permission {
   /** "" for the whole cluster. */
   readonly namespace: string;
   readonly group: string;
-  /** The plural: `configmaps`. */
+  /** The resource's plural name, such as `configmaps`. */
   readonly resource: string;
   readonly verb: string;
   /** The resourceNames; empty for all objects. */
@@ -27,34 +27,34 @@ export interface Permission {
 /** The input of {@link computePermissions}. */
 export interface PermissionsInput {
   readonly desired: DesiredSet;
-  /** The objects in the admission controls directory. */
+  /** The objects in `--admission-controls-path`, such as LimitRanges. */
   readonly admission: DesiredSet;
-  /** The hooks of charts. */
+  /** The hook objects of the Helm charts. */
   readonly hooks?: readonly DesiredObject[];
   /** The namespaces of charts. Keelson looks there for Helm releases to migrate. */
   readonly releaseNamespaces?: readonly string[];
-  /** The kinds in the prune list that the API server serves. */
+  /** The kinds that Keelson may prune automatically, limited to those that the API server serves. */
   readonly pruned: readonly ApiResource[];
-  /** The set's name; "" for the default set. */
+  /** The name of the add-on set; "" for the default set. */
   readonly set: string;
-  /** Whether Keelson maintains an ApplySet parent for the set. */
+  /** Whether Keelson maintains an ApplySet parent object for these add-ons. */
   readonly isApplySet: boolean;
   /** Whether automatic rollback is enabled for any add-on. */
   readonly rollsBack?: boolean;
   /** Whether any add-on depends on another. */
   readonly hasDependencies?: boolean;
-  /** Whether Keelson stores a copy of the overrides in the cluster. */
+  /** Whether Keelson stores a copy of the overrides (local patches to add-ons) in the cluster. */
   readonly hasOverrides?: boolean;
-  /** Whether Keelson stores the selected environment in the cluster. */
+  /** Whether Keelson records in the cluster which environment (named group of overrides) is selected. */
   readonly hasEnvironment?: boolean;
   /** The ConfigMaps and Secrets that charts take values from. */
   readonly valuesFrom?: readonly { readonly kind: string; readonly name: string }[];
   readonly election: "follow" | "lease" | "always";
   /** Whether HTTP is served beyond loopback. Clients are then authenticated and authorized through the API server. */
   readonly isExposed: boolean;
-  /** The namespace of the revisions; undefined if none are kept. */
+  /** The namespace that stores the revisions (copies of the applied objects). Undefined if none are kept. */
   readonly revisionNamespace: string | undefined;
-  /** True if the set's Namespaces exist before the daemon starts, so that Roles can be created in them. */
+  /** True if the Namespaces defined in the manifests exist before the daemon starts, so that Roles can be created in them. */
   readonly hasNamespaces: boolean;
   readonly discovery: Pick<Discovery, "find">;
 }
@@ -67,8 +67,8 @@ const EVENTS_NAMESPACE = "default";
 
 /**
  * The least-privilege permissions that a daemon needs to reconcile these objects: cluster-wide list and watch (one
- * label-selected watch per kind), and writes only in the objects' namespaces. A Namespace that the set itself declares
- * cannot contain a Role before it exists, so objects in it need cluster-wide permissions.
+ * label-selected watch per kind), and writes only in the objects' namespaces. If the daemon itself creates a Namespace, no
+ * Role can be put there in advance, so the objects in that Namespace need cluster-wide permissions.
  *
  * The result covers the verbs that the engine uses, and two API server rules. Writing a role or binding needs `escalate`
  * or `bind` (limited by name if possible). Writing an admission policy needs read access to its parameter kind.
@@ -82,8 +82,8 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
     ...overridePermissions(input),
     ...valuesPermissions(input),
   ];
-  // Grant access to Secrets if there are packages. Keelson stores rendered packages in Secrets, even if it keeps no
-  // revisions.
+  // Grant access to Secrets if any add-on is a package (has a `keelson.yaml`). Keelson stores a package's rendered objects
+  // in Secrets, even if it keeps no revision history.
   if ([...desired.objects.values()].some(({ manifest }) => manifest.package !== undefined))
     permissions.push(
       ...permissionsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, [
@@ -163,8 +163,8 @@ function logPermissions(set: string, namespace: string): readonly Permission[] {
 }
 
 /**
- * Permissions for automatic rollback. It lists nodes to check that one is ready, and writes the pin to the control
- * ConfigMap.
+ * Permissions for automatic rollback. Keelson lists nodes to check that at least one is ready. To roll back, it pins an
+ * earlier revision and records the pin in its control ConfigMap.
  */
 function rollbackPermissions({ rollsBack, set }: PermissionsInput): readonly Permission[] {
   if (rollsBack !== true) return [];
@@ -199,7 +199,7 @@ async function chartPermissions(
   return permissions;
 }
 
-/** Names of the Namespaces that a set declares. */
+/** The names of the Namespace objects among the desired objects. */
 export function declaredNamespaces(desired: DesiredSet): readonly string[] {
   const objects = [...desired.objects.values()];
   return objects.filter(({ ref }) => ref.group === "" && ref.kind === "Namespace").map(({ ref }) => ref.name);
@@ -238,7 +238,7 @@ function eventPermissions(namespace: string): readonly Permission[] {
   return permissionsTo({ group: "events.k8s.io", resource: "events" }, namespace, ["create", "patch"]);
 }
 
-/** The permissions that Keelson needs for itself, regardless of the directory. */
+/** The permissions that Keelson needs for itself, regardless of which add-ons it manages. */
 function ownPermissions({
   set,
   isApplySet,
@@ -253,8 +253,8 @@ function ownPermissions({
   const ofElection = {
     follow: [
       ...permissionsTo(leases, KUBE_SYSTEM, ["get", "list", "watch"], ["kube-controller-manager"]),
-      // The next two permissions let a daemon find the node with the newest files, and check whether that node still exists
-      // and is the only node.
+      // The next two permissions let a daemon find out which node has the newest add-on files, whether that node still
+      // exists, and whether it is the only node.
       ...permissionsTo(configMaps, at, ["get", "patch"], [nodesConfigMap]),
       ...permissionsTo({ group: "", resource: "nodes" }, "", ["get", "list"]),
     ],
@@ -276,7 +276,7 @@ function ownPermissions({
     ...(isApplySet ? permissionsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [applySetConfigMap]) : []),
     ...(isApplySet ? permissionsTo(configMaps, KUBE_SYSTEM, ["create"]) : []),
     ...permissionsTo(configMaps, at, ["create"]),
-    // The next two permissions are for the one-time import of an older release's state from kube-system.
+    // The next two permissions let Keelson import, once, the state that an older Keelson version kept in kube-system.
     ...permissionsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [statusConfigMap]),
     ...permissionsTo(configMaps, KUBE_SYSTEM, ["get"], [controlConfigMap]),
     ...permissionsTo(configMaps, at, ["list", "watch"], [statusConfigMap, controlConfigMap]),
@@ -372,7 +372,10 @@ function withoutImplied(permissions: readonly Permission[]): readonly Permission
   return left.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, permission]) => permission);
 }
 
-/** The kinds in the prune list that the directory uses. Reducing the prune list to these kinds avoids extra watches. */
+/**
+ * The kinds in `pruned` (the kinds that Keelson may prune) that occur in the add-on directory. Keelson watches every kind
+ * that it may prune, so limiting the list to these kinds saves watches.
+ */
 export function prunedKindsOf(desired: DesiredSet, pruned: readonly GroupKind[]): readonly string[] {
   const kinds = new Set(pruned.map(groupKindKey));
   const texts = new Set<string>();

@@ -19,19 +19,19 @@ type Finder = Pick<Discovery, "find">;
 
 /** The arguments of `keelson rbac`. */
 export interface RbacOptions {
-  /** The name of the roles and bindings. Default: `keelson`, or `keelson-SET` for a named set. */
+  /** The name of the roles and bindings. Default: `keelson`, or `keelson-NAME` with `--set NAME`. */
   readonly name: string | undefined;
   /** Default: the same as `name`. */
   readonly serviceAccount: string | undefined;
   /** The ServiceAccount's namespace; default keelson-system. */
   readonly namespace: string | undefined;
-  /** Also prints the directory's Namespaces, so that Roles can be created in them instead of cluster-wide rules. */
+  /** Also prints the Namespaces that the add-ons declare, so that Roles in them can replace cluster-wide rules. */
   readonly hasNamespaces: boolean;
-  /** Asks the cluster which kinds it serves. Otherwise only built-in kinds and the directory's CRDs are known. */
+  /** Whether to ask the cluster which kinds it serves. If false, only built-in kinds and the add-ons' CRDs are known. */
   readonly isOnline: boolean;
 }
 
-/** Computes the least-privilege RBAC that a daemon with these settings needs for the directory. Writes nothing. */
+/** Computes the least-privilege RBAC that a daemon with these settings needs for its add-ons. Writes nothing. */
 export async function rbac(settings: Settings, options: RbacOptions, io: OperationIo): Promise<RbacReport> {
   return options.isOnline
     ? withCluster(settings, io, (discovery) => report(settings, options, { io, discovery }))
@@ -84,8 +84,8 @@ async function report(
     rights,
     objects: rbacObjects(rights, { name, namespace, serviceAccount, madeNamespaces }),
     pruneList: prunedKindsOf(desired, pruned),
-    // If there are packages, report 0 so that no explicit prune list is suggested. Such a list would also restrict which
-    // kinds are pruned from packages.
+    // If any add-on is a package (has a `keelson.yaml`), report 0 unnecessary watches. The command would otherwise suggest
+    // an explicit list of kinds to prune, and such a list would also limit pruning in packages.
     watchedForPruneOnly: snapshot.objects.some((each) => each.package !== undefined)
       ? 0
       : pruned.length - prunedKindsOf(desired, pruned).length,
@@ -93,7 +93,7 @@ async function report(
   };
 }
 
-/** Resolves each hook separately, because several hooks may have the same name. */
+/** Resolves the Helm hooks to desired objects one at a time, because several hooks may have the same name. */
 async function resolveHooks(
   packages: readonly OfflinePackage[],
   resolve: (declared: readonly Declared[]) => Promise<DesiredSet>,
@@ -143,7 +143,7 @@ async function withCluster<T>(
   }
 }
 
-/** Adds the kinds of the directory's own CRDs, which are not served yet. */
+/** Extends `discovery` with the kinds that the CRDs in the add-on directory define. The API server may not serve them yet. */
 function withCrds(discovery: Finder, snapshot: ManifestSnapshot): Finder {
   const defined = snapshot.objects
     .filter(({ kind }) => kind === "CustomResourceDefinition")
