@@ -21,7 +21,10 @@ import {
   writePackage,
 } from "./package.ts";
 
-/** Copies files into a package, and creates or updates its descriptor. Everything is checked before anything is written. */
+/**
+ * Runs `keelson add`: copies files into a package's folder, and creates or updates its `keelson.yaml`. Everything is
+ * checked before anything is written.
+ */
 export async function add(settings: Settings, options: AddOptions, io: OperationIo): Promise<AddReport> {
   const { addonPath: root } = settings;
   const { name, environment } = options;
@@ -52,7 +55,7 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
   }
 }
 
-/** Reads or downloads the files to add. For a downloaded chart, also returns the chart's origin. */
+/** Reads or downloads the files to add. For a downloaded chart, also returns the URL that it came from (`origin`). */
 async function gather(
   options: AddOptions,
   tools: ChartTools,
@@ -91,8 +94,8 @@ async function gather(
 }
 
 /**
- * Warns if the package does not render. This is not an error, because the chart may need the cluster, and the daemon keeps
- * its last good render.
+ * Warns if the package fails to render. This is not an error, because the chart may need cluster access to render. If it
+ * also fails in the cluster, the daemon keeps using the last successful render.
  */
 async function warnIfNotRendering(
   { name, folder, environment }: AddReport,

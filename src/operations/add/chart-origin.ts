@@ -1,17 +1,18 @@
-// A chart's origin is the URL that it was downloaded from. The descriptor records it in an annotation that rendering
-// ignores.
+// A chart's origin is the URL that it was downloaded from. It is recorded in an annotation in the package's `keelson.yaml`,
+// and does not affect rendering.
 
 import { existsSync } from "node:fs";
 import { type ChartReference, helmRepositories, type RenderSettings, updateRepository } from "../../render/index.ts";
 
 /**
- * The annotation for a chart's origin: `https://HOST/PATH/CHART` or `oci://HOST/PATH/CHART`. The key's prefix is a
- * subdomain of keelson.dev, because older releases reject unknown `keelson.dev/` annotations.
+ * The annotation for the URL that a chart was downloaded from: `https://HOST/PATH/CHART` or `oci://HOST/PATH/CHART`. The
+ * key starts with `source.keelson.dev/`, because older Keelson releases reject unknown annotations that start with
+ * `keelson.dev/`.
  */
 export const ORIGIN_ANNOTATION = "source.keelson.dev/chart";
 
 /**
- * Converts between chart origins and `helm pull` arguments. Lists Helm's repositories only once, and updates each
+ * Converts between a chart's origin URL and `helm pull` arguments. Lists Helm's repositories only once, and updates each
  * repository at most once.
  */
 export class ChartOrigins {
@@ -38,8 +39,8 @@ export class ChartOrigins {
   }
 
   /**
-   * The `helm pull` arguments for an origin; undefined if the text is not an origin. If Helm has the repository configured,
-   * the arguments use the repository's name, so that Helm uses the stored credentials.
+   * The `helm pull` arguments for a chart's origin URL; undefined if `origin` is not such a URL. If Helm has the repository
+   * configured, the arguments use the repository's name, so that Helm uses the stored credentials.
    */
   async referenceOf(origin: string, version?: string): Promise<ChartReference | undefined> {
     if (/^oci:\/\/\S+$/.test(origin)) return { chart: origin, version };

@@ -3,15 +3,15 @@ import { dump } from "js-yaml";
 import { readDocuments } from "../../manifest/index.ts";
 import { digestOf, fieldOf, isJsonObject } from "../../object/index.ts";
 
-/** Parses the first document of a descriptor, without filling in defaults. */
+/** Parses the first YAML document of a `keelson.yaml`, without filling in defaults. */
 export function descriptorTree(text: string): unknown {
   const [document] = readDocuments(text);
   return document?.kind === "value" ? document.value : undefined;
 }
 
 /**
- * Sets one field in a descriptor's text. Tries an in-place edit that keeps comments and layout, and verifies the edit by
- * parsing it. If that fails, the whole descriptor is reformatted.
+ * Sets one field in the text of a `keelson.yaml`. Tries an in-place edit that keeps comments and layout, and verifies the
+ * edit by parsing it. If that fails, the whole file is reformatted.
  */
 export function withField(
   text: string,

@@ -21,7 +21,7 @@ export function changedFiles(folder: string, files: readonly AddedFile[]): reado
   );
 }
 
-/** A file of the previous version that was not deleted. */
+/** A file of the package's previous version that was kept, because an override may still use it. */
 export interface KeptFile {
   readonly file: string;
   readonly reason: string;
@@ -54,7 +54,7 @@ export function staysInside(folder: string, path: string): boolean {
 }
 
 /**
- * Installs each file atomically through a staging folder, with the descriptor last. The staging folder's name starts with
+ * Installs each file atomically through a staging folder, with `keelson.yaml` last. The staging folder's name starts with
  * "..", so the daemon ignores that folder.
  */
 export function install(folder: string, files: readonly AddedFile[], isNew: boolean): void {

@@ -34,8 +34,8 @@ export async function readInputs(file: string, name: string, tools: ChartTools):
 }
 
 /**
- * Expands a glob that the shell did not expand. Each match keeps its path from the first wildcard on: for `a/b/*.yaml`, the
- * file `a/b/c.yaml` is stored as `c.yaml`.
+ * Expands a glob that the shell did not expand. Each match is stored under its path relative to the folder before the first
+ * wildcard: for `a/b/*.yaml`, the file `a/b/c.yaml` is stored as `c.yaml`.
  */
 function matchesOf(glob: string, name: string, tools: ChartTools): Promise<readonly Input[]> | readonly Input[] {
   const steps = glob.split("/");

@@ -10,14 +10,17 @@ import { loadVariants } from "../offline/environment-files.ts";
 import { ChartOrigins, isLaterVersion, ORIGIN_ANNOTATION } from "./chart-origin.ts";
 
 /**
- * The result of checking one chart for a newer version. The chart is the add-on's own, or comes from an environment's
- * override.
+ * The result of checking one chart for a newer version. This is either the add-on's default chart, or a chart that an
+ * environment's override selects instead.
  */
 export interface OutdatedChart {
   readonly addon: string;
-  /** Absent for the add-on's own chart. An environment is listed only if it uses a different chart. */
+  /**
+   * The environment that overrides the chart; absent for the add-on's default chart. Environments that use the default
+   * chart are not listed.
+   */
   readonly environment?: string;
-  /** `chart` and `current` are absent for a chart that is named by its digest. */
+  /** `chart` and `current` are absent if the chart is referenced by its digest. */
   readonly chart?: string;
   readonly current?: string;
   /** The newest stable version. */
@@ -28,7 +31,7 @@ export interface OutdatedChart {
   readonly message?: string;
 }
 
-/** The charts of a directory, by add-on. */
+/** The result of `keelson outdated`: the charts in the add-on directory, listed by add-on. */
 export interface OutdatedReport {
   readonly charts: readonly OutdatedChart[];
   /** If there are problems, `charts` may be incomplete. */
@@ -98,8 +101,8 @@ async function withState(
 }
 
 /**
- * Returns a function that finds an origin's newest stable version, and caches the result. The function pulls the chart
- * without a version, because Helm then chooses the newest stable one.
+ * Returns a function that finds the newest stable version of the chart at a URL, and caches the result. The function pulls
+ * the chart without a version, because Helm then chooses the newest stable one.
  */
 function newestVersions(settings: Settings, io: OperationIo): (origin: string) => Promise<string | undefined> {
   const helm = renderSettings(settings, io);

@@ -11,7 +11,7 @@ import type { AddedFile } from "./chart.ts";
 import { rejected } from "./inputs.ts";
 import { withPath } from "./yaml-edit.ts";
 
-/** A field of a descriptor, with its new value. */
+/** The path of a field in a `keelson.yaml`, and the field's new value. */
 export type Field = readonly [path: readonly string[], value: unknown];
 
 /** The package and environment to write an override for. */

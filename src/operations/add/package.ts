@@ -1,4 +1,5 @@
-// Writes the output of `keelson add`: either a package with its descriptor, or an environment's override for that package.
+// Writes the output of `keelson add`: either a package with its `keelson.yaml`, or one environment's override of that
+// package.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
@@ -28,7 +29,7 @@ export interface AddOptions {
   readonly files: readonly string[];
   /** A chart to download. */
   readonly chart?: ChartReference | undefined;
-  /** Used if `chart` is not set: the version to download from the chart's recorded origin, or `latest`. */
+  /** Used if `chart` is not set: the version to download from the URL that the current chart came from, or `latest`. */
   readonly version?: string | undefined;
   /** The environment whose override receives the chart and values. If undefined, they are written to the package itself. */
   readonly environment?: string | undefined;
@@ -37,10 +38,13 @@ export interface AddOptions {
    * name.
    */
   readonly values?: readonly string[];
-  /** If `namespace` or `mode` is undefined, an existing descriptor keeps its value. */
+  /** If `namespace` or `mode` is undefined, the value in an existing `keelson.yaml` is kept. */
   readonly namespace: string | undefined;
   readonly mode: string | undefined;
-  /** Allows an upgrade to remove one of the package's files even if none of that file's objects appear in the new files. */
+  /**
+   * Lets an upgrade remove an old manifest file even if the new files contain none of its objects. By default this is
+   * rejected, because all of those objects would be pruned.
+   */
   readonly replace: boolean;
 }
 
@@ -60,9 +64,9 @@ export interface AddReport {
   /** The environment that was changed. `override` is the override file that was written for it. */
   readonly environment?: string;
   readonly override?: string;
-  /** The names of the existing environments. Set only if `environment` was newly created. */
+  /** The environments that existed before this command. Set only if the command created `environment`. */
   readonly newBeside?: readonly string[];
-  /** The package's previous chart origin. Set if the origin was removed because the new chart comes from a local file. */
+  /** The URL that the previous chart came from. Set if it is no longer recorded, because the new chart is a local file. */
   readonly lostOrigin?: string;
   /** The environments that override the chart, and so are not affected by the new chart. */
   readonly pinned?: readonly { readonly environment: string; readonly chart: string }[];
@@ -72,11 +76,14 @@ export interface AddReport {
   readonly previousVersion?: string;
 }
 
-/** The files to write. `variants` has the existing overrides, which must keep working. */
+/**
+ * The files to write. `variants` lists each environment's existing overrides, so that no file used by an override is
+ * deleted.
+ */
 export interface Content {
   readonly inputs: readonly Input[];
   readonly values: readonly AddedFile[];
-  /** The origin of a downloaded chart. */
+  /** The URL that the chart was downloaded from, if any. */
   readonly origin: string | undefined;
   readonly variants: readonly Variant[];
 }
@@ -209,7 +216,7 @@ export function writeForEnvironment(
   };
 }
 
-/** The origin of a descriptor's chart. */
+/** The URL that the chart was downloaded from, as recorded in a parsed `keelson.yaml`. */
 export function originIn(descriptor: unknown): string | undefined {
   const origin = ORIGIN_PATH.reduce(fieldOf, descriptor);
   return typeof origin === "string" ? origin : undefined;
@@ -220,7 +227,7 @@ export function missingPackage(name: string, folder: string): KeelsonError {
   return rejected(`there is no package ${name} in ${dirname(folder)}: give its chart too, or check --addon-path`);
 }
 
-/** The text of the package's descriptor. Undefined if the folder is missing or empty. */
+/** The text of the package's `keelson.yaml`. Undefined if the folder is missing or empty. */
 export function existingDescriptor(folder: string, name: string): string | undefined {
   if (!existsSync(folder) || readdirSync(folder).length === 0) return undefined;
   const path = join(folder, DESCRIPTOR_FILE);
@@ -248,7 +255,7 @@ function nextDescriptor(
   return files.length === 0 ? text : withField(text, ["spec", field], value);
 }
 
-/** The paths of the manifest files, or of the chart archive, that a descriptor lists. */
+/** The paths of the manifest files, or of the chart archive, that a `keelson.yaml` lists. */
 function listedFiles(descriptor: string): readonly string[] {
   const spec = fieldOf(descriptorTree(descriptor), "spec");
   const paths = [fieldOf(spec, "manifests") ?? fieldOf(spec, "chart")]
@@ -257,7 +264,10 @@ function listedFiles(descriptor: string): readonly string[] {
   return paths.filter((path) => path !== DESCRIPTOR_FILE && (isChart(path) || isManifest(path)));
 }
 
-/** Rejects an upgrade that omits one of the package's files, because all objects of that file would be pruned. */
+/**
+ * Rejects an upgrade if the new files contain none of the objects of an old manifest file. All of those objects would be
+ * pruned.
+ */
 function requireSuccessors(folder: string, previous: readonly string[], inputs: readonly Input[]): void {
   const idOf = ({ kind, name }: ManifestObject): string => `${kind}/${name}`;
   const next = new Set(inputs.flatMap(({ objects }) => objects.map(idOf)));
