@@ -26,8 +26,8 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
   );
   const paused = report.paused?.filter(({ object }) => engine.addonOf(refKey(object)) === addon);
   const planned = new Set([...steps, ...(paused ?? [])].map(({ object }) => refKey(object)));
-  // Count the objects that the API server rejected in the dry run. We recognise them because the engine plans a write for
-  // them, but the report lists none. Ignore writes that only verify an object, because the report omits those too.
+  // Count the objects that the API server rejected in the dry run. For such an object, the engine's plan has a write but
+  // the report has none. Ignore applies that only verify an object, because the report omits those even if they succeed.
   const pending = new Set(
     engine
       .plan()

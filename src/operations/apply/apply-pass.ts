@@ -1,5 +1,5 @@
-// `keelson apply`: takes the exclusive claim on the set, and runs the daemon's reconcile loop until no work is left. This
-// is called a pass.
+// `keelson apply`: locks the add-on set against other Keelson instances (the "claim"), and runs the daemon's reconcile loop
+// until no work is left. One such run is called a pass.
 import { linkedController } from "../../async/index.ts";
 import {
   type AddonStatus,
@@ -35,13 +35,13 @@ import { requireElection } from "./require-election.ts";
 /** The settings of `keelson apply`. */
 export interface ApplyPassOptions extends PassOptions {
   /**
-   * The timeout for each hook, each dependency and the final readiness check. If undefined, the pass does not wait for
-   * readiness.
+   * The timeout for each hook, each dependency and the final readiness check. If undefined, `keelson apply` does not wait
+   * for readiness.
    */
   readonly waitMs?: number | undefined;
   /** The uids of the objects listed in the plan that the user approved. If set, no other object is deleted. */
   readonly deletable?: ReadonlySet<string> | undefined;
-  /** Called with the state of each add-on while the pass runs, at most four times a second. */
+  /** Called with the state of each add-on while `keelson apply` runs, at most four times a second. */
   readonly onProgress?: ((addons: readonly AddonStatus[]) => void) | undefined;
 }
 
@@ -54,7 +54,7 @@ const PROGRESS_EVERY_MS = 250;
 const RELEASE_WITHIN_MS = 2_000;
 
 /**
- * Applies the admission controls, and then the add-ons.
+ * Applies the manifests in `--admission-controls-path`, and then the add-ons.
  *
  * @throws KeelsonError `NotLeader` or `AnotherInstance`, with no object written
  */
@@ -62,8 +62,8 @@ export function applyPass(ports: PassPorts, options: ApplyPassOptions, stop: Abo
   const { deletable } = options;
   return withClaim(ports, options, stop, async (signal) => {
     const mode = modeOf(options);
-    // Read the inputs first, to check the environment before the admission controls are applied. With --admission-wait,
-    // read the inputs again afterwards, because they may change during the wait.
+    // Read the inputs first, so that a wrong --environment is rejected before the admission controls are applied. With
+    // --admission-wait, read the inputs again afterwards, because they may change during the wait.
     const checked = await readInputs(ports, { ...options, mode }, signal);
     const inputs = options.admissionWait ? undefined : checked;
     const refused = await applyControls(ports, options, signal);
@@ -86,8 +86,8 @@ export function applyPass(ports: PassPorts, options: ApplyPassOptions, stop: Abo
 }
 
 /**
- * Runs exactly the steps of a saved plan, each only on the planned version of its object. The admission controls are
- * not part of a plan.
+ * Runs exactly the steps of a saved plan. A step runs only if its object is still at the version that the plan recorded.
+ * The manifests in `--admission-controls-path` are not part of a plan.
  *
  * @throws KeelsonError `PlanStale`, `NotLeader` or `AnotherInstance`, with no object written
  */
@@ -113,8 +113,8 @@ function modeOf({ waitMs }: ApplyPassOptions): "apply" | "apply --wait" {
 }
 
 /**
- * Takes the exclusive claim on the set, runs `work`, and releases the claim. The signal passed to `work` aborts if another
- * instance takes over.
+ * Locks the add-on set against other Keelson instances, runs `work`, and releases the lock. The signal passed to `work`
+ * aborts if another instance takes over.
  */
 async function withClaim<T>(
   ports: PassPorts,
@@ -142,7 +142,7 @@ async function withClaim<T>(
   } finally {
     controller.abort();
     unlink();
-    // Release the claim after Ctrl-C too. Otherwise the next run has to wait before it can take the set over.
+    // Release the lock after Ctrl-C too. Otherwise the next run has to wait before it can acquire the lock.
     await claim.release(AbortSignal.timeout(RELEASE_WITHIN_MS));
   }
 }
@@ -156,8 +156,8 @@ async function applyControls(
     { client, clock, log, load: (when) => admission.load(when), note: (entry) => journal?.append(entry) },
     signal,
   );
-  // Ignore a rejection of `done`, which is not awaited without --admission-wait. The command then reports the result of the
-  // first attempt, and does not wait for retries.
+  // Prevent an unhandled rejection of `done`, which is only awaited with --admission-wait. Without that flag, the command
+  // reports the result of the first attempt and does not wait for retries.
   controls.done.catch(() => {});
   const failed = await (admissionWait ? controls.done : controls.firstTry);
   return failed.map(({ file, error }) => ({ file, line: 0, message: `admission control: ${error.message}` }));
@@ -201,8 +201,8 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
 }
 
 /**
- * Starts watches if the pass may have to wait, for example for a hook or a dependency. Otherwise the pass only lists
- * objects, which is faster.
+ * Starts watches if this run may have to wait, for example for a hook or a dependency. Otherwise it only lists objects,
+ * which is faster.
  */
 async function watchIfWaiting({ loop, parts }: OpenLoop, { ports, options, signal }: Execution): Promise<void> {
   const { engine, packages, dependencies, rollback, versions, names } = parts;

@@ -62,8 +62,8 @@ export function reportApply(
 }
 
 /**
- * Reports a problem if this node's files are older than the cluster's, because the newest revision was then applied
- * instead.
+ * Reports a problem if this node's files are older than the newest revision in the cluster. In that case, Keelson applied
+ * that revision instead of the files.
  */
 function lagging({ versions }: SetParts): readonly ProblemReport[] {
   const { stage, reason } = versions.decisions.of();
@@ -112,7 +112,10 @@ function unreadyProblems(parts: SetParts): readonly ProblemReport[] {
   }));
 }
 
-/** Reports objects whose CRD is in the set but was never served. Other missing kinds are already reported as file errors. */
+/**
+ * Reports custom resources that were not created because the API server never served their kind, although their CRD is
+ * among the manifests. Objects of other unknown kinds are already reported as file errors.
+ */
 function unservedObjects({ engine }: SetParts, { blocked, remarks }: EngineStatus): readonly ProblemReport[] {
   const reported = new Set(remarks.filter(({ code }) => code === "NoMatch").map(({ key }) => key));
   return [...blocked.keys()].flatMap((key) => {

@@ -22,7 +22,7 @@ export interface ApplyOptions extends Pick<ApplyPassOptions, "waitMs" | "deletab
   readonly maySkipElection?: boolean;
 }
 
-/** Reconciles the set once. */
+/** Reconciles all add-ons once. */
 export function apply(settings: Settings, io: OperationIo, how: ApplyOptions = {}): Promise<ApplyReport> {
   return withPass(settings, { ...how, io }, (ports, options) => applyPass(ports, options, io.signal));
 }
@@ -53,8 +53,8 @@ function withPass(
   return withClient(settings, io, async (client, clusterName) => {
     const isWorkstation =
       maySkipElection && !settings.forceLeader && !(await isControlPlaneNode(client, settings.hostname, io.signal));
-    // Check separately for a daemon of an older release. Without an election, we detect a running daemon only by writing a
-    // challenge to the status ConfigMap, and older releases do not respond to that challenge.
+    // Fail if a daemon of an older release is running. This needs its own check. Without an election, we detect a running
+    // daemon by writing a challenge to the status ConfigMap and waiting for a response, but older releases never respond.
     if (isWorkstation) await rejectOlderDaemon({ client, set: settings.set, signal: io.signal });
     const used: Settings = isWorkstation ? { ...settings, leaderElect: "always" } : settings;
     const options = { ...passOptions(used, io), waitMs, deletable, onProgress };
@@ -69,8 +69,8 @@ function withPass(
 }
 
 /**
- * Whether this host is a control-plane node. False if listing Nodes is forbidden, because the credentials of a
- * control-plane node would allow it.
+ * Whether this host is a control-plane node. Returns false if listing Nodes is forbidden: on a control-plane node, the
+ * credentials would have that permission.
  */
 async function isControlPlaneNode(client: KubeClient, hostname: string, signal: AbortSignal): Promise<boolean> {
   const nodes = defineResource("v1", "Node", "nodes", { namespaced: false });

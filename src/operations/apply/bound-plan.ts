@@ -4,7 +4,10 @@ import { type Digest, describeRef, digestOf, fieldOf, isJsonObject, refKey } fro
 import type { PlanReport, StepAction, StepReport } from "../reports.ts";
 import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";
 
-/** The parts of a saved plan that are compared with the current state: its set, cluster, source and steps. */
+/**
+ * The parts of a saved plan that are compared with the current state: the add-on set's name, the cluster, the source and
+ * the steps.
+ */
 export type BoundPlan = Pick<PlanReport, "set" | "path" | "cluster" | "desired" | "steps" | "environment"> & {
   readonly overridesPaths?: readonly string[];
   /** The saved plan's packages, not validated. Only {@link hooksIn} reads this field. */
@@ -28,7 +31,7 @@ const ACTIONS: ReadonlySet<string> = new Set<StepAction>([
 /** The digest of all desired objects, with their modes and contents. Moving an object to another file does not change it. */
 export function desiredDigest(desired: DesiredSet): Digest {
   const objects = [...desired.objects.values()].map((each) => [each.key, each.mode, plannedDigest(each)]);
-  // Include each package's input digest, because it also covers the package's hooks.
+  // Include the digest of each package's render inputs, so that a change to the package's Helm hooks is detected too.
   return digestOf([...objects, ...[...(desired.packages ?? [])].map(([name, { input }]) => [name, input])].sort());
 }
 
@@ -89,7 +92,7 @@ export function changesSince(plan: BoundPlan, now: PlanReport): readonly string[
   const moved: string[] = [];
   if (plan.set !== now.set) moved.push(`it is for ${setName(plan.set)}, and this is ${setName(now.set)}`);
   if (plan.cluster === undefined || plan.cluster !== now.cluster) moved.push("it was made for another cluster");
-  // If the cluster or set differs, stop here. Every object would differ too, so listing the objects would not help.
+  // If the plan is for another cluster or add-on set, stop here. Every object would differ too, so a list would not help.
   if (moved.length > 0) return moved;
   const steps = changedSteps(plan, now);
   if (plan.desired !== now.desired) moved.push(`the directory has changed (${now.desired})`);
@@ -98,7 +101,7 @@ export function changesSince(plan: BoundPlan, now: PlanReport): readonly string[
   return [...moved, ...steps, ...unplanned.map((hook) => `${hook}: the plan does not run it`)];
 }
 
-/** The hooks of a plan's `packages`, as `package db, pre-upgrade Job migrate`. */
+/** Describes each Helm hook in a plan's `packages`, for example `package db, pre-upgrade Job migrate`. */
 function hooksIn(packages: unknown): readonly string[] {
   const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
   return listOf(packages).flatMap((each) =>
@@ -160,9 +163,10 @@ export function stalePlan(from: string, moved: readonly string[]): KeelsonError 
 
 /**
  * Returns a function that decides whether a step (an action on one object) may run under a saved plan. A planned step may
- * run only on the planned version of its object. An object that the plan showed as waiting, such as a custom resource
- * waiting for its CRD, may be created. A step is skipped if the plan showed it as a no-op or as rejected by the API server.
- * Any other step is refused, because its object changed after the plan was compared with the cluster.
+ * run only if its object is still at the version that the plan recorded. An object that the plan showed as waiting, such as
+ * a custom resource waiting for its CRD, may be created. A step is skipped (`leave`) if the plan showed it as a no-op or as
+ * rejected by the API server. Any other step is rejected (`refuse`), because its object must have changed after the saved
+ * plan was checked against the cluster.
  */
 export function admitPlanned(
   plan: BoundPlan,
@@ -176,8 +180,8 @@ export function admitPlanned(
     if (of.action === "wait") return isCreationOf(of, step) ? "execute" : "refuse";
     if (!isWrite(of.action)) return "leave";
     if (isSameStep(of, step)) return "execute";
-    // Skip a step that only verifies the object, instead of rejecting it. Such steps are expected: while the planned
-    // version waits for a dependency, the previously applied version is still the desired one.
+    // If the step only verifies that the object is in sync, skip it instead of rejecting it. Such steps are expected while
+    // the add-on's planned version waits for a dependency. Until then, the engine keeps reconciling the previous version.
     return isMereCheck(step) ? "leave" : "refuse";
   };
 }

@@ -1,5 +1,5 @@
-// If a daemon is the set's leader, that daemon will apply the changes. A plan therefore uses the daemon's settings instead
-// of the settings on the command line. Pure.
+// If a running daemon is the leader for these add-ons, that daemon will apply the changes. `keelson plan` therefore uses
+// the daemon's settings instead of those on the command line. The functions in this file are pure.
 import * as v from "valibot";
 import {
   decodeState,
@@ -13,7 +13,7 @@ import {
 } from "../../controllers/addon/index.ts";
 import type { PredictedDaemon } from "../reports.ts";
 
-/** The leading daemon's settings, as far as they can be read from the cluster. */
+/** The settings of the daemon that is the leader, as far as they can be read from the cluster. */
 export interface LeadingDaemon<Options> {
   readonly report: PredictedDaemon;
   readonly options: Options;
@@ -34,9 +34,10 @@ const LED = v.pipe(
 );
 
 /**
- * Returns the daemon that the status ConfigMap names as the set's owner, if any. A daemon that stops gracefully removes its
- * name. A killed daemon cannot, and we deliberately still return it, because its Pod will restart with the same settings.
- * With the settings of `apply` instead, the plan could show a prune as held that the restarted daemon then carries out.
+ * Returns the daemon that the status ConfigMap names as the owner of these add-ons, if any. A daemon removes its name when
+ * it stops gracefully, but not when it is killed. A killed daemon is still returned, because its Pod will restart with the
+ * same settings. If the plan used the command's own settings instead, it could show a prune as blocked, and the restarted
+ * daemon could then prune anyway.
  */
 export function leadingDaemon<Options extends SetOptions>(
   stored: OwnConfigMap | undefined,

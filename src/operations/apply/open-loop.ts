@@ -1,4 +1,4 @@
-// Starts the add-on loop for one command. Nothing in this file writes to the cluster.
+// Starts the add-on reconcile loop for a CLI command such as `plan` or `apply`. Nothing in this file writes to the cluster.
 import { type Clock, systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import {
@@ -46,7 +46,10 @@ import type { Source } from "../../source/index.ts";
 import type { PredictedDaemon } from "../reports.ts";
 import { leadingDaemon } from "./leading-daemon.ts";
 
-/** The external dependencies of a pass: one reconciliation of the set by a command such as `plan` or `apply`. */
+/**
+ * The external dependencies of a pass. A pass is one reconciliation of the add-on set by a command such as `plan` or
+ * `apply`.
+ */
 export interface PassPorts {
   readonly client: KubeClient;
   readonly clock: Clock;
@@ -58,11 +61,11 @@ export interface PassPorts {
   readonly journal?: Pick<Journal, "append" | "flush" | "state">;
 }
 
-/** The settings of a single pass. */
+/** The settings for one reconciliation by a command such as `plan` or `apply`. */
 export interface PassOptions extends SetOptions {
   /** Writes without being the leader, even if another instance is running. */
   readonly isForced: boolean;
-  /** Plans what `keelson apply` would do, even if a daemon is the set's leader. */
+  /** Plans what `keelson apply` would do, even if a running daemon is the leader. */
   readonly isForApply?: boolean;
 }
 
@@ -78,24 +81,27 @@ export interface OpenLoop {
   readonly changes: readonly Change[];
 }
 
-/** How a command runs its loop. By default, the loop only plans. */
+/** How a command runs the reconcile loop. By default, the loop only computes a plan. */
 export interface OpenOptions extends Partial<Pick<LoopOptions, "mode" | "admit" | "isBound">> {
   readonly onChange?: (change: Change) => void;
-  /** Inputs that the caller has already read. If undefined, they are read when the loop is opened. */
+  /** Inputs that the caller has already read. If undefined, {@link openLoop} reads them. */
   readonly inputs?: LoopInputs | undefined;
 }
 
-/** The files and ConfigMaps that a loop starts from. */
+/** The files and ConfigMaps that the reconcile loop reads at startup. */
 interface LoopInputs {
   readonly files: ManifestSnapshot;
   readonly stored: OwnConfigMap | undefined;
   readonly control: OwnConfigMap | undefined;
 }
 
-/** How long to wait for the directory to stop changing. After that, deletions are left to the next pass. */
+/**
+ * How long a command waits for the add-on directory to stop changing before it deletes objects. If the directory is still
+ * changing after this time, the deletions are left to the next run.
+ */
 const SETTLES_WITHIN_MS = 10_000;
 
-/** The sources and the elector of a single pass. */
+/** Creates the dependencies that a command needs to reconcile once, such as the manifest sources and the leader elector. */
 export function passPorts(settings: Settings, io: OperationIo, client: KubeClient): PassPorts {
   return {
     client,
@@ -111,8 +117,8 @@ export function passPorts(settings: Settings, io: OperationIo, client: KubeClien
 }
 
 /**
- * Builds the options for one pass. If the source is a single file, the pass prunes nothing and stores no revision, because
- * that file is only part of the set.
+ * Builds the options for one reconciliation. If the source is a single file, nothing is pruned and no revision is stored,
+ * because that file contains only some of the add-ons.
  */
 export function passOptions(settings: Settings, io: OperationIo): PassOptions {
   const isPartial = isSingleFile(settings);
@@ -126,10 +132,10 @@ export function passOptions(settings: Settings, io: OperationIo): PassOptions {
 }
 
 /**
- * Reads the set's ConfigMaps, and loads the source with the overrides of the selected environment.
+ * Reads the status and control ConfigMaps, and loads the add-ons with the overrides of the selected environment.
  *
  * @throws KeelsonError `Refused` if the environment does not exist, if the source needs one and none is selected, or if the
- * selected environment differs from the cluster's. A plan tolerates the last case.
+ * selected environment differs from the cluster's. In plan mode, the last case is not an error.
  */
 export async function readInputs(
   { client, source }: PassPorts,
@@ -169,8 +175,8 @@ export function missingDirectory({ files, control }: LoopInputs, { isRemote }: P
 }
 
 /**
- * Like {@link openLoop}, but uses the settings of the process that would apply the files: the leading daemon if there is
- * one, and otherwise `keelson apply`.
+ * Like {@link openLoop}, but uses the settings of the process that would apply the files: the daemon that is the leader if
+ * there is one, and otherwise `keelson apply`.
  */
 export async function openPrediction(
   ports: PassPorts,
@@ -236,7 +242,11 @@ export async function openLoop(
   return opened;
 }
 
-/** @throws KeelsonError `Unreadable` if the overrides have an error, and the cluster has no last good version */
+/**
+ * Returns `directory` if it can be used.
+ *
+ * @throws KeelsonError `Unreadable` if the overrides have an error, and the cluster stores no earlier valid copy of them
+ */
 function required(directory: AddonSnapshot | undefined): AddonSnapshot {
   if (directory?.isBlocked === false) return directory;
   const errors = directory?.snapshot.problems
@@ -258,7 +268,7 @@ async function untilSettled({ engine, evidence }: SetParts, clock: Clock, signal
   }
 }
 
-/** A listener that logs nothing, because a command reports through its result. */
+/** A listener that logs nothing, because the command prints a report at the end instead. */
 function quietListener(changeLog: ChangeLog, onChange: (change: Change) => void): LoopListener {
   const ignore = (): void => {};
   return {

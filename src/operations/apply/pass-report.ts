@@ -57,9 +57,9 @@ type Judged =
   | { readonly kind: "refused"; readonly problem: ProblemReport };
 
 /**
- * Builds the plan report: the action on each object with its reason and field diff, in execution order, followed by the
- * removed objects that are not pruned. An object that the API server rejects is reported as a problem instead of an action,
- * because nothing changes until its file is fixed.
+ * Builds the plan report. It lists the action on each object, with its reason and field diff, in execution order. It then
+ * lists the objects that were removed from the source but are not pruned. An object that the API server rejects is reported
+ * as a problem instead of an action, because nothing changes until its file is fixed.
  */
 export async function planReport(input: PlanReportInput): Promise<PlannedSteps> {
   const { plan } = input;
@@ -90,8 +90,9 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
 }
 
 /**
- * Whether a step applies an object only to verify it, and probably changes nothing. This is needed, for example, if the API
- * server has normalised a quantity. The step is left out of the report if the apply is indeed a no-op.
+ * Whether a step applies an object only to verify that it is in sync. Such an apply is needed if a local comparison cannot
+ * tell, for example because the API server has normalised a quantity. The step is left out of the report if the apply
+ * changes nothing.
  */
 export function isMereCheck(step: Step | undefined): step is Step & { readonly kind: "apply" } {
   if (step?.kind !== "apply" || step.reason.kind !== "unverified") return false;
@@ -145,8 +146,8 @@ export function bareStep(step: Step): StepReport {
 }
 
 /**
- * The digest that a saved plan records for an object. It ignores values that the chart generates, which differ in each
- * render.
+ * The digest that a saved plan records for an object. It ignores values that a Helm chart generates, such as random
+ * passwords, because they differ in each render.
  */
 export function plannedDigest({ manifest, digest }: DesiredObject): Digest {
   return manifest.generated?.digest ?? digest;
@@ -228,7 +229,8 @@ export interface ApplyReportInput {
   /** The plan as it was before the first write. */
   readonly planned: Plan;
   /**
-   * The keys of the objects that were in sync before the first write. They may still have been written later, after a wait.
+   * The keys of the objects that were in sync before the first write. Some may have been written later in the same run, for
+   * example once a hook finished or a dependency became ready.
    */
   readonly inSync: readonly string[];
   readonly changes: readonly Change[];
@@ -240,7 +242,7 @@ export interface ApplyReportInput {
   readonly root: string;
 }
 
-/** The result of a pass: one outcome for each object that was written or failed, and a count of the others. */
+/** Builds the report of `keelson apply`: the outcome for each written or failed object, and a count of the others. */
 export function applyReport(input: ApplyReportInput): ApplyReport {
   const { changes, status, planned, root } = input;
   const last = new Map<string, Change>();

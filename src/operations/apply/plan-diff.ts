@@ -37,9 +37,9 @@ export interface DiffContext {
 export interface StepDiff {
   readonly diff: readonly FieldChange[];
   readonly takes: readonly TakesReport[];
-  /** Running Pods are replaced. */
+  /** Set if the change replaces running Pods. */
   readonly restarts?: true;
-  /** The object is deleted and created again. */
+  /** Set if the change requires deleting and recreating the object. */
   readonly recreates?: true;
   /** Describes any work beyond the usual single request, such as a storage migration. */
   readonly remark?: string;

@@ -29,7 +29,7 @@ import {
 import { omittedReport, planReport } from "./pass-report.ts";
 import { planWarnings } from "./plan-warnings.ts";
 
-/** Plans the changes to the set or to one add-on. Writes nothing. */
+/** Plans the changes to all add-ons, or only to `options.addon`. Writes nothing. */
 export async function planPass(
   ports: PassPorts,
   options: PassOptions & { readonly addon?: string | undefined },
@@ -53,7 +53,7 @@ export async function planPass(
   return options.addon === undefined ? report : planOfAddon(report, opened, options.addon);
 }
 
-/** Builds the plan report from a loop that has not written anything yet. */
+/** Builds the plan report from a reconcile loop that has read the files and the cluster, but has written nothing yet. */
 export async function reportPlan(
   { parts, directory }: OpenLoop,
   { set, path, isRemote }: PassOptions,
@@ -90,7 +90,8 @@ export async function reportPlan(
       const addon = engine.addonOf(refKey(step.object));
       const after = awaitedBy(engine.object(refKey(step.object)), rules);
       const isOnlyValues = packages.some((each) => each.name === addon && each.isOnlyValues);
-      // If only the values have changed, name them as the cause. The object's file is a chart template, which is unchanged.
+      // If only a chart's values have changed, give them as the reason instead of the object's file, which is an unchanged
+      // chart template.
       const reason = isOnlyValues
         ? step.reason.replace(`file ${step.file}:${step.line}`, "the chart's values")
         : step.reason;

@@ -34,8 +34,8 @@ export async function planWarnings(
 }
 
 /**
- * Warns about charts that may test for an API which this plan adds, and so may render more objects than the plan shows. A
- * plan renders each chart only against the APIs that are served now, plus the chart's own `crds/`.
+ * Warns if the plan adds an API that a chart may check for, because that chart may then render more objects than the plan
+ * shows. A plan renders each chart only against the APIs that are served now, plus the chart's own `crds/`.
  */
 async function ofNewApis(
   { engine, packages }: SetParts,

@@ -14,8 +14,8 @@ import { passOptions, passPorts } from "./open-loop.ts";
 import { planPass } from "./plan-pass.ts";
 
 /**
- * Plans what the leading daemon would do with these files. If no daemon is the leader, or `isForApply` is set, plans what
- * `keelson apply` would do instead. Writes nothing.
+ * Plans what the daemon that is the leader would do with these files. If no daemon is the leader, or `isForApply` is set,
+ * plans what `keelson apply` would do instead. Writes nothing.
  */
 export async function plan(
   settings: Settings,
