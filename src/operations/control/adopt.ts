@@ -54,7 +54,7 @@ export interface AdoptOptions {
   readonly set: string;
   /** Name and version of this program. */
   readonly tooling: string;
-  /** Nothing is written. */
+  /** If true, only report what would be adopted and write nothing. */
   readonly isDryRun: boolean;
 }
 
@@ -82,10 +82,12 @@ export async function adopt(
 }
 
 /**
- * Takes over those members of a kubectl ApplySet that the directory declares. Each member's label is changed to this set.
+ * Takes over those members of a kubectl ApplySet that the add-on directory declares. Deletes nothing, and is idempotent.
+ *
+ * First changes the tooling annotation of kubectl's parent object, so that kubectl refuses to apply or prune from then on.
+ * That parent keeps its record of the other members. Then relabels each adopted member with the id of Keelson's ApplySet.
  * Keelson becomes the owner of the fields that kubectl applied, so that removing a field from the manifest removes it from
- * the object. The parent's tooling annotation is changed first, so that kubectl refuses to apply or prune from then on.
- * The parent keeps its record of the other members. Deletes nothing, and is idempotent.
+ * the object.
  *
  * @throws KeelsonError `Refused`, with nothing written, if the ApplySet is not kubectl's, its id does not match, its
  * members cannot be listed or were applied by another manager, or the directory declares none of them; `NotFound` if
@@ -246,8 +248,8 @@ async function takeMember({ member, report, isPackaged = false }: Planned, takin
 }
 
 /**
- * The patch that transfers a member to this set. It changes the member label and, for a Reconcile object, takes over
- * kubectl's managedFields entry. Pure.
+ * The patch that transfers a member of kubectl's ApplySet to Keelson's ApplySet. It changes the member label. For an object
+ * in `Reconcile` mode, it also takes over kubectl's managedFields entry. The function is pure.
  */
 export function memberOperations(
   live: KubeObject,

@@ -13,7 +13,7 @@ import { type OperationIo, withClient } from "../../setup/index.ts";
 import { controlOf, type HistoryPorts, historyPorts } from "../history/history-ports.ts";
 import { findStatus } from "../status/stored-status.ts";
 
-/** A cluster's stored environment. Environments have the same format as the value of `--environment`. */
+/** The result of `keelson environment`. `environment` and `previous` have the format of the `--environment` flag. */
 export interface EnvironmentReport {
   /** The kubeconfig's context, and the API server's address. */
   readonly clusterName: string;
@@ -27,7 +27,7 @@ export interface EnvironmentReport {
 /**
  * Shows the cluster's environment, or changes it to `wanted`.
  *
- * @throws KeelsonError `Refused` if a daemon runs a release that does not know environments
+ * @throws KeelsonError `Refused` if a daemon runs a release that does not support environments
  */
 export function environment(
   settings: Settings,

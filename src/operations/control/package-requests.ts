@@ -14,7 +14,10 @@ import { commandSource, type OperationIo, requesterOf, withClient } from "../../
 import { findPackages } from "../../source/index.ts";
 import { findStatus } from "../status/stored-status.ts";
 
-/** A request for the leader or the next `keelson apply`. */
+/**
+ * A request to render a package again, or to let it take over existing objects. The leader or the next `keelson apply`
+ * carries it out.
+ */
 export interface PackageRequestReport {
   readonly package: string;
   /** The Helm release that the package may take over; absent if the package's objects belong to no Helm release. */
@@ -34,8 +37,8 @@ export function refresh(settings: Settings, name: string, io: OperationIo): Prom
 }
 
 /**
- * Allows a package to take over existing objects: those of its Helm release's current revision, or those that belong to no
- * release.
+ * Allows a package to take over existing objects. These are either the objects in the current revision of its Helm release,
+ * or objects that belong to no Helm release.
  */
 export function adoptRelease(
   settings: Settings,

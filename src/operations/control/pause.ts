@@ -10,7 +10,7 @@ import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-po
 import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { declaredIfReadable, pauseTarget } from "./pause-target.ts";
 
-/** Pauses an add-on, a file or an object. `lasting` is a duration. */
+/** Pauses an add-on, a file or an object. `lasting` is the duration given with `--for`. */
 export function pause(
   settings: Settings,
   asked: { readonly what: string; readonly lasting: string; readonly reason?: string | undefined },

@@ -22,10 +22,13 @@ import { readStatus } from "../status/status.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
 import type { ConfirmReport } from "./reports.ts";
 
-/** A confirmation, with all objects that it deletes. */
+/** The result of confirming a digest, including all objects that will be deleted. */
 export type Confirmation = ConfirmReport & Covered;
 
-/** Confirms the deletions or held changes that `digest` covers. If `addon` is set, the digest must belong to that add-on. */
+/**
+ * Confirms the operations that `digest` identifies: either deletions, or changes that are blocked because they would lose
+ * stored values. If `addon` is set, the digest must belong to that add-on.
+ */
 export async function confirmPrune(
   settings: Settings,
   digest: string,
@@ -43,8 +46,8 @@ export async function confirmPrune(
     if (covered.change === undefined) rejectUnlisted(status);
     const { by, now } = await requestOf(client, io);
     const earlier = await storedConfirmation(client, { set: settings.set, now, signal });
-    // Keep the earlier confirmed digests that have not been acted on yet, because this write replaces the stored
-    // confirmation. If no daemon is running, they are not acted on until the next `keelson apply`.
+    // This write replaces the stored confirmation, so keep any digests in it that are still pending. If no daemon is
+    // running, a confirmed digest stays pending until the next `keelson apply`.
     const pending = (earlier?.digest.split(" ") ?? []).filter(
       (each) => status.held.addons && each !== covered.digest && isListed(status.held, each),
     );
@@ -65,8 +68,8 @@ function otherReasons(digest: string): KeelsonError {
 }
 
 /**
- * Throws if the digest may cover objects that the status does not list. Earlier releases truncated a long list, but
- * computed the digest from the whole list.
+ * Throws if confirming the digest could delete objects that the status does not list. Earlier Keelson releases truncated a
+ * long list of held objects, but computed the digest from the whole list.
  */
 function rejectUnlisted({ instance, held, leftOut }: StatusReport): void {
   if (leftOut?.held === undefined || held.leftOut !== undefined) return;
@@ -87,8 +90,9 @@ async function storedConfirmation(
 }
 
 /**
- * The confirmations that `keelson prune` asks for, each with its full digest. The order is: deleting objects that Keelson
- * applied, deleting objects that Keelson never applied, and then each add-on's held changes. Pure.
+ * The confirmations that `keelson prune` asks for, each with its full digest. The deletion of objects that Keelson applied
+ * comes first, then the deletion of objects that it never applied. Last come each add-on's changes that are blocked because
+ * they would lose stored values. Pure.
  */
 export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
   const changes = (held.changes ?? []).map(({ digest, addonDigest = digest }) => addonDigest);
@@ -98,10 +102,10 @@ export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
 }
 
 /**
- * The digest that `--yes` confirms: the listed deletions, or else all held changes of the named add-on. Pure.
+ * The digest that `--yes` confirms. This is the digest of the listed deletions, if there is one. If not, it is the digest of
+ * the named add-on's changes that are blocked because they would lose stored values. Pure.
  *
- * @throws KeelsonError `Refused` if `--yes` could mean either the held changes or the deletion of CRDs, Namespaces and
- * volumes
+ * @throws KeelsonError `Refused` if `--yes` could mean either those changes or the deletion of CRDs, Namespaces and volumes
  */
 export function unaskedDigest(held: HeldReport, addon: string | undefined): string | undefined {
   const { digest, addons, changes: [change] = [] } = held;

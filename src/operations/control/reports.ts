@@ -10,7 +10,7 @@ import type { ObjectRef } from "../../object/index.ts";
 
 // The results of resume, adopt and confirm. Their field names are part of the command line's interface.
 
-/** The result of a resume. `was` is the set's pin that ended, if there was one. */
+/** The result of `keelson resume`. If the whole set was pinned to a revision, `was` is the pin that ended. */
 export interface ResumeReport {
   readonly was?: PinReport;
   /** The pins of single add-ons that ended. */
@@ -24,7 +24,7 @@ export interface UnpauseReport extends Pick<ResumeReport, "removed"> {
   readonly ended: readonly PauseReport[];
 }
 
-/** A member of the ApplySet that is adopted. */
+/** The outcome of an adoption for one member of kubectl's ApplySet. */
 export interface AdoptedReport extends Place {
   readonly object: ObjectRef;
   /**
@@ -51,7 +51,7 @@ export interface AdoptReport {
   readonly problems: readonly ProblemReport[];
 }
 
-/** The result of a confirmation. */
+/** The result of `keelson prune --confirm`. */
 export interface ConfirmReport {
   readonly digest: string;
   /** The objects that will be deleted. */

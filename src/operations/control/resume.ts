@@ -11,14 +11,14 @@ import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { knownAddon } from "./pause-target.ts";
 import type { ResumeReport } from "./reports.ts";
 
-/** Ends the rollback of one add-on, or all rollbacks. */
+/** Unpins one add-on, or all add-ons, from the revision that a rollback pinned them to. */
 export function resume(settings: Settings, io: OperationIo, addon?: string): Promise<ResumeReport> {
   return withClient(settings, io, async (client) =>
     requestResume(historyPorts(settings, client, io), await requestOf(client, io), addon),
   );
 }
 
-/** Asks the leader to end a rollback and apply the directory again. */
+/** Asks the leader to remove the revision pin that a rollback created, and to apply the add-on directory again. */
 export async function requestResume(ports: HistoryPorts, { by, now }: Request, given?: string): Promise<ResumeReport> {
   const { client, signal } = ports;
   await rejectOlderDaemon(ports);

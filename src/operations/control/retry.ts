@@ -22,13 +22,13 @@ import { knownAddon } from "./pause-target.ts";
 export interface RetryReport {
   readonly addon: string;
   /**
-   * The add-on's pin, if any. A retry does not remove the pin. If a user created the pin, no hook or render runs until it
-   * ends.
+   * The pin that keeps the add-on at a revision, if any. A retry does not remove it. If a user created the pin, Keelson
+   * neither runs the add-on's hooks nor renders it until the pin is removed.
    */
   readonly pin?: PinReport;
 }
 
-/** Asks the leader to retry an add-on's failed render, hook or objects now, without waiting for the back-off. */
+/** Asks the leader to retry an add-on's failed render, hook or apply now, without waiting for the back-off. */
 export function retry(settings: Settings, addon: string, io: OperationIo): Promise<RetryReport> {
   return withClient(settings, io, async (client) =>
     requestRetry(historyPorts(settings, client, io), await requestOf(client, io), addon),
