@@ -17,7 +17,7 @@ import type { KubeObject } from "../object/index.ts";
 /** Contents by relative path. */
 export type Files = Readonly<Record<string, string | Uint8Array>>;
 
-/** Writes files, and their folders. */
+/** Writes the files below `root`, and creates any missing folders. */
 export function writeFiles(root: string, files: Files): void {
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(root, path)), { recursive: true });
@@ -25,7 +25,7 @@ export function writeFiles(root: string, files: Files): void {
   }
 }
 
-/** A directory that is removed after the test. */
+/** Creates a temporary directory with these files. It is removed after the test. */
 export function directoryWith(files: Files): string {
   const root = mkdtempSync(join(tmpdir(), "keelson-files-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
@@ -43,7 +43,7 @@ export function labelled(name: string, value = "1"): string {
   return `${unlabelled(name, value)}  labels: {addonmanager.kubernetes.io/mode: Reconcile}\n`;
 }
 
-/** The descriptor of a package with one file, `release.yaml`. */
+/** The `keelson.yaml` of a package that has one manifest file, `release.yaml`. */
 export function descriptorOf(name: string): string {
   return `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec:\n  manifests: [release.yaml]\n`;
 }

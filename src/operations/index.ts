@@ -1,13 +1,14 @@
 /**
  * # operations: what commands do with a set of add-ons
  *
- * One file per command, named after it. `apply/open-loop.ts` starts the loop that `plan`, `apply`, `explain` and `fsck` share. If the
- * dashboard offers a command too, its file also exports a function that takes an open client.
+ * Each command has one file, named after the command. If the dashboard offers the command too, that file also exports a
+ * function that takes an open client. `apply/open-loop.ts` starts the reconcile loop that `plan`, `apply`, `explain` and `fsck`
+ * share.
  *
- * Invariants: an operation returns plain data (`reports.ts`) without the values of Secrets, unless the user asks for them; the
- * engine makes every decision about an object, as it does for the daemon.
+ * Invariants: An operation returns plain data (see `reports.ts`), which includes Secret values only if the user asks for them.
+ * Every decision about an object is made by the reconciliation engine, which the daemon uses too.
  *
- * It does not parse arguments or print.
+ * This module does not parse arguments or print.
  */
 
 export { type IssuedKubeconfig, requestToken } from "./access/issue-kubeconfig.ts";

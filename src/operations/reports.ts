@@ -49,11 +49,11 @@ export interface StepReport extends Place {
   readonly reason: string;
   readonly diff: readonly FieldChange[];
   readonly takes?: readonly TakesReport[];
-  /** The workload's Pod template changes: its Pods are replaced. */
+  /** Set if the workload's Pod template changes, so that its Pods are replaced. */
   readonly restarts?: true;
-  /** An immutable field changes, so the object is deleted and created again. */
+  /** Set if an immutable field changes, so that the object is deleted and recreated. */
   readonly recreates?: true;
-  /** The set only takes ownership of the object; no field changes. */
+  /** True if Keelson only takes ownership of the object, without changing any field. */
   readonly adopts?: true;
   /** The API server's warnings in the dry run, for example about a deprecated API or field. */
   readonly warnings?: readonly string[];
@@ -84,7 +84,7 @@ export interface PlanReport {
   readonly artifact?: RevisionSummary["artifact"];
   /** Absent if no environment is selected. */
   readonly environment?: readonly string[];
-  /** The planned environment differs from the cluster's stored environment, so the plan cannot be applied. */
+  /** Set if the planned environment differs from the cluster's stored environment. Such a plan cannot be applied. */
   readonly environmentConflict?: true;
   /**
    * The daemon that is the set's leader. The plan uses that daemon's source name, default namespace, prune settings and
@@ -119,8 +119,8 @@ export interface PlanReport {
   /** The paused objects that are out of sync; absent if there are none. */
   readonly paused?: readonly PausedReport[];
   /**
-   * Warnings about upgrades without automatic rollback, Pods that block a StatefulSet, and charts that test for a new API.
-   * Absent if there are none.
+   * Warnings about upgrades that automatic rollback would not cover, about stuck StatefulSet Pods, and about charts that
+   * may check for an API that this plan adds. Absent if there are none.
    */
   readonly warnings?: readonly { readonly addon: string; readonly message: string }[];
 }
@@ -170,12 +170,12 @@ export interface ExplainReport extends Place {
 }
 
 /**
- * - `duplicate`: declared twice.
- * - `missing`: declared, but not in the cluster.
+ * - `duplicate`: declared twice in the directory.
+ * - `missing`: declared in the directory, but not in the cluster.
  * - `unproven`: declared and in the cluster, but without this set's managedFields entry.
- * - `foreign`: has an add-on label or entry, but belongs to another set or to none.
- * - `leaked`: applied by this set and no longer declared, but no pass prunes it.
- * - `untracked`: managedFields name a removed version, so the API server does not track its fields.
+ * - `foreign`: has an add-on label or managedFields entry, but belongs to another set or to none.
+ * - `leaked`: applied by this set and no longer declared, but no reconciliation prunes it.
+ * - `untracked`: its managedFields refer to a removed API version, so the API server does not track its fields.
  * - `lost`: the stored render of an installed package is missing.
  * - `unrecorded`: its declared version is not in the last revision.
  */
@@ -260,7 +260,10 @@ export interface LintObject {
 /** The result of `keelson lint`. */
 export interface LintReport {
   readonly objects: readonly LintObject[];
-  /** `environments` lists the environments that have the problem, unless all do. */
+  /**
+   * A problem's `environments` lists the environments in which it occurs. It is absent if the problem occurs in all of
+   * them.
+   */
   readonly problems: readonly (ProblemReport & { readonly environments?: readonly string[] })[];
   /** The environments that were checked, in the format of `--environment`; absent if there are none. */
   readonly environments?: readonly string[];
@@ -275,9 +278,9 @@ export interface RbacReport {
   readonly rights: readonly Permission[];
   /** The permissions as Kubernetes objects, in the order in which they are applied. */
   readonly objects: readonly KubeObject[];
-  /** The prune list reduced to the kinds in the directory, such as `core/v1/ConfigMap`. */
+  /** The kinds that are both in the prune allowlist and in the directory, such as `core/v1/ConfigMap`. */
   readonly pruneList: readonly string[];
-  /** How many kinds are watched only because the prune list names them. */
+  /** How many kinds are watched only because they are in the prune allowlist. */
   readonly watchedForPruneOnly: number;
   readonly problems: readonly ProblemReport[];
 }
@@ -294,8 +297,8 @@ export interface PredictedDaemon {
   /** The daemon's add-on directory. */
   readonly path: string;
   /**
-   * The daemon runs an earlier release, which does not publish its prune settings. The plan uses the command's settings
-   * instead.
+   * Set if the daemon runs an earlier Keelson release, which does not publish its prune settings. The plan then uses the
+   * command's own settings.
    */
   readonly unknownSettings?: true;
 }

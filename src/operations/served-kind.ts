@@ -32,7 +32,12 @@ export async function asServed(
   return { ...pattern, kind: (group === "" ? kind : `${kind}.${group}`).toLowerCase() };
 }
 
-/** @throws KeelsonError `Refused` if the revision has a kind that the API server served then, but no longer serves */
+/**
+ * Checks that the API server still serves the revision's kinds. Ignores kinds that were not served when the revision was
+ * stored.
+ *
+ * @throws KeelsonError `Refused` if a kind is no longer served
+ */
 export async function requireServed({ client, signal }: HistoryPorts, target: Revision): Promise<void> {
   const { revision, contents, unserved: never = [] } = target;
   const lost = (await unservedKinds(contents, client.discovery, signal)).filter((kind) => !never.includes(kind));
