@@ -29,8 +29,8 @@ export async function historyOfAddon(
   for (const [at, each] of stored.entries()) {
     const isPinned = each.summary.revision === pin;
     if (each.change === undefined && !isPinned) continue;
-    // Skip a revision that contains only the CRDs that are applied before a chart is installed. Such a revision is not a
-    // version of the add-on.
+    // Skip a revision that contains only a chart's Namespace and CRDs, which are applied before the chart is installed.
+    // Such a revision is not a version of the add-on.
     if (each.members.size > 0 && !hasRun(each.members) && hasRun(stored.at(-1)?.members ?? each.members)) continue;
     const version = await readVersion(ports, each);
     const outcome = isPinned ? "pinned" : outcomeOf(stored, at);

@@ -81,8 +81,8 @@ export function hasOtherInput(name: string, ...summaries: readonly (RevisionSumm
 }
 
 /**
- * Returns a change without any objects if the chart's render input has changed. An upgrade counts as a new version even if
- * only its hooks differ.
+ * If the input for rendering the chart has changed, returns an `AddonChange` with no added, changed or removed objects. The
+ * history then shows an upgrade as a new version even if only the chart's hooks differ.
  */
 function changeOfInput(
   name: string,
@@ -108,8 +108,8 @@ export interface RollbackScope {
 }
 
 /**
- * Computes what a rollback of the add-on to `revision` covers, from that revision and all later ones. Rejects with
- * `NotFound` if `revision` lacks the add-on.
+ * Finds the names and objects that a rollback of the add-on to `revision` affects. Reads that revision and all later ones.
+ * Rejects with `NotFound` if `revision` lacks the add-on.
  */
 export async function readRollbackScope(ports: HistoryPorts, text: string, revision: number): Promise<RollbackScope> {
   const place = `revision ${revision}`;
@@ -119,8 +119,8 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const known = target === undefined ? [] : [...addonsOf(target.all)];
   const addon = requireAddon(target?.members.size ? target.name : text, known, place);
   const isOfOther = (key: string, { all, members }: AddonInRevision): boolean => all.has(key) && !members.has(key);
-  // Restore the target revision's objects, except those that another add-on has now. If the add-on has no objects left,
-  // restore them all, so that a rollback under its old name still works.
+  // Restore the target revision's objects, except those that now belong to another add-on. If this add-on has no objects in
+  // the newest revision, restore all of them, so that a rollback under its old name still works.
   const restored = [...(target?.members.keys() ?? [])].filter(
     (key) => !newest?.members.size || !isOfOther(key, newest),
   );

@@ -67,7 +67,8 @@ async function clusterPart(
   );
   if (report === undefined || (await isWrittenHere(settings, report))) return undefined;
   const { instance, journal, recent = [], files = [] } = report;
-  // Include the last change and the last drift of each file, because the status of an older release has no `recent` list.
+  // Include the last change and the last drift of each file, because older Keelson versions write no `recent` list to the
+  // status.
   const notes = [
     ...recent,
     ...[report, ...files].flatMap(({ lastChange, lastDrift }) => [lastChange ?? [], lastDrift ?? []].flat()),
@@ -93,7 +94,7 @@ async function isWrittenHere(settings: Settings, { lastChange }: StatusReport): 
   return lines.some(({ time, object }) => time === lastChange.at && object?.name === lastChange.object.name);
 }
 
-/** Calls `onLine` for each line that is written from now on, until `io.signal` fires. */
+/** Calls `onLine` for each new line in the audit journal, until `io.signal` is aborted. */
 export function followAudit(
   settings: Settings,
   query: AuditQuery & { readonly onLine: (line: JournalLine) => void },
@@ -103,7 +104,7 @@ export function followAudit(
   return followJournal(placeOf(settings), { ...queryOf(query), onLine, clock: systemClock }, io.signal);
 }
 
-/** Checks this machine's journal. */
+/** Checks that no line of this machine's audit journal is altered or missing. */
 export function verifyAudit(settings: Settings): Promise<JournalCheck> {
   return verifyJournal(placeOf(settings));
 }

@@ -32,7 +32,7 @@ import type { FindingReport, FsckReport } from "../reports.ts";
 
 /** Options of a consistency check. */
 export interface FsckOptions extends PassOptions {
-  /** Applies the safe fixes. */
+  /** Whether to apply the safe fixes, which change only labels, annotations and managedFields. */
   readonly isFixing: boolean;
   readonly history: Pick<RevisionStore, "list" | "load">;
 }

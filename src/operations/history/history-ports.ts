@@ -6,7 +6,7 @@ import type { KubeClient } from "../../kube/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { requesterOf } from "../../setup/index.ts";
 
-/** Identifies the cluster and the set. */
+/** The client and settings that history operations need to read and write one set's state. */
 export interface HistoryPorts {
   readonly client: KubeClient;
   /** The set's name; "" for the default set. */

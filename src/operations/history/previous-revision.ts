@@ -15,9 +15,10 @@ import { ifUnreadable } from "./stored-version.ts";
 const MAX_ATTEMPTS = 10;
 
 /**
- * The revision that `keelson rollback ADDON` goes back to. Normally it has the version that ran before the newest one. If
- * the newest version has not been applied, it has the running version. The target is never a version that was rolled back
- * automatically, and is never newer than the current pin.
+ * Finds the target revision of `keelson rollback ADDON`. Normally the target has the add-on version that ran before the
+ * newest version. If the newest version has not been applied yet, the target has the version that is running now. The
+ * search skips versions that were rolled back automatically. If the add-on is pinned to a revision, the target is never
+ * newer than that revision.
  */
 export function previousRevision(settings: Settings, addon: string, io: OperationIo): Promise<number> {
   return withClient(settings, io, (client) => findPreviousRevision(historyPorts(settings, client, io), addon));
@@ -52,8 +53,9 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn }));
   // Start over if a revision was stored in the meantime: the leader may have just stored the newer version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
-  // Drop the newest versions if they leave nothing to undo. Compare each with the revision just before it. The first
-  // revision of the previous version may come from an earlier Keelson release, which stored no render inputs.
+  // Skip the newest versions if rolling them back would undo nothing (see `isSameVersion`). Compare each with the revision
+  // just before it. Do not compare it with the revision that introduced the previous version: an earlier Keelson release
+  // may have written that revision, without the digests of the charts' render inputs.
   const preceding = (): AddonInRevision | undefined => stored.find((_, at) => stored[at + 1] === versions.at(-1));
   while (!hasNewer && versions.length > 1 && (await isSameVersion(ports, preceding(), versions.at(-1)))) versions.pop();
   const latest = versions.at(-1)?.summary.revision ?? 0;
@@ -74,8 +76,8 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
 }
 
 /**
- * `revision` may still contain removed objects whose prune was delayed. Returns the first revision with the same add-on
- * version in which those objects are gone.
+ * Returns the first revision that has the same add-on version as `revision`, but no objects that are waiting to be pruned.
+ * If a prune was delayed, `revision` itself may still contain objects that were removed from the source.
  */
 function afterPrunes(stored: readonly AddonInRevision[], revision: number): number {
   const since = stored.filter(({ summary }) => summary.revision >= revision);
@@ -88,8 +90,8 @@ function afterPrunes(stored: readonly AddonInRevision[], revision: number): numb
 
 /**
  * Whether two revisions contain the same version of an add-on, for the purpose of a rollback. Two kinds of change create a
- * revision but leave nothing to undo. Encrypting values only marks their fields as secret, and moving an object between
- * packages only changes its labels.
+ * revision but leave nothing to undo: encrypting values, which only marks their fields as secret, and moving an object
+ * between packages, which only changes its labels.
  */
 async function isSameVersion(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
   if (before === undefined || after?.change?.added !== 0 || after.change.removed.length > 0) return false;
@@ -111,8 +113,8 @@ function withoutMask(body: string): KubeObject {
 }
 
 /**
- * Whether an add-on has a version that is not in the newest revision, because it is waiting, has failed, or was only just
- * applied.
+ * Whether an add-on has a version that is not in the newest revision. Such a version is waiting to be applied, has failed,
+ * or was only just applied.
  */
 async function hasNewerVersion(
   ports: HistoryPorts,

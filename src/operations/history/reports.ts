@@ -5,7 +5,7 @@ import type { FieldChange } from "../reports.ts";
 
 // The results of the history operations. Their field names are part of the command line's interface.
 
-/** The outcome of an add-on's version. Only in the history of one add-on. */
+/** What happened to a version of an add-on. Reported only if the history is limited to one add-on. */
 export type AddonOutcome = "active" | "pinned" | "superseded" | "rolled back" | "removed" | "pending" | "abandoned";
 
 /** The revisions of a set, oldest first. */
@@ -16,9 +16,12 @@ export interface HistoryReport {
    */
   readonly addon?: string;
   readonly revisions: readonly (RevisionSummary & { readonly outcome?: AddonOutcome; readonly version?: string })[];
-  /** The current failure of the add-on's files, render or hooks. `version` is the chart version that did not become active. */
+  /**
+   * The current error from the add-on's files, its rendering or its hooks. `version` is the chart version that did not
+   * become active.
+   */
   readonly failure?: { readonly message: string; readonly version?: string };
-  /** The source has a version of the add-on that is not applied, because it is waiting or has failed. */
+  /** Set if the source has a version of the add-on that is not applied, because that version is waiting or has failed. */
   readonly pending?: { readonly message: string; readonly version?: string };
   /**
    * The most recent chart upgrades that never completed, oldest first. In each case, the source changed again before the

@@ -12,7 +12,7 @@ export interface TargetFacts {
    * its newest stored version.
    */
   readonly latest: number;
-  /** The add-on has a newer version that is not in any revision yet. */
+  /** True if the add-on has a newer version that is not in any revision yet. */
   readonly hasNewer: boolean;
   /** Whether a version was rolled back automatically. `name` is the add-on's name at the time of that version. */
   readonly isRejected: (name: string, version: Digest) => boolean;
@@ -25,7 +25,8 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
     ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
   );
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, { name, members }]) => {
-    // Allow the running version even if it was once rolled back automatically, because a user may have resumed it since.
+    // Allow the running version even if it was once rolled back automatically. A user may since have restored it with
+    // `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
     const isAllowed = isRunning || !isRejected(name, storedVersionOf(name, members));
     return canRestore(members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
@@ -49,8 +50,8 @@ function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
 }
 
 /**
- * Whether a rollback to `target` may skip a newer version that has expired from the history. Such gaps occur because only
- * an add-on's last few versions are kept, while an older revision survives if another add-on needs it.
+ * Whether a rollback to `target` may skip a newer version that has expired from the history. The history can have such
+ * gaps: it keeps only an add-on's last few versions, but also keeps an older revision if another add-on needs it.
  */
 export function maySkipVersion(stored: readonly AddonInRevision[], target: number, latest: number): boolean {
   const since = stored.filter(({ summary }) => summary.revision >= target);

@@ -4,7 +4,10 @@ import { addonOfEntry, type IndexEntry, type Members } from "../../history/index
 import { type Digest, parseRefKey } from "../../object/index.ts";
 import { isFromCrds } from "../../source/index.ts";
 
-/** The digest of an add-on's version, from the index of a revision. */
+/**
+ * The digest that identifies an add-on's version. It is computed from a revision's index, which lists the revision's
+ * objects.
+ */
 export function storedVersionOf(addon: string, members: ReadonlyMap<string, IndexEntry>): Digest {
   const own = [...members].filter(([, entry]) => addonOfEntry(entry) === addon);
   return versionDigest(own.map(([key, { mode, digest }]) => ({ kind: parseRefKey(key).kind, mode, digest })));
