@@ -18,15 +18,15 @@ export interface ConfigMapNames {
   readonly namespace: string;
   /** The name of the first ConfigMap. The others are named `NAME-2`, `NAME-3`, … */
   readonly name: string;
-  /** Packs all files into one bundle, even if each file could have its own ConfigMap key. */
+  /** Packs all files into one compressed bundle, even if each file could have its own ConfigMap key. */
   readonly isBundle?: boolean;
 }
 
 /**
  * Converts a directory to the ConfigMaps that Keelson's Deployment mounts. Uses one key per file if possible, and otherwise
- * a bundle. A release without support for bundles sees a bundle as an empty directory, and prunes nothing.
+ * a bundle. A Keelson release that predates bundles sees a bundle as an empty directory, and prunes nothing.
  *
- * @throws KeelsonError `Refused` if it does not fit, `Unreadable` if a file cannot be read
+ * @throws KeelsonError `Refused` if the directory does not fit, `Unreadable` if a file cannot be read
  */
 export function configMaps(directory: string, { name, namespace, isBundle }: ConfigMapNames): readonly KubeObject[] {
   const { files, hasPackages, hasEnvironments } = readDirectory(directory);

@@ -14,11 +14,11 @@ export interface Variant {
   /** Undefined for an `--overrides` directory. */
   readonly environment: string | undefined;
   readonly packages: readonly FoundPackage[];
-  /** The variant's overrides, in merge order. */
+  /** The overrides of this environment or `--overrides` directory, in merge order. */
   readonly overrides: ReturnType<Awaited<ReturnType<typeof loadOverrides>>["readOverrides"]>["overrides"];
   /**
-   * The override files whose effect is unknown, because they have an error or are encrypted. They may refer to a package's
-   * files.
+   * The override files whose effect is unknown, because they have an error or are encrypted. Callers must assume that these
+   * overrides may refer to a package's files.
    */
   readonly unknown: readonly string[];
 }
@@ -32,8 +32,8 @@ export interface Variants {
 }
 
 /**
- * Loads a directory with all its variants. A decryption key is optional: without the key, only the plaintext parts of an
- * encrypted file are read.
+ * Loads a directory's packages once for each environment and once for each `--overrides` directory. A decryption key is
+ * optional: without the key, only the plaintext parts of an encrypted file are read.
  */
 export async function loadVariants(settings: Settings, io: OperationIo): Promise<Variants> {
   const locked = new Set<string>();
@@ -60,14 +60,14 @@ export async function loadVariants(settings: Settings, io: OperationIo): Promise
   return { snapshot, packages, variants };
 }
 
-/** The files of package `name` that a variant's overrides refer to. */
+/** The files of package `name` that the given overrides refer to. */
 export function filesNamedBy({ overrides }: Pick<Variant, "overrides">, name: string): readonly string[] {
   return overrides
     .filter((each) => each.kind === "Addon" && each.name === name)
     .flatMap(({ patch }) => filesIn(patch.spec));
 }
 
-/** The file paths that a descriptor's `spec` refers to. `spec` may be partial, as in an override. */
+/** The file paths that the `spec` in a package's `keelson.yaml` refers to. `spec` may be partial, as in an override. */
 export function filesIn(spec: unknown): readonly string[] {
   const patches = [fieldOf(spec, "patches")].flat().map((patch) => fieldOf(patch, "path"));
   return [...["chart", "manifests", "valuesFiles"].map((field) => fieldOf(spec, field)), patches]

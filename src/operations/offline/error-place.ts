@@ -22,7 +22,7 @@ export function placeOfError(root: string, origin: Origin, error: Pick<KeelsonEr
       if (line !== undefined && line !== origin.line) return { ...origin, line };
     }
   } catch {
-    // The file was removed or changed meanwhile, so fall back to the object's position.
+    // The file was removed or changed after it was loaded, so fall back to the object's position.
   }
   return origin;
 }

@@ -39,7 +39,10 @@ export async function lint(settings: Settings, io: OperationIo): Promise<LintRep
   };
 }
 
-/** Advice for each package. A file is reported as unused only if neither the descriptor nor any environment refers to it. */
+/**
+ * Advice for each package. A file is reported as unused only if neither the package's `keelson.yaml` nor any environment's
+ * overrides refer to it.
+ */
 async function adviceFor(
   packages: readonly OfflinePackage[],
   load: () => Promise<Variants>,
@@ -84,8 +87,8 @@ function distinct<T>(items: readonly T[]): readonly T[] {
 }
 
 /**
- * Checks the files without a cluster: every object with its mode, and every problem and warning with its position.
- * Pure.
+ * Checks the files without a cluster. The report lists every object with its mode, and every problem and warning with its
+ * position. Pure.
  */
 export function lintReport(snapshot: ManifestSnapshot): LintReport {
   const blank = [...snapshot.blank].map((file) => ({ file, reason: "it declares no objects" }));
@@ -106,8 +109,8 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
       ...(manifest.package && { package: manifest.package.name }),
     });
     for (const { line, message } of warnings) problems.push(problemOf(manifest, message, line));
-    // Do not report a problem for a skipped Helm hook in a package, because users add a package's files without editing
-    // them.
+    // Report why an object is skipped, unless it is a Helm hook in a package. Users add a package's files without editing
+    // them, so they are not expected to fix such a hook.
     const isPackageHook = manifest.package !== undefined && manifest.hooks !== undefined;
     if (treatment.kind === "omitted" && treatment.hint !== undefined && !isPackageHook)
       problems.push(problemOf(manifest, treatment.hint));

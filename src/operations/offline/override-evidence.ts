@@ -83,8 +83,8 @@ async function resolve(
 }
 
 /**
- * Reads the reverted drift from the status. If the object was applied just now, first waits for a status written after
- * that.
+ * Reads the reverted drift from the status. If the object was applied only moments ago, first waits for the daemon to write
+ * a status that is newer than that apply.
  */
 async function revertedAfter(ports: HistoryPorts, appliedTime: string | undefined): Promise<readonly RevertedDrift[]> {
   // Add a second, because timestamps in managedFields are rounded down to seconds.
@@ -99,9 +99,9 @@ async function revertedAfter(ports: HistoryPorts, appliedTime: string | undefine
 }
 
 /**
- * Searches the revisions for the manifest that was last applied. The newest revision is not enough: it may have a newer
- * manifest that was never applied because of a pause. Comparing with that manifest would report its changes as manual
- * changes.
+ * Searches the revisions for the manifest that was last applied. The newest revision may have a newer manifest that was
+ * never applied because of a pause. Comparing the live object with that newer manifest would wrongly report the differences
+ * as manual changes.
  */
 async function appliedManifest(
   ports: HistoryPorts,

@@ -24,7 +24,7 @@ import { type Evidence, readEvidence } from "./override-evidence.ts";
 /** The arguments of `keelson override`. */
 export interface OverrideQuery {
   readonly object: string;
-  /** Additional field managers, besides kubectl. Fields that they have added count as manual changes. */
+  /** Fields that these field managers have added are treated as manual changes, like fields that kubectl has added. */
   readonly editors: readonly string[];
   readonly showSecrets: boolean;
 }
@@ -79,8 +79,8 @@ function manualChange(evidence: Evidence, named: readonly string[]): ManualChang
   let patch = current;
   const isCurrent = isEmpty(current) ? isPaused && replicas !== undefined : isPaused || drift.length > 0;
   if (reverted !== undefined && !isCurrent) {
-    // Merge the reverted change with the current one. Keelson does not revert added fields, so the live object may have
-    // newer additions.
+    // Merge the manual change that Keelson reverted with any manual change that is still on the live object. Keelson does
+    // not revert added fields, so the live object may have newer additions.
     const earlier = revertedChange(reverted);
     patch = createPatch(manifest, strategicMerge(strategicMerge(manifest, earlier.patch), current));
     notes.unshift(...earlier.notes);
@@ -125,8 +125,8 @@ function untrackedReplicas(manifest: KubeObject, live: KubeObject): number | und
 }
 
 /**
- * Returns a note for each field manager that has added fields which the override omits, because that manager's changes do
- * not count as manual.
+ * Returns a note for each field manager whose added fields are left out of the override. Those fields are left out because
+ * only changes by kubectl and by `editors` count as manual.
  */
 function omittedAdditions(manifest: KubeObject, { live, manager }: Evidence, editors: readonly string[]): string[] {
   const pathsWith = (...more: readonly string[]): readonly string[] =>

@@ -35,7 +35,7 @@ export interface OfflinePackage extends PackageContent {
   readonly chart?: ChartVersion | undefined;
   /** Notes about behaviour that may surprise users but is not an error. */
   readonly advice?: readonly string[];
-  /** The package's values files and chart archives that its descriptor does not refer to. */
+  /** The package's values files and chart archives that its `keelson.yaml` does not refer to. */
   readonly unread?: readonly string[];
   /** The package that was rendered. */
   readonly found?: FoundPackage;
@@ -147,7 +147,10 @@ interface PackageOptions extends RenderSettings {
   readonly selected?: readonly string[] | undefined;
 }
 
-/** Renders the package that a folder or descriptor names. Undefined if the path is not a package. */
+/**
+ * Renders the package at `path`, which is the package's folder or its `keelson.yaml`. Undefined if the path is not a
+ * package.
+ */
 export async function renderPackage(
   path: string,
   { overrides = [], selected = [], ...settings }: PackageOptions,
@@ -179,7 +182,8 @@ export async function renderPackage(
     snapshot,
     packages: [rendered],
   } = await renderOffline(await loadEnvironment(source, selected, signal), { ...settings, isPartial: true }, signal);
-  // Drop the Namespace that the snapshot adds for the package, unless the render itself contains that Namespace.
+  // Keelson adds a Namespace object for the package automatically. Drop it, unless the rendered manifests contain that
+  // Namespace too.
   const hasNamespace = (name: string): boolean =>
     rendered?.objects.some((each) => each.kind === "Namespace" && each.name === name) === true;
   const objects = snapshot.objects.filter(({ kind, name }) => kind !== "Namespace" || hasNamespace(name));
