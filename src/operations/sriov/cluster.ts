@@ -10,7 +10,7 @@ export interface SriovCluster extends InspectOptions {
   readonly survey: PolicySurvey;
 }
 
-/** Connects and reads the config, policies and nodes. */
+/** Connects to the cluster, reads the SriovOperatorConfig, the policies and the nodes, and then runs `work`. */
 export function withSriovCluster<T>(
   settings: Settings,
   io: OperationIo,

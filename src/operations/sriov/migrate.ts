@@ -38,7 +38,7 @@ export interface Migration {
 }
 
 interface Carried {
-  /** The upstream operator's image, from which the templates are copied. */
+  /** The upstream operator's image. Keelson uses the manifest templates from this image instead of its own. */
   readonly image: string;
   readonly env: readonly JsonObject[];
   readonly envFrom: readonly JsonObject[];
@@ -49,7 +49,10 @@ interface Carried {
 /** Environment variables that the upstream manifests set, but the operator does not read. */
 const UNUSED = ["WATCH_NAMESPACE", "POD_NAME", "NODE_NAME", "OPERATOR_NAME"];
 
-/** Reads the upstream Deployment. Changes nothing in the cluster, and copies references to Secrets, not their values. */
+/**
+ * Derives Keelson's installation settings from the upstream operator's Deployment. Changes nothing in the cluster. Copies
+ * references to Secrets, but not their values.
+ */
 export function sriovMigrate(settings: Settings, { base }: MigrateOptions, io: OperationIo): Promise<Migration> {
   return withSriovCluster(settings, io, async (cluster) => {
     const { namespace } = cluster.config;

@@ -69,9 +69,12 @@ export function sriovPlan(settings: Settings, io: OperationIo): Promise<SriovPla
   });
 }
 
-/** Which held changes to confirm. */
+/** Selects which of the pending SR-IOV changes to confirm. */
 export interface SriovConfirmation {
-  /** The names of nodes and objects. An empty list selects all held changes. */
+  /**
+   * The names of the nodes and objects whose changes to confirm. An empty list selects all changes that need a
+   * confirmation.
+   */
   readonly names: readonly string[];
   /** The digest that `plan` printed. If undefined, whichever changes currently wait for a confirmation are confirmed. */
   readonly digest?: string | undefined;
@@ -82,9 +85,10 @@ export interface SriovConfirmation {
 }
 
 /**
- * Confirms held changes, and returns their names.
+ * Confirms SR-IOV changes that need a user's approval. Returns the names of the affected nodes and objects.
  *
- * @throws KeelsonError before any write: NotFound if a name has no held change, Refused if the digest is outdated
+ * @throws KeelsonError before any write: `NotFound` if a named node or object has no change to confirm, `Refused` if the
+ * digest is outdated
  */
 export function sriovConfirm(
   settings: Settings,
@@ -147,7 +151,10 @@ function heldIn(
   return { changes, digest: digestOf([config.uid, ...changes.map((change) => stringifyJson(change)).sort()]) };
 }
 
-/** Finds the held change that a user named. `name` is a node name, `KIND/NAME` or `KIND/NAMESPACE/NAME`. */
+/**
+ * Finds the node or object that a user named, among those whose changes need a confirmation (`held`). `name` is a node
+ * name, `KIND/NAME` or `KIND/NAMESPACE/NAME`.
+ */
 function findHeld(name: string, held: readonly string[]): string {
   const spellings = (each: string): readonly string[] => [each, each.replace(" ", "/"), each.replace(/ .*\//, "/")];
   const wanted = name.toLowerCase().replace(/^(ds|daemonsets?)(\.apps)?\//, "daemonset/");

@@ -40,9 +40,9 @@ export function describeOlderUpstream({ upstream }: Installation): string | unde
 }
 
 /**
- * Whether Keelson behaves like upstream versions after 1.6. Checks the caller's environment variables first, then Keelson's
- * Deployment. If the variable is unset and Keelson is not deployed, returns the value that `migrate` would set. A caller
- * who cannot read the Deployments gets the default.
+ * Whether Keelson behaves like upstream versions after 1.6. Looks for `SRIOV_COMPATIBILITY` in the caller's
+ * environment first, then in Keelson's Deployment. If the caller does not set it and Keelson is not deployed, returns the
+ * value that `keelson sriov migrate` would set. A caller who cannot read the Deployments gets the default.
  */
 export async function isPost16(cluster: InspectOptions, own: Environment): Promise<boolean> {
   if (own[COMPATIBILITY]) return readEnvironment(own).isPost16;
