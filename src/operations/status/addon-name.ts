@@ -7,7 +7,8 @@ import { addonOf, versionOfObjects } from "../../manifest/index.ts";
 const LISTED = 20;
 
 /**
- * The add-on that a user means: its exact name, or `dns` for `dns/` and `web` for `web.yaml`. Undefined if there is none.
+ * Finds the add-on that a user named. `text` is the exact name or a short form, such as `dns` for `dns/` or `web` for
+ * `web.yaml`. Returns undefined if no add-on matches.
  *
  * @throws KeelsonError `InvalidFlag` if several match
  */

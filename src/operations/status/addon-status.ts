@@ -19,7 +19,7 @@ export function addonOfItem({ addon, file }: { readonly addon?: string; readonly
   return addon ?? (file === undefined || file === "" ? undefined : addonOfFile(file));
 }
 
-/** The names of the add-ons in a status. */
+/** The names of all add-ons that a status report mentions. */
 export function addonsIn({ addons = [], files = [], objects, held, pins = [] }: StatusReport): readonly string[] {
   const items = [...files, ...objects, ...held.objects, ...(held.more ?? []), ...(held.waiting ?? []), ...pins];
   return [...addons.map(({ name }) => name), ...items.flatMap((item) => addonOfItem(item) ?? [])];
@@ -46,9 +46,9 @@ export function heldOfAddon(held: HeldReport, addon: string): HeldReport {
   };
   const listed = addons?.find(isOwn);
   if (listed !== undefined) return withFullDigest({ ...own, digest: listed.digest, addons: [listed] });
-  // The add-on has no digest of its own, so use the digest of the whole list, provided that the list covers only this
-  // add-on. A digest can be missing because earlier releases stored none per add-on, or because a plan does not know the
-  // add-on of a removed file.
+  // The add-on has no confirmation digest of its own. Earlier Keelson releases stored no digest per add-on, and a plan does
+  // not know which add-on a removed file belonged to. Use the digest of all held prunes instead, but only if it would
+  // delete no other add-on's objects.
   const covered = objects.filter(({ confirmable, foreign }) => confirmable && foreign !== true);
   const isSame = covered.length > 0 && covered.every((each) => isOwn(each) && !isData(each));
   return withFullDigest({ ...own, ...(digest !== undefined && leftOut === undefined && isSame && { digest }) });
@@ -62,7 +62,8 @@ export function statusOfAddon(report: StatusReport, text: string): StatusReport 
   const files = (report.files ?? []).filter(isOwn);
   const objects = report.objects.filter(isOwn);
   const keys = new Set(objects.map(({ object }) => refKey(object)));
-  // Select the add-on's held changes. Earlier releases stored them without an add-on name, so match those by object.
+  // Select the add-on's changes that are blocked because they would lose stored values. Earlier Keelson releases stored
+  // these changes without an add-on name, so match such entries by object.
   const changes = report.held.changes?.filter(({ addon, object }) =>
     addon === undefined ? keys.has(refKey(object)) : addon === name,
   );
@@ -120,8 +121,8 @@ function verdictOf(own: StatusReport): Pick<StatusReport, "summary" | "phase" | 
     leftOver: kept.filter(({ leftOver }) => leftOver).length,
     problems: problems.filter(({ file }) => file !== "").length,
   };
-  // If the status was truncated and may omit the add-on's entry, do not conclude from its files that it is in sync. File
-  // statuses do not show a version that is waiting to be applied.
+  // If the add-on has no entry in the status, infer from its files whether it is in sync. Do not infer this if the entry
+  // may have been lost to truncation, because file statuses do not show a version that is waiting to be applied.
   const isKnown = own.leftOut?.addons === undefined || own.asDeclared;
   const asDeclared =
     addon?.asDeclared ??

@@ -9,9 +9,9 @@ import { type OperationIo, withClient } from "../../setup/index.ts";
 import { digestOfDirectory, digestOfVolume } from "../../source/index.ts";
 import { configMapNames, configMaps } from "../offline/config-maps.ts";
 
-/** The result of a comparison; empty if the status reflects the delivered files. */
+/** The result of comparing the daemon's status with the user's latest files. Empty if they match. */
 export interface Delivery {
-  /** Describes the files that have not arrived yet. */
+  /** Describes the files that the daemon has not read yet. */
   readonly lack?: string | undefined;
   /** Why nothing could be compared. */
   readonly warning?: string | undefined;
@@ -21,8 +21,9 @@ type SourceReport = NonNullable<StatusReport["sources"]>[number];
 type Scope = Parameters<typeof digestOfVolume>[1];
 
 /**
- * Checks that the daemon has read the delivered files. Each mounted volume is compared with its ConfigMaps. If `directory`
- * is set, the add-ons are compared with that local directory instead.
+ * Checks that the daemon has read the user's latest files. The status has a digest of each volume that the daemon mounts.
+ * This function compares each digest with the current content of the volume's ConfigMaps. If `directory` is set, it compares
+ * the digest of the add-ons with that local directory instead.
  *
  * @throws KeelsonError `Unreadable` if the directory cannot be read, even if there is no status yet; `Forbidden` if the
  * user may not read the ConfigMaps, because we then cannot tell whether the status describes the old files
@@ -81,7 +82,8 @@ async function compareVolume(
 ): Promise<Delivery> {
   const subject = `the ConfigMaps ${named.join(", ")}`;
   const unchecked = `cannot check that the daemon has read the current content of ${subject}`;
-  // `--for-source DIR` replaces the check of the add-ons' ConfigMaps only, so do not suggest it for overrides.
+  // `--for-source DIR` is an alternative only for the ConfigMaps that contain add-ons. Do not suggest it for those that
+  // contain overrides.
   const instead = scope.role === "overrides" ? undefined : "use --for-source DIR";
   try {
     const found = await Promise.all(named.flatMap(configMapNames).map((name) => readConfigMap(client, name, signal)));

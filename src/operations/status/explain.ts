@@ -30,7 +30,7 @@ export async function explain(settings: Settings, object: string, io: OperationI
 }
 
 /**
- * Reports which document declares an object, what a pass would do to it and why, and who owns each field. Writes
+ * Reports which document declares an object, what a reconciliation would do to it and why, and who owns each field. Writes
  * nothing.
  *
  * @throws KeelsonError `NotFound` if neither the directory nor the cluster has it, `InvalidFlag` if several objects

@@ -20,8 +20,8 @@ function hasFailedHook({ stage, chart, nextChart }: AddonStatus): boolean {
 }
 
 /**
- * The add-ons of a status. Those that are rolled back or have a failed hook also get the stored exit statuses and log lines
- * of their failed Pods.
+ * Returns the add-on entries from a status report, with failure details added. If an add-on was rolled back or has a failed
+ * hook, its entry includes the stored exit statuses and log lines of its failed Pods.
  *
  * @throws KeelsonError `Forbidden` if `client` may not read the Secret that stores the failures
  */

@@ -4,9 +4,9 @@ import type { OpenLoop } from "../apply/open-loop.ts";
 import type { PlanReport } from "../reports.ts";
 
 /**
- * The add-ons that are in the cluster but not in the source. An add-on is listed even if a held prune, a pause or a pin
- * prevents its deletion here, because the same source may delete it in other clusters. An add-on whose objects have all
- * moved to other add-ons does not count as removed.
+ * Lists the add-ons that are in the cluster but not in the source. An add-on is listed even if a held prune, a pause or a
+ * pin prevents its deletion in this cluster, because the same source may delete it in other clusters. An add-on whose
+ * objects have all moved to other add-ons does not count as removed.
  */
 export function removedAddons(
   { steps }: Pick<PlanReport, "steps">,

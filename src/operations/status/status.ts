@@ -88,8 +88,8 @@ export async function watchStatus(
         { client, clock: systemClock, names },
         (own) => {
           const text = own?.data[STATUS_KEY];
-          // Switch from an older release's ConfigMap to this release's once the latter has a status, because the daemon may
-          // be upgraded during the watch.
+          // The daemon may be upgraded during the watch. So as soon as this release's ConfigMap has a status, stop showing
+          // the older release's ConfigMap.
           if (names === current && text !== undefined) shown = current;
           try {
             if (names === shown && onStatus(text === undefined ? undefined : selected(parseStatus(text, names), addon)))

@@ -13,12 +13,15 @@ import type { HistoryPorts } from "../history/history-ports.ts";
 
 type SetPorts = Pick<HistoryPorts, "client" | "set" | "signal">;
 
-/** A set's status, and the names of the set's ConfigMaps in the place where the status was found. */
+/**
+ * A set's status, and the names of the set's ConfigMaps. `names.statusConfigMap` is the ConfigMap that had the status, if
+ * one was found.
+ */
 export interface StoredStatus {
   readonly names: SetNames;
   /** Undefined if none has been written. */
   readonly report: StatusReport | undefined;
-  /** The status was found in kube-system, where Keelson's first release stored it. */
+  /** True if the status was found in kube-system, where Keelson's first release stored it. */
   readonly isOlder: boolean;
 }
 
@@ -69,7 +72,10 @@ export function parseStatus(text: string, { statusConfigMap }: SetNames): Status
   }
 }
 
-/** Throws `AnotherInstance` if a daemon of the first release is running, because it would ignore this release's requests. */
+/**
+ * Throws `AnotherInstance` if a daemon is running Keelson's first release. That daemon would ignore requests from this
+ * version of the CLI.
+ */
 export async function rejectOlderDaemon(ports: SetPorts): Promise<void> {
   const { client, signal } = ports;
   const { names, report, isOlder } = await findStatusIfReadable(ports);
