@@ -18,7 +18,7 @@ export interface PodCounts {
   readonly currentRevision: string;
 }
 
-/** One Pod. Times are milliseconds since the epoch, by the cluster's clocks. */
+/** A summary of one Pod's state. Times are in milliseconds since the epoch, as recorded by the cluster's clocks. */
 export interface PodFacts {
   readonly name: string;
   readonly uid: string;
@@ -56,8 +56,8 @@ export interface WorkloadFacts extends PodCounts {
 const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
 const REVISION_LABEL = "controller-revision-hash";
 /**
- * A condition whose last transition is within this time of the Pod's start is treated as never having changed. The kubelet
- * sets the start time and the first conditions together, but records them in whole seconds.
+ * The tolerance for deciding that a Pod's `Ready` condition has not changed since the Pod started. The kubelet sets the
+ * start time and the first conditions together, but records each in whole seconds, so the timestamps can differ.
  */
 const SAME_MOMENT_MS = 1_000;
 
@@ -106,7 +106,7 @@ export function workloadFacts(
   };
 }
 
-/** The facts of one Pod. */
+/** Summarises the state of one Pod. */
 export function podFacts(pod: KubeObject): PodFacts {
   const { name = "", uid = "", resourceVersion = "", labels, creationTimestamp, deletionTimestamp } = pod.metadata;
   const isReady = conditionOf(pod, "Ready").status === "True";

@@ -1,12 +1,12 @@
 import { isJsonObject, type JsonObject, type KubeObject } from "../object/index.ts";
 import { conditionOf, numberOf, pathOf, textOf } from "./fields.ts";
 
-/** A container that has run, so its log may explain the problem. */
+/** A failing container that has started at least once, so that its log may explain the Pod's problem. */
 export interface FailingContainer {
   readonly name: string;
   /** Whether the container has exited. If false, it is running but not ready. */
   readonly hasEnded: boolean;
-  /** Whether the relevant output is in the log of the previous run. */
+  /** Whether the relevant output is in the log of the container's previous run, as with `kubectl logs --previous`. */
   readonly isPrevious: boolean;
   /** The container's termination message; "" if there is none. */
   readonly terminationMessage: string;

@@ -42,9 +42,10 @@ const RULES: ReadonlyMap<string, (object: KubeObject) => Readiness> = new Map([
 /**
  * The readiness of a live object by the rules of kstatus; `NotFound` for undefined. The checks run in this order:
  * deletion; a controller that has not observed the current generation; the conditions `Reconciling` and `Stalled`; the
- * rules of the kind; the condition `Ready`. If none applies, the object is Current. The annotation
- * `keelson.dev/ready-when` replaces all checks except deletion. But if its rule is not met and the other checks report
- * Failed, the result is Failed.
+ * rules of the kind; the condition `Ready`. If none applies, the object is Current.
+ *
+ * The annotation `keelson.dev/ready-when` replaces all checks except deletion. However, if the annotation's rule is not
+ * met yet and the usual checks report Failed, the result is Failed.
  *
  * Differences from kstatus:
  * - Rules that need a clock are left out, so an unschedulable Pod stays InProgress.

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { type KubeObject, mistypedMarks } from "../object/index.ts";
 import { readinessOf } from "./readiness.ts";
 
-// test/integration/delivery-ready.test.ts compares the syntax with kubectl.
+// test/integration/delivery-ready.test.ts compares the syntax of `keelson.dev/ready-when` with that of `kubectl wait`.
 
 function knob(rule: string, status: object, metadata: object = {}): KubeObject {
   const annotations = { "keelson.dev/ready-when": rule };

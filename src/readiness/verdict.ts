@@ -28,7 +28,7 @@ export function failed(message: string): Readiness {
   return { kind: "Failed", message };
 }
 
-/** Returns the first argument that is not false. A check that does not apply passes false. */
+/** Returns the first argument that is not `false`, so that callers can write each check as `condition && result`. */
 export function firstOf(...answers: readonly (Readiness | false)[]): Readiness | undefined {
   return answers.find((answer) => answer !== false);
 }

@@ -7,7 +7,7 @@ import { readinessOf } from "./readiness.ts";
 export interface UnreadyEvidence {
   readonly workload: KubeObject;
   readonly pods?: readonly KubeObject[] | undefined;
-  /** The data that {@link nextEvidence} requested, if it was available. */
+  /** `events` and `log` contain the evidence that {@link nextEvidence} requested, if it could be read. */
   readonly events?: readonly KubeObject[] | undefined;
   readonly log?: string | undefined;
   /**
@@ -79,7 +79,7 @@ function isOfOtherRevision(workload: KubeObject, { metadata }: KubeObject): bool
 
 /**
  * The Pod that best explains the problem. Pods whose status names a cause rank above Pods that are merely starting or
- * unready. Ties go to a Pod of the workload's current revision, and then to the newest Pod.
+ * unready. Among equals, prefers a Pod of the workload's current revision, and then the newest Pod.
  */
 function worstPod(
   workload: KubeObject,

@@ -89,7 +89,7 @@ function statefulSetRollout(object: KubeObject, wanted: number): Readiness {
   );
 }
 
-/** DaemonSet: a Pod of the updated revision is scheduled, available and ready on every eligible node. */
+/** DaemonSet: ready if a Pod of the updated revision is scheduled, available and ready on every eligible node. */
 export function daemonSetReadiness(object: KubeObject): Readiness {
   const status = section(object, "status");
   if (typeof pathOf(status, "observedGeneration") !== "number") return inProgress("not yet observed by its controller");
@@ -109,7 +109,7 @@ export function daemonSetReadiness(object: KubeObject): Readiness {
   );
 }
 
-/** Pod: ready or succeeded. A crash loop counts as failed, and an unschedulable Pod as in progress. */
+/** Pod: ready if it is Ready or has succeeded. A crash loop counts as failed, and an unschedulable Pod as in progress. */
 export function podReadiness(object: KubeObject): Readiness {
   const phase = textOf(object, "status", "phase");
   switch (phase) {
