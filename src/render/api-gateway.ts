@@ -7,7 +7,7 @@ import { fieldOf } from "../object/index.ts";
 import type { PromisedCrds } from "./promised-crds.ts";
 import type { Workspace } from "./workspace.ts";
 
-/** The cluster as Helm sees it through the gateway. */
+/** The cluster as Helm sees it through the gateway, the read-only proxy that {@link withApiGateway} serves. */
 interface ClusterView {
   readonly client: Pick<KubeClient, "raw">;
   readonly crds?: PromisedCrds;

@@ -50,7 +50,8 @@ export class ChartOutput {
   async parseCrds(files: ReadonlyMap<string, Uint8Array>): Promise<readonly ManifestObject[]> {
     const objects = new Map<string, readonly ManifestObject[]>();
     for (const [path, content] of [...files].filter(([each]) => CRD_FILE.test(each))) {
-      // Append a line feed, as Helm does when it copies the file to its output, so that both texts share a cache entry.
+      // Append a line feed, as Helm does when it copies the file to its output. The file and Helm's copy of it then share
+      // one entry in the cache of parsed CRDs.
       const text = `${new TextDecoder().decode(content)}\n`;
       objects.set(text, await this.#parse(text, path).catch(() => []));
     }
@@ -77,7 +78,7 @@ export class ChartOutput {
         );
       const file = this.#origin + path.slice(path.indexOf("/"));
       objects.push(await this.#parse(readFileSync(join(this.#folder, path), "utf8"), file));
-      // Yield to the event loop, so that drift can be reverted during a long parse.
+      // Yield to the event loop, so that a long parse does not block other work, such as reverting drift.
       await setImmediate();
     }
     return objects.flat();

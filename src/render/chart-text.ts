@@ -34,7 +34,7 @@ export class ChartText {
     return this.#has("Release.Revision");
   }
 
-  /** Whether the chart may render differently once the cluster serves a new kind of this API group. */
+  /** Whether the chart may render differently after a new resource kind is added to this API group. */
   mayAskFor(group: string): boolean {
     const uses = this.#with("APIVersions").flatMap((text) => [...text.matchAll(API_USE)]);
     if (uses.some(([, has, api]) => has === undefined || api?.startsWith(group))) return true;

@@ -4,8 +4,8 @@ import { type Clock, Limiter } from "../async/index.ts";
 const SLOW_MS = 3_000;
 
 /**
- * Runs one child process at a time. A second may start if the first is slow, so that a hanging chart does not block other
- * charts.
+ * Normally runs one child process at a time. A second process may start if the first is slow, so that a hanging chart does
+ * not block other charts.
  */
 export class ChildSlots {
   readonly #clock: Clock;

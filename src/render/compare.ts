@@ -13,8 +13,9 @@ import {
 } from "../object/index.ts";
 
 /**
- * Lists the differences between two renders of a package, without values: `Secret db: data.password`, `Service web: added`.
- * If both renders had the same input, the result shows the values that the chart generates, such as random passwords.
+ * Lists the objects and fields that differ between two renders of a package, such as `Secret db: data.password` or `Service
+ * web: added`. Field values are omitted. If both renders had the same input, the listed fields are those that the chart
+ * generates, such as random passwords.
  */
 export function differences(before: readonly ManifestObject[], after: readonly ManifestObject[]): readonly string[] {
   const [earlier, later] = [byIdentity(before), byIdentity(after)];

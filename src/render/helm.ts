@@ -52,7 +52,7 @@ export interface RenderedChart {
 export interface ChartTraits {
   /** The chart may render differently if the cluster's version or served APIs change. */
   readonly readsCluster: boolean;
-  /** This render has called `lookup`. */
+  /** True if the chart called `lookup` during this render. */
   readonly looksUp: boolean;
   readonly usesRevision: boolean;
   /** The APIs that the CRDs in the chart's `crds/` will add to the cluster. They were reported to Helm as already served. */
@@ -122,8 +122,9 @@ export async function renderChart(
   const seesCrds = client !== undefined && readsCluster && found.descriptor.spec.crds !== "Skip";
   let crds = new PromisedCrds(seesCrds ? await output.parseCrds(files) : []);
   let objects = await run(crds);
-  // The first render saw the CRDs of all subcharts, because only Helm's output shows which subcharts are disabled. If the
-  // chart may depend on a CRD of a disabled subchart, render again with only the CRDs in the output.
+  // The first render told Helm that the CRDs of all subcharts are installed, because only Helm's output shows which
+  // subcharts are disabled. If the chart may depend on a CRD of a disabled subchart, render again with only the CRDs that
+  // are in that output.
   const own = crds.shown.size === 0 ? [] : objects.filter(isFromCrds);
   const applied = customApisOf(own);
   const isApplied = (api: CustomApi): boolean => applied.some((each) => equalJson(each, api));

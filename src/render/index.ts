@@ -3,10 +3,10 @@
  *
  * Runs Helm 4 and kustomize on a private copy of a package, one child process at a time, with limits on time, memory and output.
  *
- * Invariants: a render yields all objects of its package or an error; it never writes to a cluster; no value appears in
- * an argument or a message; its temporary folder is removed.
+ * Invariants: a render yields all objects of its package or an error; it never writes to a cluster; no chart value appears
+ * in a command-line argument or a message; its temporary folder is removed.
  *
- * It does not decide when to render, store the result or run hooks: `controllers/addon/install` does.
+ * `controllers/addon/install`, not this module, decides when to render, stores the result and runs hooks.
  */
 
 export { type ChartVersion, chartVersionOf, readChartArchive } from "../source/index.ts";

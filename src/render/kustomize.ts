@@ -11,7 +11,7 @@ export async function buildKustomization(
   workspace: Workspace,
 ): Promise<readonly ManifestObject[]> {
   const file = kustomizationIn(tree, kustomize) ?? kustomize;
-  // Reject paths that leave the package, because kustomize would follow them.
+  // Call this only for its validation: it throws if a path leaves the package. kustomize itself would follow such a path.
   kustomizationFiles(tree, file);
   await workspace.copy(tree);
   try {

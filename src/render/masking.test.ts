@@ -40,7 +40,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart with secret values", () => {
   it("shows none of them, however its templates fold, quote, join and encode them", { timeout: 600_000 }, () =>
     fc.assert(
       fc.asyncProperty(fc.array(field, { minLength: 60, maxLength: 60 }), async (fields) => {
-        // Each value has its own object, so that one masked value cannot hide another that was missed.
+        // Put each value in its own object. Otherwise the masking of one value could hide that another value was missed.
         const documents = fields.map(({ steps }, at) => {
           const pipeline = [`index .Values.all ${at}`, "toString", ...steps, "toJson"].join(" | ");
           return `---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: c${at}}, data: {open: visible, v: {{ ${pipeline} }} } }\n`;

@@ -25,9 +25,9 @@ export interface MaskingEvidence {
 }
 
 /**
- * Adds an annotation to each object that lists its secret fields. A field is secret if it contains a secret input in a
- * known encoding. A field is also secret if it differs in the second render, which uses placeholders for the secret inputs.
- * This includes random values that the chart generates, which may be secrets too.
+ * Adds an annotation to each object, listing the object's secret fields. A field is secret if it contains a secret input in
+ * a known encoding. A field is also secret if it differs in the second render, which uses placeholders for the secret
+ * inputs. That comparison also marks random values that the chart generates, which may be secrets too.
  */
 export function withMaskedFields(
   objects: readonly ManifestObject[],
@@ -35,8 +35,9 @@ export function withMaskedFields(
 ): readonly ManifestObject[] {
   const reveals = searchFor(values);
   const twinOf = pairsOf(objects, twins ?? []);
-  // Map each object's name in the second render to its real name, because a name's hash suffix differs between the renders.
-  // A field that only refers to such a name must not count as secret, because the name itself is never masked.
+  // A name with a hash suffix differs between the two renders, so map each object's name in the second render to its real
+  // name. Without this map, a field that only refers to such a name would be treated as secret. Masking it would be
+  // pointless, because object names are never masked.
   const renamed = new Map([...twinOf].map(([{ name }, twin]) => [twin.name, name]));
   return objects.map((manifest) => {
     const [object, twin] = [manifest, twinOf.get(manifest)].map((each) => each && parseJson(each.initial ?? each.body));
@@ -65,7 +66,7 @@ export function withoutDifferingWords(message: string, twin: string): string {
 }
 
 /**
- * Returns a function that checks whether a text contains any of the values. A value of fewer than four characters counts
+ * Returns a function that checks whether a text contains any of the values. A value of fewer than four characters matches
  * only if it is the whole text.
  */
 function searchFor(values: readonly string[]): (text: string) => boolean {

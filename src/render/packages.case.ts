@@ -52,7 +52,7 @@ export function descriptor(spec: unknown, name = "p", namespace = "kube-system")
   );
 }
 
-/** The package `p` with this `spec` and these files, as a scan finds it. */
+/** Writes a package named `p` with this `spec` and these files, and returns it as loaded from disk. */
 export async function packageOf(spec: object, files: Files): Promise<ValidPackage> {
   const root = folderOf();
   writeFiles(join(root, "p"), { "keelson.yaml": descriptor(spec), ...files });
@@ -69,7 +69,7 @@ export function chartOf(template: string, version = "1.0.0"): Files {
   };
 }
 
-/** The folder `chart` as an archive. */
+/** Packs the files below `chart/` into a gzipped tar archive. `flags` are passed to `tar`. */
 export function archiveOf(files: Files, ...flags: readonly string[]): Uint8Array {
   return execFileSync("tar", ["-cz", ...flags, "-C", folderOf(files), "chart"], { stdio: "pipe" });
 }

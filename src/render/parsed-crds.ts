@@ -41,8 +41,8 @@ export class ParsedCrds {
     if (known !== undefined) return [known];
     const objects = await parse(document);
     const [only] = objects;
-    // Cache only a text that contains a single document. A second document could be an invalid hook, which is skipped or
-    // rejected depending on the descriptor's `hooks` setting.
+    // Cache the result only if the text has a single document. A second document could be an invalid Helm hook, which is
+    // skipped or rejected depending on `hooks` in keelson.yaml. The result would then depend on more than the text.
     const isSingle = objects.length === 1 && !document.includes("\n---");
     if (!isSingle || only?.kind !== "CustomResourceDefinition" || only.hooks !== undefined) return objects;
     const crd = { ...only, parsedFrom: { text, digest: only.digest } };
@@ -52,8 +52,8 @@ export class ParsedCrds {
 }
 
 /**
- * Returns a rendered object as it was right after parsing, before it was added to its package. Undefined if the object was
- * also changed in another way, such as by a patch.
+ * Undoes `inPackage` by restoring the labels and digest that the object had right after parsing. Returns undefined if the
+ * object was also changed in another way, such as by a patch.
  */
 function asParsed({ package: ref, ...object }: ManifestObject): ManifestObject | undefined {
   if (ref === undefined || object.parsedFrom === undefined) return undefined;

@@ -21,7 +21,10 @@ interface TargetedPatch {
   readonly options: JsonObject | undefined;
 }
 
-/** Applies a descriptor's `patches` and `images` with kustomize. Objects keep their origin. */
+/**
+ * Uses kustomize to apply the `patches` and `images` of a keelson.yaml. Each object keeps its `origin` (source file and
+ * line).
+ */
 export async function applyPatches(
   objects: readonly ManifestObject[],
   {
@@ -58,8 +61,8 @@ export async function applyPatches(
       patched.push(...(await parseOutput(stringifyJson(restored), origin.file)).map((each) => ({ ...each, origin })));
     }
   }
-  // Assume that a delete patch matched if any object is gone. The trace field cannot show the match, because it is deleted
-  // along with the object.
+  // Assume that a `$patch: delete` patch matched if any object is gone. The `TRACE` field cannot record the match, because
+  // that field is deleted along with the object.
   const mayHaveDeleted = ({ content }: TargetedPatch): boolean =>
     fieldOf(content, "$patch") === "delete" && patched.length < objects.length;
   const unused = patches.filter((patch, at) => !matched.has(`patch${at}`) && !mayHaveDeleted(patch));
@@ -89,8 +92,8 @@ function unusedImages(images: readonly JsonObject[], objects: readonly ManifestO
 }
 
 /**
- * Splits an entry of `spec.patches` into its documents, and gives each document a `target`. If a patch matches no object,
- * kustomize skips it only if it has a `target`, and fails otherwise.
+ * Splits an entry of `spec.patches` into its documents, and gives each document a `target`. Without a `target`, kustomize
+ * fails if a patch matches no object. With a `target`, it skips the patch.
  */
 function targeted(
   { patch, path = "", target, options }: PackagePatch,
@@ -164,9 +167,9 @@ function withTrace({ initial, body }: ManifestObject, at: number, namespace: str
 }
 
 /**
- * Prepares a value for kustomize, which would otherwise damage it even without a patch. Replaces each `null` with a
- * placeholder. If only some entries of a port list have a protocol, adds the protocol to the others: kustomize drops 53/UDP
- * if the entry for 53/TCP omits its protocol.
+ * Works around two kustomize bugs that occur even without a patch. First, kustomize drops `null` values, so this replaces
+ * each `null` with a placeholder. Second, it drops port 53/UDP if the entry for 53/TCP omits its protocol. To avoid that,
+ * this fills in the default protocol if any port in the same list specifies one.
  */
 function guarded(value: unknown, field?: string): unknown {
   if (isJsonObject(value))
@@ -193,8 +196,8 @@ function unguarded(value: unknown): unknown {
 }
 
 /**
- * Removes the default namespace that was added for kustomize. The object must not keep it, because its kind may be
- * cluster-scoped, which only the cluster knows.
+ * Removes the default namespace that was added for kustomize. The object must not keep that namespace, because its kind may
+ * be cluster-scoped, and the scope cannot be determined without a cluster.
  */
 function withoutNamespace(object: JsonObject, defaulted: string): JsonObject {
   if (!isJsonObject(object.metadata)) return object;

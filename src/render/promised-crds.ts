@@ -34,7 +34,7 @@ export function customApisOf(objects: readonly ManifestObject[]): readonly Custo
 /**
  * Makes the CRDs in a chart's `crds/` appear installed, by adding them to the API responses that Helm receives. `helm
  * install` creates these CRDs before it renders, so that `lookup` and `.Capabilities` see them. Keelson cannot create them
- * first: it applies nothing until the render is stored, and a plan writes nothing at all.
+ * first: it applies nothing until it has stored the rendered objects, and `keelson plan` never writes to the cluster.
  */
 export class PromisedCrds {
   /** The APIs that were added to Helm's discovery responses because the cluster does not serve them yet. */

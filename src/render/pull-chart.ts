@@ -44,7 +44,7 @@ export function helmRepositories(settings: RenderSettings, signal: AbortSignal):
   });
 }
 
-/** Downloads the index of one of the user's chart repositories again. */
+/** Runs `helm repo update` for one of the user's chart repositories, to refresh its index. */
 export async function updateRepository(name: string, settings: RenderSettings, signal: AbortSignal): Promise<void> {
   await withWorkspace(settings, signal, (workspace) => usersHelm(workspace)(["repo", "update", "--", name]));
 }

@@ -53,8 +53,8 @@ export interface Rendered extends Partial<RenderedChart> {
 }
 
 /**
- * Options for finding the secret fields of a render. By default, this takes a second render with placeholders for the
- * secrets.
+ * Options for finding the secret fields of a render. By default, they are found by rendering a second time with
+ * placeholders for the secrets.
  */
 interface MaskingContext extends ChartContext {
   /** Skip the second render, and only search the objects for the secret values. */
@@ -89,8 +89,8 @@ export class Renderer {
   }
 
   /**
-   * Like {@link render}, but starts from text that Helm rendered earlier, such as a Helm release's manifest. The
-   * descriptor's `patches` and `images` are still applied.
+   * Like {@link render}, but starts from text that Helm rendered earlier, such as a Helm release's manifest. The `patches`
+   * and `images` in keelson.yaml are still applied.
    */
   async fromManifest(found: ValidPackage, manifest: string, context: MaskingContext): Promise<Rendered> {
     const rendered = await this.#run(found, context.signal, async (own, workspace) =>
@@ -128,7 +128,7 @@ export class Renderer {
     return this.#run(found, signal, (own, workspace) => loadChart({ ...own, chart }, workspace));
   }
 
-  /** Whether a chart may render differently once the cluster serves new kinds of these API groups. Runs no template. */
+  /** Whether a chart may render differently after new resource kinds are added to these API groups. Executes no templates. */
   async mayAskFor(found: ValidPackage, groups: readonly string[], signal: AbortSignal): Promise<boolean> {
     const { files } = await this.load(found, signal);
     const text = new ChartText(withSubcharts(files), chartValues({ tree: new Map(), ...found }));
@@ -150,8 +150,9 @@ export class Renderer {
 
   /**
    * Renders the package with placeholders for its secret inputs, and returns the result or the error message. Never store
-   * or display the return value: the placeholders are derived from the secrets. Returns undefined if no input is secret, or
-   * if the package has neither a chart nor a kustomization, since patches alone copy values verbatim.
+   * or display the return value: the placeholders are derived from the secrets. Returns undefined if no input is secret.
+   * Also returns undefined if the package has neither a chart nor a kustomization: patches only copy values verbatim, so
+   * searching for the values is enough.
    */
   async #twin(found: ValidPackage, context: ChartContext, signal: AbortSignal): Promise<Rendered | string | undefined> {
     const { chart, kustomize } = found.descriptor.spec;
@@ -241,8 +242,8 @@ function withSources(error: KeelsonError, unmasked: string, found: ValidPackage)
 }
 
 /**
- * Copies an error with the secret values masked. The copy has no `cause`, which would contain the values. The random folder
- * name is removed, so that retries give the same message.
+ * Copies an error with the secret values masked. The copy omits `cause`, because that would contain the unmasked values.
+ * The workspace's random folder name is removed from the message, so that retries give the same message.
  */
 function maskedError(error: unknown, { root, secrets }: Workspace, values: readonly string[]): KeelsonError {
   const text = secrets

@@ -2,8 +2,8 @@ import { fieldOf } from "../object/index.ts";
 
 const SENSITIVE_KEY = /pass|secret|token|key|credential|auth|cert/i;
 /**
- * The minimum length of a value to mask. Masking shorter text would garble every message. Values that are known to be
- * sensitive, such as a Secret's data, have the lower minimum.
+ * The minimum length of a value to mask, because masking shorter text would garble every message. `MIN_SENSITIVE` applies
+ * to values that are known to be sensitive, such as a Secret's data. `MIN_OTHER` applies to all other values.
  */
 const MIN_SENSITIVE = 3;
 const MIN_OTHER = 6;
@@ -25,8 +25,8 @@ export class SecretValues {
     const text = String(value);
     const minimum = isSensitive ? MIN_SENSITIVE : MIN_OTHER;
     if (text.length < minimum) return;
-    // Also mask the value's base64 and JSON forms. Mask its first seven characters too, because Go's YAML parser shortens a
-    // long value to these in its errors.
+    // Also mask the value's base64 and JSON forms. Mask its first seven characters too, because the errors of Go's YAML
+    // parser quote a long value as its first seven characters followed by "...".
     const forms = [Buffer.from(text).toString("base64"), JSON.stringify(text).slice(1, -1), `${text.slice(0, 7)}...`];
     for (const form of [...forms, ...text.split("\n").map((line) => line.trim())])
       if (form.length >= minimum) this.#texts.add(form);

@@ -27,7 +27,6 @@ export interface RenderSettings {
   readonly limits?: Partial<Limits>;
 }
 
-/** The settings of one workspace. */
 interface WorkspaceSettings extends RenderSettings {
   /** Limits how many child processes run at once, across all workspaces that share this object. */
   readonly children?: ChildSlots;
@@ -64,12 +63,14 @@ export class Workspace {
     return `./${path}`;
   }
 
-  /** Copies a package's files to `package/`. The copy has no links. */
+  /** Copies a package's files to `package/` in the workspace. All copies are regular files, never symbolic links. */
   async copy(files: PackageFiles): Promise<void> {
     for (const [path, file] of files) await this.write(`package/${path}`, file.read());
   }
 
-  /** Runs a program with an empty home, so that it finds no plugins, repositories or kubeconfig. */
+  /**
+   * Runs a program with HOME set to the workspace, so that it finds none of the user's plugins, repositories or kubeconfig.
+   */
   run(name: ProgramName, args: readonly string[]): Promise<string> {
     const { root, settings, limits } = this;
     const inherited = Object.entries(settings.environment).filter(([key]) => INHERITED.test(key));
