@@ -43,8 +43,8 @@ export class Burst {
   }
 
   /**
-   * Enables writes until the leadership term ends. Always schedules a write, because another leader may have written
-   * meanwhile.
+   * Enables writes until the leadership term ends. Always schedules a write, because another leader may have written since
+   * this instance last led.
    */
   begin(term: Term): void {
     this.changed();

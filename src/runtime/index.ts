@@ -3,7 +3,7 @@
  *
  * An {@link Informer} caches selected fields of the objects of one kind. A {@link watch} maps their changes to keys. A
  * {@link Controller} reconciles by key. A {@link Manager} runs controllers, or any other {@link Runnable}, under one
- * leader election, one {@link Term} at a time. A {@link Burst} coalesces many changes into one write.
+ * leader election. A {@link Term} is one period of leadership. A {@link Burst} coalesces many changes into one write.
  *
  * Invariants: all writes happen during a term, through the term's client. A key is never reconciled concurrently. Work
  * that a term did not finish is retried in the next. Shutdown has three stages (running work, final writes, releasing

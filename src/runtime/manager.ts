@@ -89,7 +89,9 @@ export class Manager {
     }
   }
 
-  /** The health checks for `/readyz`. A follower counts as healthy. An instance that does not know who leads is unhealthy. */
+  /**
+   * The health checks for `/readyz`. A follower is healthy. An instance that does not know the current leader is unhealthy.
+   */
   components(): readonly HealthComponent[] {
     const { name, healthPrefix = `${name}-` } = this.#options;
     const { state } = this.#ports.elector;

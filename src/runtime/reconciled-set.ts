@@ -1,7 +1,7 @@
 import { fired } from "../async/index.ts";
 import type { ManagedTerm } from "./term.ts";
 
-/** A set of objects that is reconciled by its own loop, such as an engine. */
+/** A set of Kubernetes objects that has its own reconcile loop. `Engine` is one implementation. */
 export interface ReconciledSet {
   /** Starts reconciling, and continues until `signal` fires. `check` throws if the leadership term has ended. */
   lead(signal: AbortSignal, check: () => void): void;
@@ -12,7 +12,7 @@ export interface ReconciledSet {
 /** Maximum time to wait for running work at shutdown. Only a fallback, because the manager's own timeout is shorter. */
 const DRAIN_WITHIN_MS = 5_000;
 
-/** Reconciles a set during one term. Resolves when the set has stopped writing. */
+/** Reconciles `set` for one leadership term. Resolves when its reconcile loop has stopped writing. */
 export async function reconcileForTerm(set: ReconciledSet, term: ManagedTerm): Promise<void> {
   set.lead(term.signal, term.check);
   await fired(term.stopping);

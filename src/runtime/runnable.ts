@@ -25,13 +25,13 @@ export interface Runnable {
   readonly name: string;
   /** The informers that this runnable reads. The manager starts each informer once. */
   readonly informers: readonly Informer<unknown>[];
-  /** Called once, after the API server is ready and before the first term. A rejection stops the manager. */
+  /** Called once, after the API server is ready and before the first leadership term. A rejection stops the manager. */
   start(ports: RunnablePorts, signal: AbortSignal): Promise<void>;
   /** Runs on leaders and followers until `signal` fires. If it rejects before then, the manager shuts down gracefully. */
   follow?(signal: AbortSignal): Promise<void>;
   /**
-   * Runs until the term's `stopping` fires, then starts no new work and resolves when running work has finished. The
-   * term's `signal` aborts that work. Never called for two terms at once. A rejection stops the manager.
+   * Does the leader's work until `term.stopping` fires. It then starts no new work, and resolves when running work has
+   * finished or `term.signal` has aborted it. Never called for two leadership terms at once. A rejection stops the manager.
    */
   lead(term: ManagedTerm): Promise<void>;
   /**

@@ -16,13 +16,13 @@ export const LEADING_AGAIN: LeaderState = { kind: "leading", holder: "me", term:
 export const FOLLOWING: LeaderState = { kind: "following", holder: "other", reason: "other holds the Lease" };
 
 /**
- * An elector that the test controls. Assigning `state` does not notify the listeners, which simulates a change that no
- * timer has detected yet.
+ * An elector that the test controls. Assigning `state` directly does not notify the listeners. This simulates a leadership
+ * change that the elector's timers have not detected yet.
  */
 export class ManualElector implements LeaderElector {
   readonly #listeners: Set<(state: LeaderState) => void> = new Set();
   state: LeaderState;
-  /** Whether the shutdown has reached the release of the Lease. */
+  /** Whether the manager's shutdown has reached the point where it releases the Lease. */
   isReleased = false;
 
   constructor(state: LeaderState = LEADING) {

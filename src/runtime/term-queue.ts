@@ -99,7 +99,7 @@ export class TermQueue {
       this.#options.onDone?.(key);
       if (result?.requeueAfterMs !== undefined) this.add(key, result.requeueAfterMs);
     } catch (thrown) {
-      // The end of a term is not a failure. Requeue the key for the next term.
+      // An abort at the end of a leadership term is not a failure. Requeue the key for the next term.
       if (term.signal.aborted || isAborted(thrown)) this.add(key, QUICK_RETRY.baseMs);
       else this.#onFailure(key, asKeelsonError(thrown));
     }

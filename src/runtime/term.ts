@@ -15,7 +15,7 @@ export interface Term {
   readonly client: KubeClient;
 }
 
-/** The term that a manager passes to its runnables. */
+/** The leadership term that a manager passes to its runnables. */
 export interface ManagedTerm extends Term {
   /** Fires when no new work may start: leadership is lost, or shutdown has begun. */
   readonly stopping: AbortSignal;
@@ -23,7 +23,10 @@ export interface ManagedTerm extends Term {
   readonly check: () => void;
 }
 
-/** A term that lasts until `signal` fires. `check` must throw if leadership is lost, even before any signal fires. */
+/**
+ * Creates a term that lasts until `signal` fires. `check` is called before each write. It must throw if leadership is lost,
+ * even if `signal` has not fired yet.
+ */
 export function termOf(client: KubeClient, signal: AbortSignal, check: () => void): Term {
   const checkAll = (): void => {
     check();

@@ -11,8 +11,9 @@ export interface Watch {
 }
 
 /**
- * Maps changes of an informer's objects to keys; by default the object's `namespace/name` (see `parseTargetKey`). At
- * the start of a term and at each resync, `keysOf` is also called for every object, with `before` undefined.
+ * Creates a watch that calls `keysOf` to map each change in `informer` to reconcile keys. The default key is the object's
+ * `namespace/name` (see `parseTargetKey`). At the start of a leadership term and at each resync, `keysOf` is also called
+ * for every object, with `before` undefined.
  */
 export function watch<R>(
   informer: Informer<R>,
