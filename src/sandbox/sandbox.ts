@@ -12,7 +12,10 @@ import { simulateSriov } from "./sandbox-sriov.ts";
 /** How long workloads take to become ready. */
 const WORKLOAD_DELAY_MS = 500;
 
-/** The first line of a kubeconfig that the sandbox writes. A file without this line is never overwritten. */
+/**
+ * The first line of every kubeconfig that the sandbox writes. The sandbox overwrites an existing file only if the file
+ * starts with this line.
+ */
 const HEADER = "# Written by keelson sandbox; it goes when the sandbox ends.\n";
 
 /** Serves a sandbox until `io.signal` fires. */

@@ -25,7 +25,7 @@ export interface TourHistory {
   list(): Promise<HistoryReport>;
   rollback(revision: number, reason: string): Promise<unknown>;
   resume(): Promise<unknown>;
-  /** The journal. */
+  /** Reads the lines of the audit journal. */
   audit(): Promise<readonly JournalLine[]>;
 }
 
@@ -55,7 +55,7 @@ export async function guideTour(ports: TourPorts): Promise<void> {
   for (const step of [converge, repair, recreate, leaveAlone, holdBroken, prune, goBack]) await step(ports);
 }
 
-/** A heading of the tour. */
+/** Prints a section heading of the tour. */
 export function printTitle(print: (line: string) => void, title: string): void {
   print("");
   print(`== ${title} ==`);

@@ -43,8 +43,8 @@ interface Tour {
 }
 
 /**
- * Runs a tour with an API server and the daemon in this process, on a copy of the examples. It uses only loopback and
- * leaves nothing behind. Throws `Timeout` if an expected result does not occur.
+ * Runs a guided tour on a copy of the examples. The API server and the daemon both run in this process. The demo uses only
+ * loopback and leaves nothing behind. Throws `Timeout` if an expected result does not occur.
  */
 export async function demo(options: DemoOptions, io: OperationIo): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), "keelson-demo-"));
