@@ -7,7 +7,10 @@ import type { Source } from "../source/index.ts";
 import { type DirectorySourceOptions, isArtifactPath, openArtifact, parseReference } from "../source/index.ts";
 import type { Environment } from "./io.ts";
 
-/** The source for `--addon-path oci://…`. Only the daemon caches the artifact between runs. */
+/**
+ * Creates the source for `--addon-path oci://…`. `isCached` is true only for the daemon, which caches the artifact between
+ * runs.
+ */
 export function artifactSource(
   settings: Settings,
   files: Omit<DirectorySourceOptions, "root">,
@@ -20,7 +23,8 @@ export function artifactSource(
     keys: settings.verifyKeys,
     config: settings.registryConfig,
     environment,
-    // Wait longer in a one-shot command, because only the daemon can report a failure and try again later.
+    // A one-shot command waits longer, because it has only one attempt. The daemon can report a failure and try again
+    // later.
     maxWaitMs: isCached ? 5_000 : 60_000,
     isPlainHttp: settings.registryPlainHttp,
     dial: dialAny(environment, settings.registryCa, clock),
@@ -32,7 +36,10 @@ export function artifactSource(
   });
 }
 
-/** The name under which the source is recorded. For an artifact, the name is its repository, without the tag. */
+/**
+ * The name that identifies the add-on source in the saved state. `--source` sets it. The default is the directory's
+ * absolute path or, for an OCI artifact, its repository without the tag.
+ */
 export function sourceName({ source, addonPath }: Settings): string {
   if (source !== undefined || !isArtifactPath(addonPath)) return source ?? resolve(addonPath);
   const { host, repository } = parseReference(addonPath);

@@ -23,7 +23,7 @@ export async function readSnapshot(path: string): Promise<StoreSnapshot> {
   return parseSnapshot(path, text);
 }
 
-/** The snapshot in `text`; `path` is for messages. */
+/** Parses `text` as a snapshot. `path` is used only in error messages. */
 export function parseSnapshot(path: string, text: string): StoreSnapshot {
   let document: unknown;
   try {

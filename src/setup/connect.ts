@@ -63,8 +63,8 @@ export interface RequestListeners {
 /** Options of {@link connect}. */
 export interface ConnectOptions extends RequestListeners {
   /**
-   * An earlier result of {@link loadCluster}, to avoid loading it again. The kubeconfig may be a pipe, which can be read
-   * only once.
+   * An earlier result of {@link loadCluster}. Pass it to avoid reading the kubeconfig twice, which fails if the kubeconfig
+   * is a pipe.
    */
   readonly config?: ClusterConfig;
   /** Options for the kubeconfig's login plugin. By default, the plugin runs non-interactively. */

@@ -8,9 +8,9 @@ import { type ClusterConfig, createClient, IN_CLUSTER, type KubeClient } from ".
  * Chooses the namespace for manifests that specify none. Applies only if Keelson runs in a Pod in keelson-system without
  * `--namespace`.
  *
- * kubectl would use the Pod's namespace, but uninstalling Keelson deletes that namespace. So a new set uses `default`. An
- * existing set keeps the namespace recorded in its saved state, so that an upgrade moves no object. Rejects if the state
- * cannot be read.
+ * kubectl would use the Pod's namespace, but uninstalling Keelson deletes that namespace and the objects in it. So a new
+ * add-on set uses `default`. An existing set keeps the namespace recorded in its saved state, so that upgrading Keelson
+ * does not move objects to another namespace. Rejects if the saved state cannot be read.
  */
 export async function withDefaultNamespace(
   config: ClusterConfig,

@@ -1,4 +1,5 @@
-// Import only types here. The server is loaded on demand, so that other commands do not have to load it.
+// Import only types from the embedded API server. `startServer` loads its code on demand, so commands that do not use the
+// server never load it.
 import type { ApiServer, ApiServerOptions } from "../apiserver/index.ts";
 import { systemClock } from "../async/index.ts";
 import { ERROR_CODES, type ErrorCode, KeelsonError, messageOf } from "../errors/index.ts";

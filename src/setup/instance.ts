@@ -10,9 +10,9 @@ export function instanceName(settings: Pick<Settings, "hostname">): string {
 }
 
 /**
- * Whether the process with this {@link instanceName} has certainly exited. A killed process cannot release its Lease, and
- * this check avoids waiting for the Lease to expire. Returns false for a process from another boot or PID namespace, which
- * we cannot check.
+ * Whether the process with this {@link instanceName} has certainly exited. A killed process cannot release its Lease. With
+ * this check, its successor can take the Lease without waiting for it to expire. Returns false for a process from another
+ * boot or PID namespace, which we cannot check.
  */
 export function isInstanceGone(name: string): boolean {
   const [, pid = "", place = ""] = /_(\d+)_([0-9a-f]+)_[0-9a-z]+$/.exec(name) ?? [];

@@ -3,11 +3,11 @@ import type { Logger } from "../log/index.ts";
 /** The environment variables of the process. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The parts of the process that an operation may use. */
+/** The process-level dependencies of a command, such as signals, logging and environment variables. */
 export interface OperationIo {
   /** Fires when the operation should stop gracefully (SIGTERM, SIGINT). */
   readonly signal: AbortSignal;
-  /** For the daemon, stdout or `--log-file`. For other commands, warnings and errors on stderr. */
+  /** The daemon logs to stdout or `--log-file`. Other commands log only warnings and errors, to stderr. */
   readonly log: Logger;
   /** Used for the kubeconfig, proxies and credential plugins. */
   readonly environment: Environment;

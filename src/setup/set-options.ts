@@ -7,7 +7,7 @@ import type { OperationIo } from "./io.ts";
 import { prunePolicy } from "./prune-policy.ts";
 import { renderSettings } from "./render-settings.ts";
 
-/** The options of a set, for both the daemon and a one-shot run. */
+/** Builds the options of an add-on set from the settings. Used by both the daemon and one-shot commands. */
 export function setOptions(
   settings: Settings,
   instance: string,
@@ -33,8 +33,8 @@ export function setOptions(
 }
 
 /**
- * This node's name, if the source is a local directory on each control-plane node. That is assumed only if Keelson's leader
- * follows the kube-controller-manager leader; otherwise returns undefined.
+ * Returns this node's name if Keelson's leader follows the kube-controller-manager leader, and undefined otherwise. Only in
+ * that mode is each control-plane node assumed to have its own local copy of the add-on directory.
  */
 function nodeOf({ leaderElect, hostname: name }: Settings): string | undefined {
   if (leaderElect !== "follow") return undefined;

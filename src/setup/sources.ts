@@ -23,8 +23,8 @@ import type { OperationIo } from "./io.ts";
 type SourceIo = Pick<OperationIo, "environment"> & Pick<SopsOptions, "onPlaceholders">;
 
 /**
- * Keelson waits for `--prune-settle` before it acts on an override file that was shortened or removed. This value caps that
- * wait, so that a long setting does not delay every edit that shortens a file.
+ * The maximum wait before Keelson acts on an override file that was shortened or removed. The wait is `--prune-settle`,
+ * capped at this value so that a long `--prune-settle` does not delay every edit that shortens a file.
  */
 const MAX_SHRINK_SETTLE_MS = 5_000;
 
@@ -93,7 +93,7 @@ export function isSingleFile({ addonPath }: Settings): boolean {
   }
 }
 
-/** As {@link addonSource}, but the path may also be one manifest, or the descriptor of one package. */
+/** Like {@link addonSource}, but the path may also be a single manifest, or the keelson.yaml of a single package. */
 export function commandSource(settings: Settings, io: SourceIo): Source {
   const use = { ...io, isCached: false };
   if (!isSingleFile(settings))
@@ -114,14 +114,14 @@ export function commandSource(settings: Settings, io: SourceIo): Source {
 }
 
 /**
- * Resolves `path` to a file. A folder resolves to its package descriptor, because a package's folder is one add-on, not a
- * whole set.
+ * Resolves `path` to the absolute path of a file. If `path` is a folder, returns the keelson.yaml in it, because a
+ * package's folder is a single add-on and not a directory of add-ons.
  */
 function fileAt(path: string): string {
   return resolve(path, statSync(path).isDirectory() ? DESCRIPTOR_FILE : "");
 }
 
-/** Whether a path is the descriptor or the folder of a package. */
+/** Whether `path` is a package's folder or its keelson.yaml. */
 export function isPackagePath(path: string): boolean {
   const file = fileAt(path);
   return (
