@@ -1,15 +1,15 @@
 /**
  * # source: files to snapshots
  *
- * `directory/` scans and watches the add-on directory, `artifact/` pulls it from an OCI registry, `packages/` finds the folders that have a descriptor, and
- * {@link TemplateFolder} renders Go templates.
+ * `directory/` scans and watches the add-on directory, and `artifact/` pulls it from an OCI registry. `packages/` finds
+ * packages, which are folders with a `keelson.yaml` descriptor. {@link TemplateFolder} renders Go templates.
  *
  * `sops/` decrypts files as they are read, and `values-from/` adds the values that a caller has read from the cluster.
  *
- * Invariants: a snapshot is immutable and has no ciphertext; a file that is being written never shows half of its content; an error in a package
- * fails that package as a whole, and no other.
+ * Invariants: a snapshot is immutable and has no ciphertext. It never contains the partial content of a file that is being
+ * written. An error in a package fails that whole package, but no other package.
  *
- * It does not talk to a cluster, and does not decide what happens to objects that were removed.
+ * This folder does not talk to a cluster, and does not decide what happens to objects that were removed.
  */
 
 export { dockerConfigsFor } from "./artifact/docker-configs.ts";

@@ -9,7 +9,7 @@ import { configMap, names } from "./directory/source-fixture.case.ts";
 import { findPackages } from "./packages/find-packages.ts";
 import type { Source } from "./source.ts";
 
-/** Content by path; `-> TARGET` is a symbolic link. */
+/** File contents, keyed by path. The content `-> TARGET` creates a symbolic link to TARGET. */
 type Files = Readonly<Record<string, string>>;
 
 interface Subject {

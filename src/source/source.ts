@@ -16,8 +16,8 @@ export interface Source {
   /** Reads everything now. Errors in the content are reported in the snapshot. Rejects only with `Aborted`. */
   load(signal: AbortSignal): Promise<ManifestSnapshot>;
   /**
-   * Scans everything now, without waiting for files to settle. Use it before an irreversible step. Files that are being
-   * written are listed in `unsettled`. If the snapshot is new, an active watch receives it too.
+   * Scans everything now, without waiting for files to stop changing. Use it before an irreversible action. Files that are
+   * being written are listed in `unsettled`. If the snapshot is new, an active watch receives it too.
    */
   scanNow(signal: AbortSignal): Promise<ManifestSnapshot>;
   /**
@@ -27,6 +27,8 @@ export interface Source {
   watch(listener: SourceListener, signal: AbortSignal): Promise<void>;
   /** Schedules a full scan without waiting for a file notification. Used for SIGHUP. */
   rescan(): void;
-  /** Selects the environments whose files later snapshots include. Initially, none is selected. */
+  /**
+   * Selects the environments to read. Later snapshots include the files of these environments. Initially, none is selected.
+   */
   select?(environments: readonly string[]): void;
 }

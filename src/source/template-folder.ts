@@ -18,7 +18,7 @@ export interface RenderOptions {
   readonly missingKey?: MissingKey;
 }
 
-/** The output of a folder of templates. An invalid file becomes a problem and does not affect the other files. */
+/** The output of a folder of templates. An invalid file is reported in `problems` and does not affect the other files. */
 export interface RenderedFolder {
   /** In lexical file order. `origin.line` refers to the rendered text. */
   readonly objects: readonly ManifestObject[];
@@ -182,7 +182,7 @@ function templateProblem(file: string, error: unknown): Problem {
   });
 }
 
-/** Marks a problem whose line refers to the rendered text, not to the template. */
+/** Prefixes a problem's message to say that its line number refers to the rendered text, not to the template. */
 function ofRenderedText(problem: Problem): Problem {
   return { ...problem, message: `in the rendered output: ${problem.message}` };
 }

@@ -30,7 +30,7 @@ export function overrideDirectories({ overrides }: ManifestSnapshot): readonly M
   return overrides === undefined ? [] : [overrides, ...overrideDirectories(overrides)];
 }
 
-/** Combines an add-on source and an overrides source, so that no snapshot has the add-ons without their overrides. */
+/** Combines an add-on source and an overrides source. Every snapshot contains the add-ons together with their overrides. */
 class PairedSource implements Source {
   readonly #addons: Source;
   readonly #overrides: Source;

@@ -18,7 +18,7 @@ export interface ArtifactSourceOptions extends PullerOptions {
 
 /**
  * How long to wait for the registry at startup, after becoming leader, and before a prune. After this time, the caller gets
- * the last good files, and the pull continues in the background.
+ * the files of the last valid artifact, and the pull continues in the background.
  */
 const PULL_WAIT_MS = 10_000;
 const MAX_RETRY_AFTER_MS = 15 * 60_000;
@@ -49,8 +49,8 @@ export class ArtifactSource implements Source {
   }
 
   /**
-   * Checks the tag and returns a snapshot. If the registry does not respond in time, the snapshot has the last good files,
-   * and `failure` is set.
+   * Checks the registry for the tag's current digest, and returns a snapshot. If the registry does not respond in time, the
+   * snapshot has the files of the last valid artifact, and `failure` is set.
    */
   async scanNow(signal: AbortSignal): Promise<ManifestSnapshot> {
     const checked = this.#check(signal);
@@ -98,8 +98,8 @@ export class ArtifactSource implements Source {
   }
 
   /**
-   * The delay before the next check of the tag. A node that has no artifact yet retries sooner, because its network may
-   * still be starting.
+   * The delay before the next check of the tag. Until the first artifact is available, the delay is shorter, because the
+   * node's network may still be starting.
    */
   #pauseMs(round: number): number {
     const { intervalMs, clock } = this.#options;

@@ -11,7 +11,7 @@ export interface HelperCall {
    * variables.
    */
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Default: 30,000. */
+  /** How long the helper may run. Default: 30,000. */
   readonly timeoutMs?: number | undefined;
 }
 

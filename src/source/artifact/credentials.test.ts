@@ -6,8 +6,8 @@ import { loadCredentials } from "./credentials.ts";
 import { parseReference } from "./reference.ts";
 
 /**
- * The user names that a Docker config provides for a repository, in order. `helper` is the shell script to install as
- * `docker-credential-test`.
+ * Loads the Docker config `content` and returns the user names that it provides for the repository `name`, in order.
+ * `helper` is the shell script to install as `docker-credential-test`.
  */
 async function load(name: string, content: object, helper = "") {
   const folder = mkdtempSync(join(tmpdir(), "keelson-credentials-"));

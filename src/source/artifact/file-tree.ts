@@ -66,7 +66,10 @@ export class FileTree {
     }
   }
 
-  /** Looks up a path below {@link TREE_ROOT}. */
+  /**
+   * Looks up a path below {@link TREE_ROOT}. If the path names a symlink, returns its target when `isFollowing` is true,
+   * and the link itself otherwise.
+   */
   find(path: string, isFollowing = true): Node | undefined {
     if (!`${path}/`.startsWith(`${TREE_ROOT}/`)) return undefined;
     const found = this.#resolve(path.slice(TREE_ROOT.length), isFollowing);

@@ -31,7 +31,7 @@ export async function findSignature(
   signal: AbortSignal,
 ): Promise<Signature> {
   const failures: unknown[] = [];
-  // If an entry cannot be fetched, record the error and continue, because a later entry may have a valid signature.
+  // If a request fails, record the error and continue, because a later candidate may still have a valid signature.
   const attempt = <T>(fetching: Promise<T>): Promise<T | undefined> =>
     fetching.catch((error: unknown) => {
       throwIfAborted(signal);

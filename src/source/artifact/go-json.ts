@@ -14,7 +14,7 @@ export function goStruct<E extends v.ObjectEntries>(
   return v.pipe(v.nullable(v.record(v.string(), v.unknown()), {}), v.transform(lowered), v.object(entries));
 }
 
-/** Undefined if the text is not JSON, or does not match the schema. */
+/** Parses JSON text with `schema`. Returns undefined if the text is not JSON or does not match the schema. */
 export function parseGoJson<T>(schema: v.GenericSchema<unknown, T>, text: string): T | undefined {
   const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), schema), text);
   return parsed.success ? parsed.output : undefined;

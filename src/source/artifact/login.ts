@@ -35,7 +35,8 @@ export class Login {
   #secrets: readonly string[] = [];
   /**
    * Whether a 404 should trigger a login, because some registries respond to anonymous requests with 404 instead of 401.
-   * True in each poll of the registry, until a request has a final response.
+   * True at the start of each poll of the registry. Becomes false once a request gets a response that is not a temporary
+   * error.
    */
   #mayBeHidden = true;
 
@@ -96,8 +97,9 @@ export class Login {
       if (!(outcome instanceof Error || isRefusal(outcome) || outcome === refusal)) return outcome;
       outcomes.push(outcome);
     }
-    // All credentials failed. Prefer returning the registry's response to throwing the token service's error. The registry
-    // may reject only this type of request, such as a HEAD, so the caller may succeed with another.
+    // All credentials failed. If any attempt got a response from the registry, return it instead of throwing the token
+    // service's error. The registry may reject only this type of request, such as a HEAD, so the caller can still try
+    // another type.
     const reply = outcomes.find((each): each is Reply => !(each instanceof Error));
     if (reply === undefined) throw outcomes[0];
     return reply;
@@ -129,8 +131,9 @@ export class Login {
     const state = (): string => JSON.stringify([{ ...this.#challenge, scope: "" }, this.#scopes]);
     const before = state();
     this.#challenge = challenge ?? this.#challenge;
-    // If the registry rejected a token, add the scope that it asks for. The first token request has only the repository's
-    // scope, as in `crane`. The new scope goes first, because some token services read only one scope.
+    // If the registry rejected a token, add the scope from its challenge to later token requests. The first token request
+    // asks only for pull access to the repository, as `crane` does. Put the new scope first, because some token services
+    // read only one scope.
     if (challenge?.kind === "bearer" && challenge.scope !== "" && refused.header !== undefined)
       this.#scopes = [...new Set([challenge.scope, ...this.#scopes])].slice(0, MAX_SCOPES);
     return state() !== before;

@@ -41,7 +41,7 @@ const PUSH = "push the add-on directory with flux push artifact or oras push";
 /** Annotation values are truncated to this length, because they are copied into the status, which has a size limit. */
 const MAX_ANNOTATION = 256;
 
-/** Undefined if the content is not a manifest or an index. */
+/** Parses an OCI image manifest or index. Returns undefined if the content is neither. */
 export function parseManifest(content: Buffer | undefined): OciManifest | undefined {
   const annotations = v.nullish(v.record(v.string(), v.string()), {});
   const descriptor = v.object({

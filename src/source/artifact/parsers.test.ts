@@ -26,7 +26,7 @@ function orRejected<T>(parse: () => T): T | undefined {
   }
 }
 
-/** Copies of `bytes` with a few bytes replaced, and possibly cut off. */
+/** Generates copies of `bytes` that have a few bytes replaced and may be truncated. */
 function mutations(bytes: Buffer): fc.Arbitrary<Buffer> {
   const edit = fc.tuple(fc.nat(bytes.length - 1), fc.nat(255));
   return fc

@@ -25,7 +25,7 @@ export interface PullerOptions extends RegistryOptions {
 /** Why the last attempt to pull the artifact failed. */
 export interface PullFailure {
   readonly error: KeelsonError;
-  /** See `SourceFailure.rejected`. */
+  /** The digest of the artifact, if it was rejected because of its signature or its content. */
   readonly rejected?: string | undefined;
 }
 
@@ -37,7 +37,7 @@ export const CHECK_WITHIN_MS: number = 5 * 60_000;
  * and unpacks the artifact.
  */
 export class Puller {
-  /** The last good artifact. */
+  /** The last artifact that was verified and unpacked successfully. */
   current: Unpacked | undefined;
   failure: PullFailure | undefined;
   readonly #options: PullerOptions;

@@ -108,7 +108,7 @@ export class TestRegistry {
     return { key: privateKey, file };
   }
 
-  /** A source that follows the tag. All sources of one registry share a cache. */
+  /** Creates a source that polls this registry's tag. All sources of one registry share a cache. */
   source(options: Partial<ArtifactSourceOptions> = {}): ArtifactSource {
     const dial = ({ hostname, port }: URL): Promise<Socket> =>
       new Promise((resolve, reject) => {

@@ -47,13 +47,16 @@ export function digestOfContent(content: Uint8Array): string {
   return `sha256:${createHash("sha256").update(content).digest("hex")}`;
 }
 
-/** Reads one repository by the OCI distribution API. Calls must not overlap. */
+/** A client that reads one repository through the OCI distribution API. Calls must not run concurrently. */
 export class Registry {
   readonly #options: RegistryOptions;
   readonly #repository: string;
   readonly #transport: Transport;
   readonly #login: Login;
-  /** Anonymous logins for the other hosts that the registry redirects to, keyed by origin. These hosts get no credentials. */
+  /**
+   * One anonymous `Login` for each other host that the registry redirects to, keyed by origin. These hosts never receive
+   * the registry's credentials.
+   */
   readonly #anonymousLogins: Map<string, Login> = new Map();
   #headFrom = Number.NEGATIVE_INFINITY;
 
@@ -88,8 +91,9 @@ export class Registry {
       const what = `${isTag ? "tag " : ""}${version} (${this.#login.describe(reply)})`;
       throw unavailable(`the registry has no ${what}: push it, or correct the reference`);
     }
-    // The GET succeeded although the HEAD failed, so stop using HEAD for a while. Keep using HEAD if its error was
-    // transient, or was a 401 or 403, because the credentials may just have been renewed between the two requests.
+    // The GET succeeded. If the HEAD before it gave no usable result, stop using HEAD for a while. Keep using HEAD after a
+    // transient error. Also keep using it after 401 or 403, because the credentials may have been renewed between the two
+    // requests.
     if (head !== undefined && !isTransient(head) && head.status !== 401 && head.status !== 403)
       this.#headFrom = clock.monotonic() + WITHOUT_HEAD_MS;
     const digest = digestOfContent(manifest);
@@ -101,7 +105,7 @@ export class Registry {
     return this.#documentIn(await this.#get("manifests", version, signal), version);
   }
 
-  /** A small blob; undefined if there is none. */
+  /** Fetches a small blob into memory. Returns undefined if the registry does not have it. */
   async blob(digest: string, signal: AbortSignal): Promise<Buffer | undefined> {
     return this.#documentIn(await this.#get("blobs", digest, signal), digest);
   }

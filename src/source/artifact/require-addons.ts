@@ -17,8 +17,8 @@ export function requireAddons(fileSystem: FileSystem): void {
   const bytesOf = (file: ScannedFile): Uint8Array =>
     file.kind === "file" ? fileSystem.read(file.readPath, MAX_FILE_BYTES).bytes : new Uint8Array();
   const top = files.get(DESCRIPTOR_FILE);
-  // Reject a package descriptor at the top level. Check the content, because a plain manifest may also be named
-  // keelson.yaml.
+  // Reject a package descriptor at the top level: it means that a single package was pushed. Check the file's content and
+  // not only its name, because a plain manifest may also be named keelson.yaml.
   if (top !== undefined && !loadText(bytesOf(top), top.path).objects.some(isOrdinary))
     throw invalid(`it has a ${DESCRIPTOR_FILE} at its top, so it is one package: push the directory of all add-ons`);
   if ([...files.keys()].some(isDescriptorPath)) return;

@@ -29,7 +29,7 @@ const KINDS: Readonly<Record<string, TarEntry["kind"]>> = {
 /**
  * Lists a tar file of `length` bytes in the ustar, PAX or GNU format. It reads only headers, and extracts nothing.
  *
- * @throws KeelsonError InvalidArtifact if the file is damaged or cut off, also between two entries
+ * @throws KeelsonError InvalidArtifact if the file is damaged or truncated, even if it ends exactly between two entries
  */
 export function* tarEntries(read: ReadAt, length: number): Generator<TarEntry, void> {
   let extended: ReadonlyMap<string, string> = new Map();

@@ -12,7 +12,7 @@ export interface TokenRequest {
   readonly credentials: Credentials;
 }
 
-/** The response of a token service, and its token if it has issued one. */
+/** The response of a token service, and the token if the service issued one. */
 export interface TokenReply {
   readonly reply: Reply;
   readonly token: string | undefined;
@@ -43,7 +43,7 @@ export async function requestToken(
         ? transport.send({ method: "POST", url, headers, body }, signal)
         : get(url),
     );
-    // After a 404 or 405, fall back to a GET below, because not every token service implements OAuth 2.
+    // If the OAuth 2 POST got a 404 or 405, fall back to the GET below, because not every token service implements OAuth 2.
     if (reply.status !== 404 && reply.status !== 405) return tokenIn(reply);
   }
   const query = new URL(first);

@@ -49,7 +49,10 @@ const ATTEMPTS = { GET: 4, POST: 4, HEAD: 2 } as const;
 const TRANSIENT_STATUS = [408, 429, 499, 500, 502, 503, 504, 522];
 const TRANSIENT_CODES = ["ECONNRESET", "ECONNABORTED", "EPIPE", "ETIMEDOUT", "EAI_AGAIN"];
 
-/** Sends the requests to one registry, its token service and its storage. Decides whether to use TLS, and retries failures. */
+/**
+ * Sends requests to one registry, and to the token service and storage hosts that it refers to. Decides whether to use TLS,
+ * and retries failures.
+ */
 export class Transport {
   readonly #options: TransportOptions;
   readonly #connections: Connections;
@@ -113,9 +116,9 @@ export class Transport {
   }
 
   /**
-   * Rejects a URL without TLS, unless plain HTTP is allowed. If the URL points to the registry itself, its scheme is first
-   * replaced by the registry's scheme, because a registry behind a TLS-terminating load balancer refers to itself with
-   * `http:`.
+   * Returns the URL to request. Throws if it does not use TLS, unless plain HTTP is allowed. A URL that points to the
+   * registry itself first gets the registry's scheme, because a registry behind a TLS-terminating load balancer refers to
+   * itself with `http:`.
    */
   #checked(asked: URL): URL {
     const url = this.isRegistry(asked) ? new URL(this.#registry.origin + asked.pathname + asked.search) : asked;

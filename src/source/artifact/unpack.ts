@@ -81,7 +81,7 @@ class Unpacker {
       await write(chunks);
       return this.tree.add(layer.path, { kind: "file", content: contentIn(output, start, layer.size) });
     }
-    // Save any error from `write`. `pipeline` would report only that the preceding stream was aborted.
+    // Save any error from `write`, because `pipeline` would report only that the gunzip stream was aborted.
     let failure: unknown;
     const last = (content: AsyncIterable<Buffer>): Promise<void> =>
       write(content).catch((error: unknown) => {
@@ -104,7 +104,8 @@ class Unpacker {
     const linked = target.startsWith("/") ? undefined : this.tree.find(`${TREE_ROOT}/${below(folder, target)}`);
     if (linked?.kind !== "file")
       throw invalid(`the link ${quote(path)} leaves the folder: replace it by a copy of its target`);
-    // Count the target's size again towards the size limit, because each hard link is read and parsed like a copy.
+    // Add the linked file's size to the unpacked size again, because each hard link is read and parsed as if it were a
+    // copy.
     this.#count(linked.content.size);
     return { kind: "file", content: linked.content };
   }

@@ -9,7 +9,7 @@ import { FileError } from "../directory/file-system.ts";
 
 /** A file to bundle. */
 export interface DirectoryFile {
-  /** Relative to the directory, with `/`. */
+  /** The path relative to the bundled directory, with `/` as the separator. */
   readonly path: string;
   readonly bytes: Uint8Array;
 }
@@ -39,8 +39,8 @@ export function isPartName(name: string): boolean {
 }
 
 /**
- * Packs files into at least `count` parts of about `partBytes` each. Unused parts still get the header, so a reader can
- * tell from any single part that others are missing.
+ * Packs files into at least `count` parts of about `partBytes` each. If the payload needs fewer parts, the remaining parts
+ * contain only the header. A reader can then tell from any single part whether other parts are missing.
  */
 export function packBundle(files: readonly DirectoryFile[], count: number, partBytes: number): readonly Buffer[] {
   const packed = files.map(({ bytes }) => deflateRawSync(bytes));
@@ -57,7 +57,7 @@ export function packBundle(files: readonly DirectoryFile[], count: number, partB
 }
 
 /**
- * The files of a bundle, from its parts by name.
+ * Returns the files in a bundle. `parts` maps the file name of each bundle part to its content.
  *
  * @throws FileError if a part is missing, damaged or from another bundle
  */

@@ -10,8 +10,8 @@ export interface DirectoryContent {
   /** The directory's manifests, and every file of its packages. */
   readonly files: readonly DirectoryFile[];
   /**
-   * Whether any folder is a package. A folder with a chart counts too, because it may be a package whose descriptor is
-   * missing.
+   * Whether any folder is a package. A folder with a Helm chart also counts, because it may be a package whose descriptor
+   * (keelson.yaml) is missing.
    */
   readonly hasPackages: boolean;
   readonly hasEnvironments: boolean;

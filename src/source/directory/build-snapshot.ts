@@ -71,15 +71,18 @@ function kustomizationsOf(files: readonly TrackedFile[]): readonly IgnoredFile[]
   return files.filter(({ shown }) => shown?.isKustomization === true).map(({ path }) => ({ file: path, reason }));
 }
 
-/** The problem for a file that has been changing since startup. Its content is unknown, so it could declare any object. */
+/**
+ * Builds the `Problem` to report for a file that has been changing since startup. The file's content is unknown, so it
+ * could declare any object.
+ */
 function beingWritten(file: string): Problem {
   const message = "it keeps changing: its objects are not known";
   return buildProblem({ code: "Unreadable", message, file, holds: true, digest: "unsettled" });
 }
 
 function sortByPath(files: TrackedFile[]): readonly TrackedFile[] {
-  // Use plain string comparison unless a path has surrogates. It gives the same order as comparing bytes, and is much
-  // faster.
+  // Sort with plain string comparison unless a path has a character beyond U+FFFF (a surrogate pair). Without such
+  // characters, the order is the same as UTF-8 byte order, and the comparison is much faster.
   const isPlain = !files.some(({ path }) => SURROGATE.test(path));
   return files.sort(isPlain ? (a, b) => (a.path < b.path ? -1 : 1) : (a, b) => compareBytes(a.path, b.path));
 }

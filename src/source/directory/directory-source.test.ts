@@ -88,8 +88,8 @@ describe("DirectorySource.watch", () => {
     await test.scanNow();
     const wroteAt = test.clock.monotonic();
 
-    // The second write resets the file's time in `reduced`. A prune waits two seconds after that time, so it does not
-    // delete b yet.
+    // `reduced` records when a file last shrank, and the second write resets that time. A prune waits two seconds from the
+    // recorded time, so ConfigMap b would not be deleted yet.
     expect(test.last?.reduced.get("bundle.yaml")).toBeGreaterThan(wroteAt - 25);
     fixture.put("bundle.yaml", whole);
     await test.scanNow();

@@ -57,14 +57,14 @@ export interface DirectorySourceOptions {
 const COALESCE_MS = 10;
 const MAX_COALESCE_MS = 60;
 /**
- * After a file shrinks or disappears, the directory is polled this long at a short interval. If the file is restored but
- * the notification is lost, polling finds the file before its objects are pruned.
+ * How long the directory is polled at a short interval after a file shrinks or disappears. If the file is restored but the
+ * file notification is lost, polling still finds the file before its objects are pruned.
  */
 const AFTER_REDUCTION_MS = 5_000;
 const AFTER_REDUCTION_POLL_MS = 200;
 /** The heartbeat deadline for reading the directory. Far longer than any real directory needs. */
 const READ_WITHIN_MS = 2 * 60_000;
-/** Yields to the event loop after this many bytes of manifests. */
+/** The scan yields to the event loop each time it has loaded this many bytes of manifests. */
 const YIELD_BYTES = 256 * 1024;
 
 /** A directory of manifests, scanned recursively. */
@@ -94,7 +94,7 @@ export class DirectorySource implements Source {
   #delivered = 0;
   #scanMs = 0;
   #mustReread = false;
-  /** Counts the events that require a new scan. */
+  /** Incremented on each event that makes the last scan out of date, such as a file notification. */
   #news = 0;
   /** The monotonic time of the latest file notification. Undefined if there has been none since the last scan. */
   #notifiedAt: number | undefined;
@@ -242,7 +242,8 @@ export class DirectorySource implements Source {
     throwIfAborted(signal);
     const { scan, now } = this.#stillScanned() ?? this.#scan();
     let bytes = 0;
-    // Use a new interner for each pass. A long-lived interner would keep every string that was ever in a file in memory.
+    // Use a new string interner for each scan. A long-lived interner would keep every string that it has ever seen in
+    // memory.
     const interner = new Interner();
     for (const { path, seen, shown } of this.#ledger.due(now)) {
       if (seen === undefined) continue;
@@ -264,7 +265,7 @@ export class DirectorySource implements Source {
 
   /**
    * Returns the last scan if it can be reused: no notification or other event has arrived since, and no removal is pending.
-   * Reuse is safe, because reading a file checks that the file still matches the scan.
+   * Reuse is safe even if a file has changed unnoticed, because each file is compared with the scan when it is read.
    */
   #stillScanned(): { readonly scan: ScanResult; readonly now: number } | undefined {
     if (this.#scanned?.news !== this.#news || !this.#ledger.isMerelyWritten) return undefined;
@@ -276,8 +277,8 @@ export class DirectorySource implements Source {
     const notifiedAt = this.#notifiedAt;
     this.#notifiedAt = undefined;
     if (this.#selected !== this.#wanted) {
-      // The selected environments have changed. Start a new ledger, as after a restart, so that the files of the newly
-      // selected environments do not count as just written.
+      // The selected environments have changed. Start a new `FileLedger`, as after a restart, so that the files of the
+      // newly selected environments are not treated as just written.
       [this.#selected, this.#ledger, this.#shownRevision] = [this.#wanted, this.#newLedger(), -1];
     }
     const role = this.#selected.length > 0 ? "overridden" : this.#options.role;
@@ -293,8 +294,8 @@ export class DirectorySource implements Source {
   }
 
   /**
-   * Finds files whose timestamps changed but whose content is the same, and accepts them without waiting for the settle
-   * time.
+   * Finds files whose timestamps changed but whose content is the same. Accepts them immediately, without the usual wait
+   * for a file to stop changing.
    */
   #settleTouched(now: number): void {
     for (const { path, seen, shown } of this.#ledger.touched) {
@@ -304,10 +305,12 @@ export class DirectorySource implements Source {
     }
   }
 
-  /** Records the scan results that the ledger does not track: ignored files, mounts, environments and ConfigMap names. */
+  /**
+   * Records the scan results that the `FileLedger` does not track: ignored files, mounts, environments and ConfigMap names.
+   */
   #noteSurroundings({ ignored, mounts: found, environments, configMaps }: ScanResult): void {
-    // While any file change is pending, keep listing mounts that have disappeared, because their files stay in snapshots
-    // until the removal takes effect.
+    // While any file change is pending, do not remove mounts from the list, even if they have disappeared. Their files stay
+    // in snapshots until the files have been missing for the whole settle time (the debounce delay).
     const mounts = this.#ledger.unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
     const isSame = isSameList(
       [ignored, [...mounts], environments, configMaps],
@@ -320,7 +323,7 @@ export class DirectorySource implements Source {
     if (!isSame) this.#shownRevision = -1;
   }
 
-  /** Returns a snapshot of the ledger's current state. If nothing changed, returns the previous snapshot object. */
+  /** Returns a snapshot of the files in the `FileLedger`. If nothing changed, returns the previous snapshot object. */
   #publish(): ManifestSnapshot {
     const { revision } = this.#ledger;
     if (this.#snapshot !== undefined && revision === this.#shownRevision) return this.#snapshot;
@@ -338,8 +341,8 @@ function isSameList(a: readonly unknown[], b: readonly unknown[]): boolean {
 }
 
 /**
- * Reads a directory once without waiting for files to settle, for `lint` and `plan` on a working copy. A run that
- * writes to a cluster uses {@link DirectorySource.load}, which waits for files that are being written.
+ * Reads a directory once, without waiting for files to stop changing. For `lint` and `plan` on a working copy. A run that
+ * writes to a cluster uses {@link DirectorySource.load} instead, which waits for files that are being written.
  */
 export function loadDirectoryOnce(root: string, signal: AbortSignal): Promise<ManifestSnapshot> {
   requireLocalPath(root);

@@ -3,11 +3,11 @@ import { isEnvironmentPath } from "./file-rules.ts";
 import type { LoadedFile } from "./load-file.ts";
 import type { ScannedFile, ScanResult } from "./scan.ts";
 
-/** How long a file that shrank, disappeared or lost an object stays in `reduced`, in milliseconds. */
+/** How long a file that shrank, disappeared or lost an object stays listed in {@link FileLedger.reduced}, in milliseconds. */
 const REMEMBER_REDUCED_MS = 600_000;
 /**
- * The maximum time, in milliseconds, for which a removed file's objects stay in snapshots while another file is being
- * written.
+ * While another file is being written, a removed file's objects stay in snapshots, because they may be moving to the other
+ * file. This is the maximum time that they stay, in milliseconds.
  */
 const VANISH_PATIENCE_MS = 10_000;
 
@@ -38,9 +38,9 @@ interface Entry extends TrackedFile {
   shown: LoadedFile | undefined;
   /** The time at which `seen` last changed. */
   since: number;
-  /** The time of the oldest change that is not published yet. */
+  /** The time of the oldest change that snapshots do not include yet. */
   changedAt: number;
-  /** True if the file has a change that is not published yet: `seen` differs from `shown`. */
+  /** True if the file has a change that snapshots do not include yet: `seen` differs from `shown`. */
   isUnsettled: boolean;
   retryAt: number | undefined;
   /** The file existed at the first scan. */
@@ -52,17 +52,18 @@ interface Entry extends TrackedFile {
  * settle time. Until then, its previous version stays published. This class does no I/O: callers pass in scans and times.
  *
  * The wait is needed because writers truncate and append, editors delete and recreate, and a YAML file cut off between
- * two documents is still valid. A file published with less content than before is listed in {@link reduced}, with a time
- * that every further write resets. A removed file's objects stay published while other files are being written, because
- * the objects may be moving to those files.
- * While a file of an environment changes, all changes are published together: an add-on change must not be applied
- * without the override that was written along with it.
+ * two documents is still valid. Three more rules protect against incomplete changes:
+ *
+ * - A file that is published with less content than before is listed in {@link reduced}, with the time of its last write.
+ * - A removed file's objects stay published while other files are being written, because they may be moving to those files.
+ * - While a file in `_environments` is changing, all pending changes wait and are published together. Otherwise an add-on
+ *   change could be applied without the override that was written along with it.
  */
 export class FileLedger {
   readonly #settleMs: number;
   /**
-   * The settle time for a file that shrank or disappeared. Also used for the root directory, which may still be empty when
-   * it reappears.
+   * How long a file that shrank or disappeared must stay unchanged before the change takes effect. Also used for the root
+   * directory, which may still be empty when it reappears.
    */
   readonly #shrinkSettleMs: number;
   /** Like `#shrinkSettleMs`, but for the files in `_environments`. */
@@ -70,10 +71,10 @@ export class FileLedger {
   readonly #entries: Map<string, Entry> = new Map();
   readonly #reduced: Map<string, number> = new Map();
   #state: SnapshotState | undefined;
-  /** A pending change in whether the root directory is readable. It takes effect after the settle time. */
+  /** A pending change in whether the root directory is readable. It takes effect once it has lasted `#shrinkSettleMs`. */
   #nextState: { readonly state: SnapshotState; readonly since: number } | undefined;
   #revision = 0;
-  /** The last published change of content. */
+  /** The latest content change that snapshots include. */
   #lastChange: ContentChange | undefined;
   #oldestChange: number | undefined;
 
@@ -83,7 +84,7 @@ export class FileLedger {
     this.#settleMs = settleMs;
   }
 
-  /** Increases whenever the published content changes. */
+  /** A counter that increases whenever the data for snapshots changes. */
   get revision(): number {
     return this.#revision;
   }
@@ -97,19 +98,19 @@ export class FileLedger {
     return this.#entries.values();
   }
 
-  /** Files whose newest content is not published yet. */
+  /** Files whose newest content is not in snapshots yet. */
   get unsettled(): ReadonlySet<string> {
     return new Set([...this.#entries.values()].filter(({ isUnsettled }) => isUnsettled).map(({ path }) => path));
   }
 
-  /** Whether all unpublished changes are writes: no file was removed, and the root's state is unchanged. */
+  /** Whether all pending changes are writes: no file was removed, and the root directory's state is unchanged. */
   get isMerelyWritten(): boolean {
     if (this.#nextState !== undefined || this.#state?.kind !== "read") return false;
     for (const { isUnsettled, seen } of this.#entries.values()) if (isUnsettled && seen?.kind !== "file") return false;
     return true;
   }
 
-  /** See `ManifestSnapshot.lastChange`. */
+  /** The most recent change of a manifest, including pending changes. See `ManifestSnapshot.lastChange`. */
   get lastChange(): ContentChange | undefined {
     let last = this.#lastChange;
     if (this.#nextState !== undefined) last = { file: "", at: this.#nextState.since };
@@ -132,7 +133,10 @@ export class FileLedger {
     return entries.filter(({ isInitial, shown }) => isInitial && shown === undefined).map(({ path }) => path);
   }
 
-  /** See `ManifestSnapshot.reduced`. */
+  /**
+   * Files that recently shrank, disappeared or lost an object, with the time of their last change. See
+   * `ManifestSnapshot.reduced`.
+   */
   get reduced(): ReadonlyMap<string, number> {
     return new Map(this.#reduced);
   }
@@ -144,7 +148,7 @@ export class FileLedger {
     return latest;
   }
 
-  /** Returns the time of the oldest change that was published since the last call of this method. */
+  /** Returns the time of the oldest change among those that took effect since the last call of this method. */
   takeOldestChange(): number | undefined {
     const oldest = this.#oldestChange;
     this.#oldestChange = undefined;
@@ -157,13 +161,13 @@ export class FileLedger {
     const isFirst = this.#state === undefined;
     this.#observeState(scan.state, time.now);
     if (scan.state.kind === "missing") return;
-    // At the first scan, count the newest directory timestamp as a content change. It is the only evidence that a file was
-    // removed just before startup.
+    // At the first scan, treat the newest directory timestamp as the time of a content change. If a file was removed just
+    // before startup, its directory's timestamp is the only evidence.
     if (isFirst) this.#noteContent("", time.now - Math.max(0, time.wall - newestDirectory(scan)));
     for (const file of scan.files.values()) this.#observeFile(file, time, isFirst);
     for (const entry of this.#entries.values()) {
-      // Give removals the same timestamp as writes, so that both are published together. An object that moves to another
-      // file then appears in every snapshot.
+      // Give removals the same timestamp as writes, so that both take effect together. Otherwise an object that moves from
+      // a removed file to another file could be missing from one snapshot.
       if (!scan.files.has(entry.path)) this.#update(entry, undefined, time.changedAt);
     }
   }
@@ -176,8 +180,8 @@ export class FileLedger {
   }
 
   /**
-   * The files to load now: changed files whose settle time has passed, and files whose read should be retried. Also drops
-   * the removed files whose settle time has passed.
+   * Returns the files to load now: modified files that have been stable for long enough, and files whose read should be
+   * retried. Also stops tracking files that have been missing for long enough.
    */
   due(now: number): readonly TrackedFile[] {
     const next = this.#nextState;
@@ -204,8 +208,8 @@ export class FileLedger {
   }
 
   /**
-   * Publishes the content that was loaded for a file. `loaded` is undefined if the file changed again before it was read,
-   * which restarts its settle time.
+   * Stores the content that was loaded for a file, so that snapshots use it. `loaded` is undefined if the file changed
+   * again before it was read. In that case, the wait for the file to stop changing starts again.
    */
   settle(path: string, loaded: LoadedFile | undefined, now: number): void {
     const entry = this.#entries.get(path);
@@ -230,8 +234,8 @@ export class FileLedger {
   }
 
   /**
-   * Records whether the root is readable. The first state takes effect immediately. A later change must last for the settle
-   * time, because a symlink may be swapped in two steps.
+   * Records whether the root directory is readable. The first state takes effect immediately. A later change must last for
+   * `#shrinkSettleMs`, because a root that is a symlink is briefly missing if it is deleted and then recreated.
    */
   #observeState(state: SnapshotState, now: number): void {
     if (this.#state === undefined) this.#show(state);
@@ -254,7 +258,8 @@ export class FileLedger {
       this.#update(known, file, time.changedAt);
       return;
     }
-    // At the first scan, count the file's age towards the settle time, so that old files are loaded immediately.
+    // At the first scan, assume that the file has been stable since it was last modified, so that old files are loaded
+    // immediately.
     const age = file.kind === "file" ? Math.max(0, time.wall - file.changedMs) : this.#settleMs;
     const since = isFirst ? time.now - age : time.changedAt;
     this.#entries.set(file.path, {
@@ -284,8 +289,9 @@ export class FileLedger {
   }
 
   /**
-   * The earliest time at which any change may be published. While a file in `_environments` is changing, all changes wait
-   * until every file has settled, but at most VANISH_PATIENCE_MS. Returns -Infinity if no such file is changing.
+   * The earliest time at which any change may take effect. While a file in `_environments` is changing, all changes wait
+   * until every file is stable, but at most VANISH_PATIENCE_MS. Returns -Infinity if no file in `_environments` is
+   * changing.
    */
   #togetherAt(): number {
     const moving = [...this.#entries.values()].filter(({ isUnsettled }) => isUnsettled);

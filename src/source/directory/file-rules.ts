@@ -2,7 +2,10 @@
 export type NameRule =
   | { readonly kind: "manifest"; readonly warning: string | undefined }
   | { readonly kind: "ignored"; readonly reason: string }
-  /** An internal entry of a ConfigMap volume. It is reached through the volume's symlinks, and skipped silently. */
+  /**
+   * An internal entry of a ConfigMap volume, such as `..data`. It is skipped silently, because the volume's files are read
+   * through its top-level symlinks.
+   */
   | { readonly kind: "volume-layout" };
 
 const EDITOR_FILES: readonly (readonly [RegExp, string])[] = [
@@ -15,8 +18,8 @@ const EDITOR_FILES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * Matches the empty marker key `NAMESPACE.NAME.keelson-configmaps`. Each ConfigMap has this key, because a volume does not
- * otherwise show which ConfigMaps it was built from.
+ * Matches the marker key `NAMESPACE.NAME.keelson-configmaps`. Keelson adds this empty key to each ConfigMap that it
+ * generates, because a mounted volume does not otherwise show which ConfigMaps it was built from.
  */
 const ORIGIN_KEY = /^([^.]+)\.(.+)\.keelson-configmaps$/;
 
@@ -49,7 +52,10 @@ export function originKey(namespace: string, name: string): string {
   return `${namespace}.${name}.keelson-configmaps`;
 }
 
-/** Derives `ManifestSnapshot.configMaps` from the marker keys among the names of a directory's entries. */
+/**
+ * The ConfigMaps that a volume was built from, as `NAMESPACE/NAME`, taken from the marker keys among a directory's entry
+ * `names`. Undefined if the directory is not a ConfigMap volume.
+ */
 export function configMapsAmong(names: readonly string[]): readonly string[] | undefined {
   const named = names.filter((name) => ORIGIN_KEY.test(name)).map((name) => name.replace(ORIGIN_KEY, "$1/$2"));
   return named.length > 0 || names.includes("..data") ? named.sort() : undefined;
@@ -58,7 +64,10 @@ export function configMapsAmong(names: readonly string[]): readonly string[] | u
 /** The name of a package's descriptor. */
 export const DESCRIPTOR_FILE = "keelson.yaml";
 
-/** Whether a file at this path, relative to the root, may be a descriptor: only sub-folders are packages. */
+/**
+ * Whether a path, relative to the root, may be a package descriptor. It must be in a sub-folder, because the root cannot be
+ * a package.
+ */
 export function isDescriptorPath(path: string): boolean {
   return path.endsWith(`/${DESCRIPTOR_FILE}`);
 }
@@ -76,13 +85,17 @@ export function isLeftByEditor(name: string): boolean {
 /**
  * The purpose of a directory, which decides what a scan reads.
  *
- * - `addons`: its manifests and packages.
- * - `overridden`: like `addons`, but all package files are tracked for kustomize, because an override may add patches.
- * - `overrides`: the bytes of its files.
+ * - `addons`: an add-on directory. The scan reads its manifests and packages.
+ * - `overridden`: an add-on directory that has overrides. The scan also tracks all files of every package, because an
+ *   override may add patches, and kustomize then needs those files.
+ * - `overrides`: a directory of overrides. Its files are kept as bytes, not parsed.
  */
 export type DirectoryRole = "addons" | "overridden" | "overrides";
 
-/** The top-level folder for environments. Each sub-folder has one environment's overrides. The folder is not an add-on. */
+/**
+ * The top-level folder for environments. Each sub-folder contains one environment's overrides. `_environments` itself is
+ * not an add-on.
+ */
 export const ENVIRONMENTS_FOLDER = "_environments";
 
 /** Whether a path, relative to the root, is inside {@link ENVIRONMENTS_FOLDER}. */

@@ -72,7 +72,7 @@ export interface FileSystem {
   mountPoints?(): ReadonlySet<string>;
 }
 
-/** A system call failed. `errno` is its name: `EACCES`, `ENOSPC`. */
+/** A system call failed. `errno` is the name of the error code, such as `EACCES` or `ENOSPC`. */
 export class FileError extends KeelsonError {
   readonly errno: string;
 
@@ -111,8 +111,8 @@ export const nodeFileSystem: FileSystem = {
 };
 
 /**
- * Reads the mount points from the fifth field of each line of Linux's mountinfo, which writes blanks and backslashes as
- * octal escapes.
+ * Reads the mount points from Linux's mountinfo. Each is the fifth field of a line, with whitespace and backslashes written
+ * as octal escapes.
  */
 function readMountPoints(): ReadonlySet<string> {
   try {

@@ -28,11 +28,14 @@ export interface PackageFile {
   readonly digest: string;
   /** @throws FileError if the file is gone or has changed since the snapshot */
   read(): Uint8Array;
-  /** Returns `compute(content)`, cached per function, so `compute` must be pure. @throws as {@link read} */
+  /**
+   * Returns `compute(content)`. The result is cached for each `compute` function, so `compute` must be pure. Throws in the
+   * same cases as {@link read}.
+   */
   derive<T>(compute: (bytes: Uint8Array) => T): T;
 }
 
-/** The files of a package, by their path in its folder. */
+/** The files of a package, keyed by their path relative to the package's folder. */
 export type PackageFiles = ReadonlyMap<string, PackageFile>;
 
 /** A package's files as one snapshot entry. Its key is the folder's path with a trailing slash. */
@@ -120,7 +123,7 @@ export function statOfTree({
 }
 
 /**
- * Computes the digests of a tree's files. Returns undefined if any file has changed since the scan.
+ * Computes the digests of a package's files. Returns undefined if any file has changed since the scan.
  *
  * @throws FileError
  */

@@ -18,7 +18,7 @@ import { type ScannedTree, scanTree, statOfTree } from "./package-tree.ts";
 export type ScannedFile =
   | {
       readonly kind: "file";
-      /** Relative to the root, with `/`. */
+      /** The path relative to the root, with `/` as the separator. */
       readonly path: string;
       /** The path to open. Symlinks are resolved once per scan. */
       readonly readPath: string;
@@ -54,9 +54,9 @@ export interface ScanResult {
   readonly watchTargets: ReadonlyMap<string, WatchTarget>;
   /** The folders that are mount points, as paths relative to the root. The root itself is "". */
   readonly mounts: ReadonlySet<string>;
-  /** The folders in `_environments`, sorted; undefined if there is no such folder. */
+  /** The names of the folders in `_environments`, sorted. Undefined if `_environments` does not exist. */
   readonly environments?: readonly string[] | undefined;
-  /** See `ManifestSnapshot.configMaps`. */
+  /** If the root is a mounted volume: the ConfigMaps that it was built from, as `NAMESPACE/NAME`. */
   readonly configMaps?: readonly string[] | undefined;
   /** True if an entry disappeared during the scan. The caller should then scan again soon. */
   readonly hasRaced: boolean;
@@ -143,7 +143,7 @@ class Scan {
     }
   }
 
-  /** Watches this entry in its parent directory, to notice a swapped symlink or a root that reappears. */
+  /** Watches the parent directory for changes to the entry at `path`, to notice a swapped symlink or a root that reappears. */
   #watchEntry(path: string): void {
     try {
       const directory = this.#fileSystem.realPath(dirname(path));
@@ -197,8 +197,8 @@ class Scan {
   }
 
   /**
-   * The key prefix under which a file is recorded as visited. Each environment has its own prefix, so that a file that
-   * several environments share through symlinks is listed in each of them.
+   * A prefix for the key that marks the file at `path` as already visited. Each environment has its own prefix. A file that
+   * several environments share through symlinks is therefore listed once in each of them.
    */
   #scopeOf(path: string): string {
     return isEnvironmentPath(path) ? `${path.split("/", 2)[1]}/` : "";
@@ -278,8 +278,8 @@ class Scan {
   }
 
   /**
-   * If a symlink points to `..data/NAME`, returns the path of NAME in `dataDirectory`, the volume version that this scan
-   * uses.
+   * If a symlink points to `..data/NAME`, returns the path of NAME in `dataDirectory`. `dataDirectory` is the target of
+   * `..data`, resolved once per scan, so that all files come from one version of the volume.
    */
   #inVolume(link: string, dataDirectory: string): string {
     try {

@@ -7,7 +7,7 @@ import { useSourceFixture } from "./source-fixture.case.ts";
 
 const fixture = useSourceFixture();
 
-/** A clock that can be set to drop its timers, so that their waiters hang. */
+/** A clock that can be set to drop timers, so that code that waits for such a timer hangs. */
 class LossyClock extends ManualClock implements Clock {
   isLossy = false;
 

@@ -23,8 +23,8 @@ function isTimeout(error: unknown): boolean {
 export type Limited<T> = { readonly kind: "done"; readonly value: T } | { readonly kind: "ended" };
 
 /**
- * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. It is above 1, so that on an idle machine
- * the work reaches its CPU limit in one attempt.
+ * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. It is above 1 to avoid a second attempt on
+ * an idle machine: when the timeout expires, the work has also used up its CPU time.
  */
 const FIRST_ATTEMPT = 1.25;
 /**
@@ -35,8 +35,8 @@ const MAX_GROWTH = 4;
 
 /**
  * Aborts work that uses too much CPU time, even inside a regular expression, where no deadline check can run. V8 supports
- * only wall-clock timeouts. If the work times out before it has used its CPU time, it is therefore restarted with a longer
- * timeout. The work must be synchronous and repeatable.
+ * only wall-clock timeouts, and on a busy machine such a timeout can expire before the work has used its CPU time. In that
+ * case the work is restarted with a longer timeout, so it must be synchronous and repeatable.
  */
 export class TimeLimit {
   readonly #ms: number;

@@ -38,8 +38,8 @@ export class WatcherSet {
   }
 
   /**
-   * Updates the watchers to match a scan. Returns true if it added a watcher. Changes between the scan and the start of
-   * that watcher were not reported.
+   * Updates the watchers to match a scan. Returns true if it added a watcher, in which case changes made between the scan
+   * and the start of that watcher may have been missed.
    */
   sync(targets: ReadonlyMap<string, WatchTarget>): boolean {
     if (this.#isExhausted) return false;

@@ -7,7 +7,8 @@ import { MAX_PACKAGE_BYTES } from "../directory/package-tree.ts";
 const BLOCK = 512;
 
 /**
- * The files of a chart archive, by their path in the chart. Nothing is unpacked to disk: Helm reads the archive itself.
+ * The files of a chart archive, keyed by their path in the chart. Nothing is unpacked to disk: Helm reads the archive
+ * itself.
  *
  * @throws KeelsonError if the archive is damaged or too large, or has a link or a path that leaves the chart
  */

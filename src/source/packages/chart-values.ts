@@ -14,7 +14,10 @@ export interface ValuesLayer {
   readonly lineOf?: (keys: readonly string[]) => number;
   /** Set if the layer comes from a Secret or an encrypted file. */
   readonly isConfidential?: boolean;
-  /** Set for a `targetPath` value, which is applied last and may change one item of another layer's list. */
+  /**
+   * Set for the value of a `valuesFrom` entry with a `targetPath`. Such a value is applied after all other layers, and may
+   * change a single item of a list that another layer set.
+   */
   readonly isLast?: boolean;
 }
 
@@ -22,8 +25,8 @@ export interface ValuesLayer {
 type ParsedValues = { readonly values: JsonObject } | { readonly line: number; readonly message: string };
 
 /**
- * The values that are passed to Helm and covered by the input digest. They are merged in this order: `valuesFiles`,
- * `valuesFrom`, `values`, then each `targetPath`.
+ * The values that are passed to Helm. They are also included in the digest of the package's render inputs. They are merged
+ * in this order: `valuesFiles`, `valuesFrom`, `values`, then each `valuesFrom` entry that has a `targetPath`.
  *
  * @throws KeelsonError with the file and line of a values file that does not parse
  */

@@ -18,7 +18,7 @@ import type { Target } from "../values-from/target-path.ts";
 /** The `apiVersion` of a descriptor. */
 export const DESCRIPTOR_API_VERSION = "keelson.dev/v1alpha1";
 
-/** A package's `keelson.yaml`, with its defaults. `deploy/schemas/addon.json` describes the same format for editors. */
+/** A package's `keelson.yaml`, with defaults applied. `deploy/schemas/addon.json` describes the same format for editors. */
 export interface Descriptor {
   readonly metadata: {
     readonly name: string;
@@ -103,12 +103,12 @@ function mapping<E extends v.ObjectEntries>(entries: E): v.StrictObjectSchema<E,
 
 /** A package name has at most 53 characters, which is Helm's limit for release names. */
 const NAME = label(53);
-/** The annotations of Keelson that apply to a whole package. */
+/** The Keelson annotations that apply to a whole package. */
 export const DESCRIPTOR_ANNOTATIONS: readonly string[] = [AFTER_ANNOTATION, ROLLBACK_AFTER_ANNOTATION];
 
 /**
- * A schema for a descriptor's labels or annotations. It rejects `keelson.dev/` keys that are not in `allowed`, so that a
- * mistyped dependency or prune protection is not silently ignored.
+ * A schema for a descriptor's labels or annotations. It rejects `keelson.dev/` keys that are not in `allowed`. Otherwise a
+ * mistyped or misplaced key, such as one for a dependency or for prune protection, would be silently ignored.
  */
 function texts(allowed: readonly string[]): v.OptionalSchema<v.GenericSchema<Record<string, string>>, undefined> {
   const message = `has no effect on a descriptor, which takes the annotations ${DESCRIPTOR_ANNOTATIONS.join(" and ")}: remove it, or add it to objects with spec.patches`;

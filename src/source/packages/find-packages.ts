@@ -19,7 +19,7 @@ export type FoundPackage = ValidPackage | InvalidPackage;
 export interface ValidPackage extends InputDigests {
   readonly kind: "valid";
   readonly name: string;
-  /** Relative to the root, without a trailing slash. */
+  /** The package's folder, relative to the root, without a trailing slash. */
   readonly folder: string;
   readonly descriptor: Descriptor;
   readonly annotations?: DescriptorAnnotations;
@@ -41,7 +41,7 @@ export type DescriptorAnnotations = Readonly<Record<string, { readonly value: st
 /** A package with an error in its descriptor or files. */
 export interface InvalidPackage {
   readonly kind: "invalid";
-  /** The package's name. Undefined if it can be read neither from the descriptor nor from a stored render. */
+  /** The package's name. Undefined if neither the descriptor nor the package's stored render output provides it. */
   readonly name: string | undefined;
   readonly folder: string;
   readonly input: Digest;
@@ -55,7 +55,8 @@ export type DescriptorEditor = (
 ) => Descriptor | { readonly problems: readonly Problem[] };
 
 /**
- * Finds the packages of a snapshot, by folder. The files that a render needs are read once, for the input digest.
+ * Finds the packages in a snapshot, sorted by folder. Each file needed for rendering is read once, to compute the
+ * package's input digest.
  *
  * @param known names of the packages that have a stored render, keyed by folder. Each of these folders remains a package
  *   as long as it has files, even if its descriptor is missing or invalid.
@@ -76,8 +77,9 @@ export function findPackages(
 }
 
 /**
- * For an invalid package, adds the digests of all its files to `input`. Every edit in the folder then counts as a change,
- * even if the errors stay the same. This matters because the edit may have moved an object into the package.
+ * For an invalid package, adds the digests of all its files to the `input` digest. Every edit in the folder then counts as
+ * a change, even if the package's errors stay the same. Such an edit must be noticed, because it may have moved an object
+ * from another add-on into this package.
  */
 function withFilesAsInput(found: FoundPackage, { nested }: ManifestSnapshot): FoundPackage {
   if (found.kind !== "invalid") return found;
@@ -114,7 +116,9 @@ function packageIn(
   }
   const descriptor = edit(parsed.descriptor, file.bytes);
   if ("problems" in descriptor) return invalid(folder, parsed.descriptor.metadata.name, descriptor.problems);
-  // Check the unedited descriptor too: if it needs Helm or kustomize, the scan has not parsed the package's manifests.
+  // Use the package's whole file tree if the descriptor needs Helm or kustomize, either before or after `edit`. The
+  // directory scan saw only the unedited descriptor. If that one needs Helm or kustomize, the scan did not parse the
+  // package's manifests.
   const isTreeNeeded = [parsed.descriptor, descriptor].some(needsPrograms) && descriptor.spec.mode !== "Unmanaged";
   // Fail if an override adds patches or images to a package of plain manifests, but the scan did not collect the files that
   // kustomize needs. The scan collects them only if there is an overrides directory or a selected environment.
@@ -166,7 +170,10 @@ function packageOfManifests(
   return { kind: "valid", name, folder, ...digestsOfManifests(descriptor, [...files]), descriptor, files: [...files] };
 }
 
-/** Caches digests by a package's file tree, so that editing one package does not recompute the digests of all others. */
+/**
+ * Caches each package's digests, keyed by its file tree, so that an edit to one package does not cause the digests of all
+ * others to be recomputed.
+ */
 const lastDigests = new WeakMap<SourceFile, { readonly descriptor: Descriptor; readonly digests: InputDigests }>();
 
 function packageOfTree(
@@ -203,7 +210,7 @@ function describeLostDescriptor(name: string, { state }: ManifestSnapshot, file:
   return `the descriptor of package ${name} ${what}: restore it, or remove the whole folder to uninstall the package`;
 }
 
-/** Whether a folder may contain files. Also true if the folder or a parent cannot be listed. */
+/** Whether a folder has files, or might have: also true if the folder or one of its parents cannot be listed. */
 function mayHaveFiles({ state, nested, ignored, problems, unsettled }: ManifestSnapshot, folder: string): boolean {
   if (state.kind === "missing") return true;
   const paths = [...(nested?.keys() ?? []), ...ignored.map(({ file }) => file), ...unsettled];

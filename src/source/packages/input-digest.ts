@@ -1,5 +1,5 @@
-// A package's input digest covers exactly the data that rendering reads, so it shows when to render again. The digest is
-// stored in clusters, so changing its format would cause every package to be rendered again.
+// A package's input digest covers exactly the data that rendering reads, so the package must be rendered again when the
+// digest changes. The digest is stored in the cluster. Changing how it is computed would therefore re-render every package.
 
 import { posix } from "node:path";
 import { isKeelsonError } from "../../errors/index.ts";
@@ -56,7 +56,10 @@ export function digestsOfTree(descriptor: Descriptor, tree: PackageFiles): Input
   }
 }
 
-/** The input digest of a package, including its `valuesFrom` values. Moving a value to another source does not change it. */
+/**
+ * The input digest of a package, including its `valuesFrom` values. It uses the merged values, so moving a value, for
+ * example from a values file to a ConfigMap, does not change it. Undefined if the inputs cannot be read.
+ */
 export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Digest | undefined {
   try {
     return digestOf(inputsOf(descriptor, tree));

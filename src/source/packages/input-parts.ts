@@ -10,13 +10,13 @@ import { valueLeaves } from "./value-sources.ts";
 
 /** Digests of a chart's input. They are stored in the same Secret as the chart's render. */
 export interface InputParts {
-  /** The digest of all of the chart's input except its values. */
+  /** The digest of everything in the chart's render input except the chart values. */
   readonly rest: string;
-  /** A short digest of each value, by its path. */
+  /** A short digest of each chart value, paired with the value's key path. */
   readonly values: readonly (readonly [path: string, digest: string])[];
 }
 
-/** A key whose value differs between two inputs. */
+/** A key in the chart values whose value differs between two versions of the chart's input. */
 export interface ValueChange {
   readonly path: string;
   readonly change: "added" | "changed" | "removed";

@@ -1,4 +1,4 @@
-// A chart's values as commands and the dashboard show them.
+// Prepares a chart's values for display in command output and on the dashboard.
 
 import { type ManifestObject, treeOf } from "../../manifest/index.ts";
 import { fieldOf, formatPath, isJsonObject, isSecret, leavesOf } from "../../object/index.ts";
@@ -6,7 +6,7 @@ import { confidentialValues } from "../sops/confidential-values.ts";
 import type { ValidPackage } from "./find-packages.ts";
 import { sourcedValues } from "./value-sources.ts";
 
-/** One value of a chart, masked. */
+/** One chart value for display, masked if it is sensitive. */
 export interface ShownValue {
   /** The value's path, such as `image.tag`. */
   readonly path: string;
@@ -19,7 +19,7 @@ const MASK = "***";
 const SENSITIVE_KEY =
   /pass(?:word|phrase|wd)?s?$|secrets?$|tokens?$|credentials?$|(?:api|access|secret|private|license|account|tls)[-_.]?key$|^auth$/i;
 const SENSITIVE_TEXT = /:\/\/[^/\s]*:[^/\s]*@|PRIVATE KEY-----/;
-/** When values are compared with secrets, a text shorter than this must match exactly, not as a substring. */
+/** The minimum length for a substring match when a value is compared with a secret. A shorter text must match exactly. */
 const MIN_PART = 4;
 
 /**

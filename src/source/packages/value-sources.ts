@@ -1,4 +1,4 @@
-// Which file, object or override each value of a chart comes from.
+// Finds the file, object or override that sets each chart value.
 
 import { posix } from "node:path";
 import { DocumentLines, readDocuments } from "../../manifest/index.ts";
@@ -7,7 +7,7 @@ import { DESCRIPTOR_FILE } from "../directory/file-rules.ts";
 import { chartValues, type ValuesLayer } from "./chart-values.ts";
 import type { ValidPackage } from "./find-packages.ts";
 
-/** One of the merged values, unmasked. A list is a single value, because lists are not merged. */
+/** One of a chart's merged values, unmasked. A list counts as a single value, because lists are not merged. */
 export interface SourcedValue {
   readonly keys: readonly string[];
   readonly value: unknown;
@@ -64,11 +64,15 @@ function fileLayers({ folder, descriptor, tree }: ValidPackage): readonly Values
 
 const NAMED_SOURCES = 5;
 
-/** The paths of values in Helm's errors: `at '/a/b'` for a schema, `<.Values.a.b>` for a template. */
+/**
+ * Matches the paths of chart values in Helm's error messages: `at '/a/b'` in a schema error, `<.Values.a.b>` in a template
+ * error.
+ */
 const NAMED_VALUES = /\bat '\/?([^']*)'(?:: additional propert(?:y|ies) ((?:'[^']*'(?:, )?)+))?|\.Values((?:\.\w+)+)/g;
 
 /**
- * Says where the values in a Helm error are set: `replicas is set in dns/values.yaml:3`. Empty if the error names none.
+ * Describes where the values that a Helm error mentions are set, such as `replicas is set in dns/values.yaml:3`. Returns ""
+ * if the error mentions no value.
  */
 export function describeValueSources(found: ValidPackage, message: string): string {
   const named = [...message.matchAll(NAMED_VALUES)].flatMap(([, pointer, extra, chain]) => {
@@ -80,8 +84,8 @@ export function describeValueSources(found: ValidPackage, message: string): stri
     return extra === undefined ? [keys] : extra.split(", ").map((key) => [...keys, key.slice(1, -1)]);
   });
   if (!named.some(({ length }) => length > 0)) return "";
-  // Match each path from the error against the values. If nothing matches, try again without each value's first key,
-  // because a subchart's error omits the subchart's key.
+  // Find the values that match each path in the error. If none matches, compare again without the first key of each value's
+  // path. An error in a subchart omits that key: for example, it reports `db.port` as `port`.
   const overlaps = (keys: readonly string[], path: readonly string[]): boolean =>
     keys.length > 0 && path.length > 0 && path.every((key, at) => (keys[at] ?? key) === key);
   const values = sourcedValues(found);

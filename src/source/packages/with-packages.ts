@@ -12,7 +12,10 @@ export interface PackageContent {
   readonly problems: readonly Problem[];
   readonly warnings?: readonly string[] | undefined;
   readonly annotations?: DescriptorAnnotations | undefined;
-  /** The package's empty template files. If such a file used to render objects, Keelson does not prune them automatically. */
+  /**
+   * The package's empty template files. If such a file used to render objects, Keelson does not prune those objects
+   * automatically.
+   */
   readonly blank?: readonly string[] | undefined;
 }
 

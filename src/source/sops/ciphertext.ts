@@ -6,7 +6,7 @@ import { allowsCiphertext, mayHaveEncodedCiphertext } from "./hidden-ciphertext.
 /** The file formats that sops can decrypt. */
 export type Format = "yaml" | "json" | "dotenv" | "ini" | "binary";
 
-/** Consecutive documents that were encrypted together, or a single unencrypted document. */
+/** One part of a file: either consecutive YAML documents that were encrypted together, or a single unencrypted document. */
 export interface Part {
   /** Undefined if this part is not encrypted. */
   readonly format: Format | undefined;

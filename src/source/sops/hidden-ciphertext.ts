@@ -3,14 +3,15 @@ import { CIPHERTEXT_ANNOTATION, fieldOf, leavesOf } from "../../object/index.ts"
 /** Matches a whole SOPS-encrypted value. Does not match text that only mentions the `ENC[` prefix, such as documentation. */
 const VALUE = /ENC\[AES256_GCM,data:[^,\s]*,iv:[^,\s]+,tag:/;
 /**
- * Strings to search for, to find the SOPS marker inside base64 text. The marker is split into two pieces, so that a line
- * break inside one piece leaves the other intact. Each piece is encoded at all three base64 alignments.
+ * Search strings that find the SOPS marker `ENC[AES256_GCM,data:` inside base64 text. The marker is split into two pieces,
+ * so that if a line break in the base64 text cuts one piece, the other still matches. Each piece is encoded at all three
+ * base64 alignments.
  */
 const ENCODED = ["ENC[AES256", "GCM,data:"].flatMap((text) =>
   [0, 1, 2].map((offset) => btoa("   ".slice(0, offset) + text).slice([0, 2, 3][offset], -4)),
 );
 
-/** Whether a text may have ciphertext in base64. Rules out nearly every file without parsing it. */
+/** Whether a text may contain base64-encoded SOPS ciphertext. Rules out nearly every file without parsing it. */
 export function mayHaveEncodedCiphertext(text: Buffer | string): boolean {
   return ENCODED.some((part) => text.includes(part));
 }

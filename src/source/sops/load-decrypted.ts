@@ -13,7 +13,7 @@ import type { SopsOptions } from "./run-sops.ts";
 /** The result of decrypting a file; `plain` if it was not encrypted. */
 type Outcome = Plaintext | KeelsonError | "plain";
 
-/** A file of a package that was encrypted. */
+/** A package file that has been decrypted. */
 export interface DecryptedFile extends PackageFile {
   /** The values that were encrypted. */
   readonly decrypted: readonly string[];
@@ -67,8 +67,9 @@ function outcomesOf(file: (LoadedFile & { readonly outcomes?: Outcomes }) | unde
 }
 
 /**
- * Wraps a file system so that reading an encrypted file returns its decrypted content from `outcomes`. If the file is not
- * in `outcomes` yet, it is added to `unknown`, and the read returns only a YAML comment with the file's digest.
+ * Wraps a file system so that reading an encrypted file returns its decrypted content from `outcomes`. A file that is not
+ * in `outcomes` yet is added to `unknown`, for the caller to decrypt. Until it is decrypted, reading it returns a
+ * placeholder: a YAML comment with the file's digest.
  */
 function plainView(inner: FileSystem, outcomes: Outcomes, unknown: Map<string, Uint8Array>): FileSystem {
   const read: FileSystem["read"] = (path, limit) => {
@@ -142,7 +143,7 @@ function withOutcomes(loaded: LoadedFile, path: string, byPath: ReadonlyMap<stri
 
 /**
  * Combines a package's file with the result of decrypting it. If decryption failed, the error is thrown only when a render
- * reads the file, because the file may be unused here, such as a values file for another cluster.
+ * reads the file. This cluster may never need the file: for example, it may be a values file for another cluster.
  */
 function memberOf(file: PackageFile, name: string, outcome: Outcome = "plain"): PackageFile | DecryptedFile {
   if (outcome === "plain") return file;

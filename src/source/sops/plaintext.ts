@@ -32,7 +32,7 @@ interface Decrypted {
   readonly stored: Document | undefined;
 }
 
-/** @throws as {@link runSops} */
+/** Decrypts the parts of a file with sops. @throws as {@link runSops} */
 export async function decrypt(
   { parts, path, use }: { readonly parts: readonly Part[]; readonly path: string; readonly use: Use },
   options: SopsOptions,
@@ -65,7 +65,10 @@ function confidentialIn({ plain, stored }: Decrypted): readonly unknown[] {
     .map(({ value }) => value);
 }
 
-/** Fields that are never masked, even though sops encrypts them by default. Other objects refer to these fields. */
+/**
+ * Fields that are never masked, even though sops encrypts them by default. Other objects refer to an object by these
+ * fields.
+ */
 const NOT_CONFIDENTIAL = /^(?:apiVersion|kind|metadata\.(?:name|namespace|labels\..*))$/;
 
 async function outputOf(
@@ -85,7 +88,7 @@ async function outputOf(
   }
 }
 
-/** A document with a placeholder of the right type for each encrypted value. */
+/** Returns the document's content with each encrypted value replaced by a placeholder of the same type. */
 function standInFor(document: Document): unknown {
   const visit = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.filter((item) => !String(item).endsWith("type:comment]")).map(visit);
@@ -105,7 +108,7 @@ function standInFor(document: Document): unknown {
   return { apiVersion: "v1", kind: "Encrypted", metadata: { name: visit(rest.kind) } };
 }
 
-/** The scalars of `plain` that are encrypted in the stored document. */
+/** The scalar values of the decrypted document `plain` that are encrypted in the original document `stored`. */
 function decryptedLeaves(plain: unknown, stored: unknown, keys: readonly string[] = []): readonly Leaf[] {
   if (equalJson(plain, stored) || plain === null || plain === undefined) return [];
   if (Array.isArray(plain))

@@ -4,7 +4,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import { MAX_FILE_BYTES } from "../../manifest/index.ts";
 import type { Format } from "./ciphertext.ts";
 
-/** How encrypted files are read. */
+/** Options for decrypting files with sops. */
 export interface SopsOptions {
   /** A path, or a name to look up in PATH. Default: `sops`. */
   readonly program?: string | undefined;

@@ -17,8 +17,8 @@ import type { DecryptedFile } from "./load-decrypted.ts";
 const RINGS = ["123456789", "abcdef", "ghijklmnopqrstuvwxyz", "ABCDEF", "GHIJKLMNOPQRSTUVWXYZ"];
 
 /**
- * A placeholder for a secret text, with the same length and a different character for each letter and digit. Runs of up
- * to three separators are kept, because templates split URLs and lists at them.
+ * Builds a placeholder for a secret text. It has the same length, and every letter and digit is changed. Runs of up to
+ * three separators are kept, because templates use separators to split URLs and lists.
  */
 export function standInText(text: string): string {
   const hasWords = /[a-z0-9]/i.test(text);

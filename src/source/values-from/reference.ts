@@ -7,7 +7,10 @@ export interface ValuesReference {
   readonly name: string;
   /** Default: `values.yaml`. */
   readonly valuesKey?: string;
-  /** If set, `valuesKey` contains a single value for this path instead of a values file. */
+  /**
+   * If set, the entry under `valuesKey` is not a values file but a single value, which is set at this path in the chart
+   * values.
+   */
   readonly targetPath?: string;
   readonly optional?: boolean;
 }

@@ -24,7 +24,7 @@ export interface Target {
   readonly value: unknown;
 }
 
-/** Sets one value at its path. The other items of a list are kept. */
+/** Sets one chart value at its path. If the path points into a list, the list's other items are kept. */
 export function withTarget(values: JsonObject, { path, value }: Target): JsonObject {
   const set = (base: unknown, [step, ...rest]: readonly (string | number)[]): unknown => {
     if (step === undefined) return value;
@@ -38,8 +38,8 @@ export function withTarget(values: JsonObject, { path, value }: Target): JsonObj
 }
 
 /**
- * Parses the value for a `targetPath`, as Flux does. Quoted text is a string. Otherwise the type is inferred as in `helm
- * --set`. Commas need not be escaped.
+ * Parses the value for a `targetPath`, as Flux does. Quoted text is a string. The type of unquoted text is inferred as in
+ * `helm --set`. Commas need not be escaped.
  */
 export function valueIn(text: string): unknown {
   const unescaped = (part: string): string => part.replaceAll("\\,", ",");

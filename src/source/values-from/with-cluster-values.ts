@@ -12,10 +12,13 @@ export type ValuesObject =
   | { readonly kind: "missing" }
   | { readonly kind: "unreadable"; readonly message: string };
 
-/** The content of each optional `valuesFrom` reference, keyed by `KIND/NAME/KEY`. Stored with a render. */
+/**
+ * The content of each optional `valuesFrom` reference, keyed by `KIND/NAME/KEY`. It is stored with the package's rendered
+ * output.
+ */
 export type OptionalValues = Readonly<Record<string, string>>;
 
-/** A package with the values of its `valuesFrom`. */
+/** A package, together with the chart values that its `valuesFrom` references provide. */
 export interface PackageWithValues extends ValidPackage {
   readonly optionalValues?: OptionalValues;
   /** The values that came from Secrets. */
@@ -82,8 +85,8 @@ export function withClusterValues(
   }
   return {
     ...found,
-    // Pass the keys of the optional references that have content, so that they become part of the digest. Adding such a
-    // reference then triggers a render, and its content is stored with that render.
+    // Add the key of each optional reference that has content to the input digest. Adding such a reference then always
+    // triggers a new render, and that render stores the reference's content.
     ...withAdditions(found, additions, Object.keys(optionalValues)),
     clusterLayers,
     optionalValues,
@@ -139,7 +142,7 @@ function readReference(
     : `has no key ${valuesKey}: add it, or correct valuesKey`;
 }
 
-/** The values of one reference, or why its text cannot be used. */
+/** Parses the text of one `valuesFrom` reference into chart values. Returns an error message if the text cannot be used. */
 function additionOf({ kind, valuesKey = "values.yaml", targetPath }: ValuesReference, text: string): Addition | string {
   if (text.includes("ENC[AES256_GCM,")) return `has ciphertext in ${valuesKey}: store the decrypted values there`;
   if (targetPath !== undefined) return { path: targetPath, value: valueIn(text) };
