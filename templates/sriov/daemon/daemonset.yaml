@@ -43,7 +43,7 @@ spec:
       hostPID: true
       serviceAccountName: sriov-network-config-daemon
       priorityClassName: system-node-critical
-      # Replaced as a whole by configDaemonNodeSelector where that holds anything.
+      # If configDaemonNodeSelector in the SriovOperatorConfig is not empty, it replaces this whole selector.
       nodeSelector:
         kubernetes.io/os: linux
         node-role.kubernetes.io/worker: ""

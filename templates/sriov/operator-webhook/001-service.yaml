@@ -1,4 +1,4 @@
-# Where the API server finds the admission webhook of the operator's own resources.
+# The API server uses this Service to reach the admission webhook for the SR-IOV custom resources.
 apiVersion: v1
 kind: Service
 metadata:

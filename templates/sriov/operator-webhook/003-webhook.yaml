@@ -62,7 +62,7 @@ webhooks:
         apiVersions: [v1]
         resources: [sriovnetworkpoolconfigs]
 {{- if get . "Post16" }}
-      # After 1.6, networks may be in any namespace.
+      # In upstream operator releases after 1.6, networks may be in any namespace.
       - operations: [CREATE, UPDATE]
         apiGroups: [sriovnetwork.openshift.io]
         apiVersions: [v1]

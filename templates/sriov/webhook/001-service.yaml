@@ -1,4 +1,4 @@
-# Where the API server finds the injector.
+# The API server uses this Service to reach the network resources injector.
 apiVersion: v1
 kind: Service
 metadata:

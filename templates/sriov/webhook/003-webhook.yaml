@@ -1,4 +1,5 @@
-# Without match conditions a stopped injector would keep every Pod of the cluster from being created: then it may fail.
+# Without match conditions, the webhook is called for every new Pod. The failure policy is then Ignore, because with Fail an
+# injector outage would block all Pod creation in the cluster.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:

@@ -1,4 +1,4 @@
-# The virtual functions have to be there before anything brings the network up, and again once it is up.
+# Two systemd units configure the virtual functions at boot: one before the network starts, and one after it is up.
 apiVersion: machineconfiguration.openshift.io/v1
 kind: MachineConfig
 metadata:
