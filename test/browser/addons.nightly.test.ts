@@ -26,7 +26,7 @@ spec:
   backoffLimit: 0
   template: {spec: {restartPolicy: Never, containers: [{name: main, image: migrate}]}}`;
 
-/** A Helm pre-delete hook. If a package with this hook is removed, Keelson holds the prune of its objects. */
+/** A Helm pre-delete hook. If a package with this hook is removed, Keelson blocks the prune of the package's objects. */
 const DELETE_HOOK =
   "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: farewell, annotations: {helm.sh/hook: pre-delete}}";
 
@@ -176,8 +176,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       expect(await page.locator(".facts").textContent()).toMatch(
         /Active version\s*tiny 1.0.0.*Pending version\s*tiny 2.0.0/s,
       );
-      // Remember the log requests so far, to ignore them. The daemon has already read the log once, to store its last
-      // lines.
+      // Record the kubelet's log requests so far, to check below that this user causes no new ones. The daemon has already
+      // requested the log once, to store its last lines.
       const before = [...kubelet.asked];
       await signIn(page, "someone");
       await hooks.getByText("Not allowed").waitFor();
@@ -204,8 +204,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
     });
 
     it("have the states of keelson status", async () => {
-      // Poll, because the command can lag behind the dashboard. The dashboard reads the daemon's memory, and the command
-      // reads a ConfigMap that the daemon writes a moment later.
+      // Poll, because `keelson status` can lag behind the dashboard. The dashboard reads the daemon's memory, while the
+      // command reads a ConfigMap that the daemon writes a moment later.
       await eventually(
         "the dashboard and keelson status agree",
         async () => {
@@ -213,8 +213,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
           const { addons = [] } = JSON.parse(daemon.run("status", "-o", "json")) as StatusReport;
 
           expect([shown.length, addons.length]).toEqual([25, 25]);
-          // Ignore `failedPods`, the stored log lines of failed Pods. Only `keelson status` reports them, because it can
-          // read them with the user's permissions.
+          // Ignore `failedPods`, the stored log lines of failed Pods. `keelson status` reads them with the user's
+          // permissions. The dashboard's `/addons` response does not include them.
           const stored = addons.map((addon) => ({ ...addon, failedPods: undefined }));
           expect(shown.map(({ status }) => status)).toEqual(expect.arrayContaining(stored));
           expect(shown.find(({ path }) => path === "ingress")?.state).toBe("failed");

@@ -99,7 +99,8 @@ if (chromium.kind === "missing") {
         await eventually("five seconds are over", () => performance.now() - since > 5_000);
 
         const made = (await plane().requests({ user: "keelson" })).slice(before);
-        // Ignore late status and Event writes for the previous test's drift. The dashboard does not cause them.
+        // Ignore writes of status ConfigMaps and Events. They are a delayed result of the drift in the previous test, and
+        // the dashboard does not cause them.
         const others = made.filter(
           ({ uri, resource, verb }) =>
             !uri.includes("/configmaps/keelson-") && !(resource === "events" && verb === "create"),
