@@ -14,14 +14,17 @@ export interface CaseContext {
   core(resource: string, name?: string): string;
 }
 
-/** A test case that must pass on both servers. `skip` gives the reason if the case is skipped on a server. */
+/**
+ * A test case that must pass on both the embedded and the real API server. To skip it on one of them, give the reason in
+ * `skip`.
+ */
 export interface Case {
   readonly claim: string;
   readonly run: (bench: CaseContext) => Promise<void>;
   readonly skip?: Partial<Record<"embedded" | "real", string>>;
 }
 
-/** Declares the cases as tests on one server. */
+/** Registers each case as a test against one server. */
 export function declareCases(group: string, cases: readonly Case[], target: () => Target): void {
   for (const [index, one] of cases.entries()) {
     it(`${one.claim}`, async (context) => {

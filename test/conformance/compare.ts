@@ -65,7 +65,10 @@ function sortedLines(message: string): string {
 
 const VOLATILE = new Set(["uid", "resourceVersion", "creationTimestamp", "deletionTimestamp", "selfLink"]);
 
-/** An object without its identity, timestamps and allocated values. */
+/**
+ * Returns a copy of `object` that can be compared between servers. Placeholders replace the UID, the resourceVersion,
+ * timestamps, and allocated IPs and ports.
+ */
 export function normalized(object: Json, name: string): Json {
   const uid = object?.metadata?.uid;
   const text = JSON.stringify(object, (key, value) =>

@@ -41,7 +41,7 @@ function thing(bench: CaseContext, version: string, spec: Json): Json {
   return { apiVersion: `${bench.namespace}.test/${version}`, kind: "Thing", metadata: { name: "x" }, spec };
 }
 
-/** Custom resources: CRDs, pruning, defaults, validation, and added and removed versions. */
+/** Cases for custom resources: CRDs, pruning of unknown fields, defaults, validation, and added and removed versions. */
 export const CUSTOM_CASES: readonly Case[] = [
   {
     claim: "serves a kind soon after its CRD is created, and stops when the CRD is deleted",

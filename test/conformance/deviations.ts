@@ -8,7 +8,7 @@ export interface Deviation {
   readonly matches: (sequence: Sequence, difference: Difference) => boolean;
 }
 
-/** The accepted deviations. A test allows at most 15: beyond that, fix the embedded server. */
+/** The accepted deviations. A test limits this list to 15 entries. If more are needed, fix the embedded server instead. */
 export const DEVIATIONS: readonly Deviation[] = [
   {
     id: "scale-reorders-field-sets",

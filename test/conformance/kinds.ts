@@ -16,7 +16,7 @@ function servicePorts(r: Random): Json {
   }));
 }
 
-/** Built-in kinds. */
+/** The built-in kinds for which the differential test generates random objects. */
 export const BUILTIN_KINDS: readonly KindSpec[] = [
   {
     apiVersion: "v1",

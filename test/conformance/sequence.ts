@@ -77,8 +77,8 @@ function objectOf(spec: KindSpec, name: string, random: Random): Json {
 }
 
 /**
- * Drops empty labels, annotations and finalizers. On a custom resource, sending these empty fields changes the
- * resourceVersion only sometimes, depending on timing, so the results could not be compared.
+ * Drops empty labels, annotations and finalizers. If a request for a custom resource includes these empty fields, whether
+ * the resourceVersion changes depends on timing. The two servers' results could then not be compared.
  */
 function clean(object: Json): Json {
   for (const field of ["labels", "annotations", "finalizers"]) {
@@ -105,7 +105,7 @@ function withoutNulls(value: Json): Json {
 
 type Maker = (spec: KindSpec, name: string, random: Random) => Omit<Step, "changes">;
 
-/** The generators of those requests that return the live object. */
+/** The request generators for which {@link Step.changes} is true: the response contains the live object. */
 const CHANGING = (): ReadonlySet<Maker> => new Set([create, reapply, update, mergePatch, jsonPatch, strategicPatch]);
 
 const create: Maker = (spec, name, random) => {
@@ -126,7 +126,7 @@ const apply: Maker = (spec, name, random) => {
   };
 };
 
-/** Applies a subset of the fields, so that the manager gives up the others. */
+/** Applies a subset of the fields, so that the field manager gives up ownership of the others. */
 const reapply: Maker = (spec, name, random) => {
   const full = objectOf(spec, name, random);
   const dropped = random.some(Object.keys(full.spec ?? {}), 0.4);

@@ -1,7 +1,7 @@
 import { Agent as HttpAgent, request as httpRequest } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 
-/** JSON as tests handle it. */
+/** A JSON value of any shape. */
 // biome-ignore lint/suspicious/noExplicitAny: tests reach into objects of any shape
 export type Json = any;
 
@@ -11,7 +11,7 @@ export interface Reply {
   readonly body: Json;
 }
 
-/** A request to either server. */
+/** A request to the embedded or the real API server. */
 export interface Call {
   readonly method: string;
   readonly path: string;

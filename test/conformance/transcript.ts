@@ -12,7 +12,7 @@ export interface Command {
   readonly keep?: (output: string) => string;
 }
 
-/** What kubectl printed, and how it ended. */
+/** The exit code and output of a kubectl command. */
 export interface Outcome {
   readonly command: string;
   readonly exitCode: number;
@@ -55,7 +55,7 @@ export function kubectl(kubeconfig: string, command: Command): Promise<Outcome> 
   });
 }
 
-/** Replaces identities, times, ages and allocated addresses. */
+/** Replaces UIDs, times, ages and allocated addresses with placeholders, so that two servers' output can be compared. */
 export function normalize(output: string): string {
   return (
     output
@@ -67,8 +67,8 @@ export function normalize(output: string): string {
       .replace(/(?<=\s)\d+(s|m|h|d)(\d+s)?(?=\s|$)/gm, "<age>")
       .replace(/\/tmp\/[\w.-]+\/?/g, "/tmp/<file>/")
       .replace(/^(---|\+\+\+|diff) .*$/gm, "$1")
-      // Ignore diff line numbers and empty endpoints, because only the real cluster has controllers that annotate
-      // Deployments and create EndpointSlices.
+      // Only the real cluster has controllers. They annotate Deployments, which shifts the line numbers in a diff, and they
+      // create EndpointSlices. So ignore diff line numbers and empty endpoints.
       .replace(/^@@ .* @@$/gm, "@@")
       .replace(/^(Endpoints:\s*)<none>$/gm, "$1")
       .replace(/(web:80 \()<none>\)/g, "$1)")

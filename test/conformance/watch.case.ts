@@ -19,7 +19,7 @@ function patch(bench: CaseContext, name: string, body: Json): Promise<Json> {
   });
 }
 
-/** Watches: added and removed objects, start versions, and how a watch ends. */
+/** Cases for watches: added and removed objects, the resourceVersion at which a watch starts, and how a watch ends. */
 export const WATCH_CASES: readonly Case[] = [
   {
     claim:
