@@ -1,4 +1,4 @@
-// The behavior that stays the same when Keelson replaces kube-addon-manager with the same variables, directory and labels.
+// Tests that Keelson behaves like kube-addon-manager when it gets the same environment variables, directory and labels.
 import { afterAll, beforeAll, expect, it, type TestContext } from "vitest";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {
@@ -42,7 +42,7 @@ describeWithControlPlane(
         map: (name: string, value = "file"): Manifest => configMap(name, value, namespace),
         labelled: (name: string, labels: object): Manifest =>
           manifest("v1", "ConfigMap", { name, namespace, labels }, { data: { a: "file" } }),
-        /** A ServiceAccount, because that kind is not in the default prune list. */
+        /** A ServiceAccount manifest, for tests that need a kind that is not in the default prune list. */
         account: reconciled(manifest("v1", "ServiceAccount", { name: "agent", namespace }, {})),
         hasAccount: async (): Promise<boolean> => (await admin.get(accountPath)) !== undefined,
         values: (...names: readonly string[]): Promise<unknown[]> =>
@@ -236,8 +236,8 @@ describeWithControlPlane(
       const { start, map, values, edit } = await arrange(context);
       const env = { ADDON_MANAGER_LEADER_ELECTION: "true", HOSTNAME: "master-1" };
       const manager = start({ set: "", files: { "dns.yaml": file(map("dns")) }, env });
-      // Start a second daemon, with another set and without leader election, only to call `reconciled()` on it. That method
-      // waits until a marker Secret is applied, which never happens while `manager` is not the leader.
+      // `manager.reconciled()` would hang while `manager` is not the leader, because it waits for a marker Secret to be
+      // applied. So call `reconciled()` on a second daemon, which manages its own add-ons and does not use leader election.
       const witness = start({ files: { "witness.yaml": file(map("witness")) } });
       const valueAfterMarker = async (): Promise<unknown> => {
         await witness.reconciled();
@@ -258,7 +258,8 @@ describeWithControlPlane(
       await holdFollowed(admin, "master-1_9c1e");
       await becomes(() => values("dns"), ["file"]);
 
-      // A holder on another host (master-10) must not match just because its name starts with this host's (master-1).
+      // A Lease holder on the host master-10 must not count as this host, master-1, although its name starts with
+      // "master-1".
       const notLeader = /^INFO: Not elected leader, going back to sleep\.$/;
       const earlier = manager.process.countInLog(notLeader);
       await holdFollowed(admin, "master-10_4f2a");

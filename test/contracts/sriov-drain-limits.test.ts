@@ -1,4 +1,4 @@
-// How many nodes are drained at once. One operator serves all cases, each with its own nodes and pools.
+// Tests how many nodes are drained at once. All tests share one operator, but each has its own nodes and pools.
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from "vitest";
 import { becomes } from "./fixture/becomes.ts";
 import { recordDrains } from "./fixture/drain-history.ts";

@@ -45,7 +45,7 @@ describeWithControlPlane(
       return { ...fixture, history: await recordDrains(context, fixture.cluster) };
     }
 
-    /** A drain that has evicted one Pod, and cannot evict `database`. */
+    /** Starts a drain that evicts the Pod `web`, but cannot evict the Pod `database` because of a PodDisruptionBudget. */
     async function startBlocked(context: TestContext) {
       const fixture = await start(context);
       const { cluster } = fixture;

@@ -1,5 +1,6 @@
-// Keelson starts in a cluster that the upstream operator used to manage, with CRDs like upstream's. The tests create that
-// state themselves. Any change that Keelson makes to the state could drain or reboot a node.
+// Tests that Keelson takes over a cluster from the upstream operator. Each test creates the objects that the upstream
+// operator would leave behind, with CRDs like upstream's. If Keelson changed those objects, a node could be drained or
+// rebooted.
 import { beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { becomes } from "./fixture/becomes.ts";
@@ -30,7 +31,7 @@ import {
 import { sriovFor } from "./fixture/sriov-operator.ts";
 import { installCrds } from "./fixture/sriov-server.ts";
 
-/** The field managers that the existing objects may have. It is `velero` if they were restored from a backup. */
+/** The possible field managers of the existing objects: the upstream operator, or `velero` after a restore from backup. */
 const PREDECESSORS = ["sriov-network-operator", "velero"];
 const SIX_VFS = port("eno1", 6, group("fast", "0-5"));
 const NODE_OBJECTS: readonly Ref[] = [
@@ -42,8 +43,8 @@ const NODE_OBJECTS: readonly Ref[] = [
 type Ref = readonly [Kind, string];
 
 /**
- * Reads the objects for a before-and-after comparison. Omits managedFields and resourceVersion, because a change to them
- * has no effect on nodes. Keeps `generation`, which reveals a change even if it was later reverted.
+ * Reads the objects for a before-and-after comparison. Omits managedFields and resourceVersion, because changes to those
+ * fields have no effect on nodes. Keeps `generation`, which reveals a change even if it was later reverted.
  */
 function contentOf(cluster: Cluster, refs: readonly Ref[]): Promise<unknown> {
   return Promise.all(

@@ -1,4 +1,5 @@
-// How node states, the device plugin's ConfigMap and its node label follow changes in the cluster.
+// Tests how the operator updates SriovNetworkNodeStates, the device plugin's ConfigMap and the device plugin label on Nodes
+// when the cluster changes.
 import { describe, expect, it } from "vitest";
 import { becomes } from "./fixture/becomes.ts";
 import { type Cluster, controlledBy } from "./fixture/sriov-cluster.ts";
