@@ -4,7 +4,7 @@ import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
 export interface AuditedRequest {
   /** The API's verb: get, list, watch, create, update, patch, delete, deletecollection. */
   readonly verb: string;
-  /** API group, "" for the core group and for paths outside of resources. */
+  /** The API group. It is "" for the core group and for non-resource URLs. */
   readonly group: string;
   readonly resource: string;
   readonly subresource: string;

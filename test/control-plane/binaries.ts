@@ -48,15 +48,15 @@ function binariesIn(directory: string, environment: NodeJS.ProcessEnv): Binaries
   };
 }
 
-/** KUBECTL, else the one built with the control plane, else the one on PATH. */
+/** Finds kubectl: `$KUBECTL` if set, otherwise the binary built with the control plane, otherwise the one on PATH. */
 function findKubectl(directory: string, environment: NodeJS.ProcessEnv): string {
   if (environment.KUBECTL) return environment.KUBECTL;
   const built = join(directory, "kubectl");
   return isExecutable(built) ? built : "kubectl";
 }
 
-// Must return the same path as tools/control-plane/build. Both read the versions from the go.mod files, which are the only
-// place that defines them.
+// Must return the directory that tools/control-plane/build writes to. That script and this function both read the versions
+// from the go.mod files, which are the only place that defines them.
 function cacheDirectory(environment: NodeJS.ProcessEnv): string {
   const modules = join(repositoryRoot, "tools/control-plane");
   const kubernetes = requiredVersion(join(modules, "go.mod"), "k8s.io/kubernetes");

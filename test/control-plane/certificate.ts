@@ -7,9 +7,9 @@ export interface Certificate {
 }
 
 /**
- * Creates a certificate for https://127.0.0.1, https://localhost and a client with this name. It is valid for a year,
- * and is its own CA unless `issuer` signs it. node:crypto can sign but cannot encode X.509, so this file has the few
- * DER structures (RFC 5280) needed.
+ * Creates a certificate that is valid for a year, both for a server at 127.0.0.1 or localhost and for a client called
+ * `name`. It is its own CA unless `issuer` signs it. node:crypto can sign but cannot encode X.509, so this file encodes the
+ * few DER structures (RFC 5280) that are needed.
  */
 export function createLoopbackCertificate(
   name = "keelson test proxy",

@@ -78,7 +78,7 @@ export class ControlPlane {
   readonly kubeconfigPath: string;
   /** A temporary folder for kubeconfigs and similar files, removed when the control plane stops. */
   readonly directory: string;
-  /** PEM file of the API server's own certificate and its authority. */
+  /** Path of the PEM file that contains the API server's serving certificate and its CA certificate. */
   readonly caPath: string;
   readonly #setting: Setting;
   readonly #etcd: Component;
@@ -110,12 +110,15 @@ export class ControlPlane {
     if (this.#setting.options.controllerManager !== false) await this.startControllerManager();
   }
 
-  /** Bearer token of a user of the token file. */
+  /** The bearer token of a user in the API server's static token file. */
   tokenFor(user: User): string {
     return this.#setting.tokens[user];
   }
 
-  /** Path of a kubeconfig for a user of the token file, or for any other bearer token (a ServiceAccount's, say). */
+  /**
+   * Writes a kubeconfig and returns its path. Takes a user from the static token file, or any bearer token, such as a
+   * ServiceAccount's.
+   */
   kubeconfigFor(userOrToken: User | (string & {})): string {
     return this.#writeKubeconfig(userOrToken, { server: this.serverUrl, ca: readFileSync(this.caPath, "utf8") });
   }
@@ -133,7 +136,7 @@ export class ControlPlane {
     );
   }
 
-  /** Runs kubectl with `-o json` and returns what it prints; the caller states its shape. */
+  /** Runs kubectl with `-o json` and returns the parsed output. The type `T` is not checked. */
   async kubectlJson<T = ApiObject>(...args: KubectlArguments): Promise<T> {
     const { stdout } = await this.kubectl("--output=json", ...args);
     return JSON.parse(stdout) as T;
@@ -165,7 +168,7 @@ export class ControlPlane {
     return proxy;
   }
 
-  /** Path of a kubeconfig that goes through a proxy, for a user of the token file or another bearer token. */
+  /** Like {@link kubeconfigFor}, but the kubeconfig connects through `proxy`. */
   kubeconfigThrough(proxy: FaultProxy, userOrToken: User | (string & {}) = "admin"): string {
     return this.#writeKubeconfig(userOrToken, { server: proxy.url, ca: proxy.ca });
   }
@@ -208,7 +211,10 @@ export class ControlPlane {
     }
   }
 
-  /** Restores the backup with the API server stopped, as the Kubernetes documentation describes. */
+  /**
+   * Restores the etcd backup from {@link copyEtcd}. The API server is stopped during the restore, as the Kubernetes
+   * documentation describes.
+   */
   async restoreEtcd(): Promise<void> {
     await this.stopApiServer();
     await this.stopEtcd();
@@ -273,8 +279,8 @@ export class ControlPlane {
     const isElected = !this.#setting.options.controllerManagerFlags?.includes("--leader-elect=false");
     const holder = await this.#controllerManagerHolder();
     if (isElected && (holder === undefined || holder === this.#formerControllerManager)) return false;
-    // Also wait for the default ServiceAccount, which tests that create Pods need. The controller that creates it starts
-    // only after the Lease is acquired.
+    // Also wait for the default ServiceAccount, because tests cannot create Pods without it. The controller that creates it
+    // starts only after the Lease is acquired.
     const account = await this.#get("/api/v1/namespaces/default/serviceaccounts/default").catch(() => undefined);
     return account?.status === 200;
   }

@@ -4,8 +4,8 @@ export interface EventuallyOptions {
   /** Deadline; 20,000 ms by default. */
   readonly timeoutMs?: number;
   /**
-   * The pause between two attempts. Defaults to the duration of the last attempt, clamped to 25–250 ms. An expensive probe,
-   * such as one that starts a program, then leaves CPU time for the servers.
+   * The pause between two attempts. Defaults to the duration of the last attempt, clamped to 25–250 ms. That way an
+   * expensive probe, such as one that starts a program, leaves CPU time for etcd and the API server.
    */
   readonly intervalMs?: number;
 }
@@ -21,10 +21,11 @@ export function pause(ms: number): Promise<void> {
 }
 
 /**
- * Polls until `probe` neither throws nor returns false, null or undefined, and returns its result. A probe with only
- * assertions must end in `return true`: undefined means "not yet", so that a lookup that finds nothing never passes.
+ * Calls `probe` until it succeeds, and returns its result. An attempt fails if `probe` throws or returns false, null or
+ * undefined. Undefined is a failure so that a lookup that finds nothing never succeeds. A probe with only assertions must
+ * therefore end in `return true`.
  *
- * @throws FixtureError after the deadline, with the claim and the last result or error in its message and cause.
+ * @throws FixtureError on timeout. Its message and cause include `claim` and the last result or error.
  */
 export async function eventually<T>(
   claim: string,

@@ -33,9 +33,9 @@ export async function startFaultProxy(options: FaultProxyOptions): Promise<Fault
 /**
  * An HTTPS proxy on loopback that injects the faults that a test requests.
  *
- * As on a direct connection, bodies and watches are streamed, connections are kept alive on both sides, credentials
- * pass through, and a broken upstream connection breaks the client's. It supports only HTTP/1.1, without upgrades
- * (exec, port-forward).
+ * Without a fault, it behaves like a direct connection: it streams bodies and watches, keeps connections alive on both
+ * sides, and passes credentials through. If the upstream connection breaks, it breaks the client's connection too.
+ * It supports only HTTP/1.1, without upgrades (exec, port-forward).
  */
 export class FaultProxy {
   readonly #options: FaultProxyOptions;
@@ -168,7 +168,7 @@ export class FaultProxy {
     return open.length;
   }
 
-  /** Breaks all connections, and each new one at once, until `restore()`. */
+  /** Breaks all open connections, and breaks each new connection immediately, until `restore()` is called. */
   dropAll(): void {
     this.#isDropping = true;
     this.#cutAll();
@@ -339,7 +339,7 @@ function stall(answer: IncomingMessage, outgoing: ServerResponse, bytes: number)
   });
 }
 
-// Hop-by-hop headers (RFC 9110, 7.6.1) are not forwarded. Node re-creates the framing.
+// Do not forward hop-by-hop headers (RFC 9110, 7.6.1). Node.js sets its own for each connection.
 const hopByHop: ReadonlySet<string> = new Set(["connection", "keep-alive", "transfer-encoding", "upgrade"]);
 
 function withoutHopByHop(headers: IncomingMessage["headers"]): Record<string, string | string[]> {

@@ -1,12 +1,12 @@
 /**
- * The test fixture for a real control plane (etcd, kube-apiserver, kube-controller-manager) on loopback, with a proxy
- * that injects faults in front of it.
+ * The test fixture for a real control plane (etcd, kube-apiserver, kube-controller-manager) on loopback, with a
+ * fault-injecting proxy in front of the API server.
  *
  * Invariants: each suite has its own control plane. All its processes and files are removed by `stop()`, or if the test
  * process is killed. Requests are counted by the API server (audit log) or by the proxy, never by the code under test.
  *
- * It deliberately shares no code with src/: the client under test must not be its own oracle. It never builds the
- * binaries (`make control-plane-build` does), and has no kubelet, so Pods stay Pending.
+ * The fixture deliberately shares no code with src/, so that the client under test is never used to check itself. It never
+ * builds the binaries (`make control-plane-build` does), and has no kubelet, so Pods stay Pending.
  */
 export type { AuditedRequest } from "./audit-log.ts";
 export { type Availability, type Binaries, findBinaries, repositoryRoot } from "./binaries.ts";

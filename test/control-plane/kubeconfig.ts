@@ -8,7 +8,7 @@ export interface KubeconfigOptions {
   readonly token: string;
 }
 
-/** Writes a kubeconfig with one context, which verifies the server's certificate, and returns its path. */
+/** Writes a kubeconfig with one context, and returns its path. TLS verification of the server is enabled. */
 export function writeKubeconfig({ path, server, ca, token }: KubeconfigOptions): string {
   const text = `apiVersion: v1
 kind: Config

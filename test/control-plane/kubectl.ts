@@ -4,7 +4,7 @@ import { FixtureError } from "./errors.ts";
 export interface KubectlOptions {
   /** Standard input, for `-f -`. */
   readonly input?: string;
-  /** Added to the test's environment. */
+  /** Variables to add to the test process's environment when running kubectl. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Whether a non-zero exit code throws; default true. */
   readonly check?: boolean;

@@ -101,7 +101,8 @@ export function apiServerArguments({ directory, logs, ports, options }: Setting)
     "--authorization-mode=RBAC",
     "--service-cluster-ip-range=10.96.0.0/16",
     "--allow-privileged=true",
-    // Without this flag, the API server dials the Service IPs of webhooks and APIServices, which are not on loopback.
+    // Make the API server connect to the endpoints of webhooks and APIServices. By default it connects to their Service
+    // IPs, which are not reachable on loopback.
     "--enable-aggregator-routing=true",
     ...(options.auditLog ? audit : []),
     ...(options.apiServerFlags ?? []),

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 
-// The watchdog script reads "add PID" and "remove PID" lines. When the test process closes the pipe or dies, the script
-// kills the remaining process groups and removes the folder. It is a shell script to keep it light, because every control
-// plane starts its own watchdog.
+// The watchdog script reads "add PID" and "remove PID" lines from a pipe. When the test process closes the pipe or dies,
+// the script kills the remaining process groups and removes the control plane's folder. It is a shell script to keep it
+// light, because every control plane starts its own watchdog.
 const script = `
 groups=
 while read -r action pid; do
