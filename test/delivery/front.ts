@@ -23,7 +23,7 @@ export type Answer =
       readonly isCut?: boolean;
     };
 
-/** A proxy on loopback in front of a real registry, which imitates the behavior of another registry product. */
+/** A proxy on loopback that imitates the behavior of some registry product. It runs in front of a real registry. */
 export class Front {
   host = "";
   answer: (asked: Asked) => Answer | Promise<Answer> = () => ({ status: 404 });

@@ -1,4 +1,4 @@
-// The ways in which registries and Docker configs differ. A seed selects a random combination.
+// The behaviors ("habits") in which registries and Docker configs differ. A seed selects a random combination.
 
 import type { Random } from "../random.ts";
 import { type Answer, type Asked, passOn } from "./front.ts";
@@ -32,7 +32,10 @@ const [USER, PASSWORD, REFRESH, TOKEN] = ["robot$ci+a", "p:ä ss", "refresh+/=",
 const BASIC = Buffer.from(`${USER}:${PASSWORD}`).toString("base64");
 const INDEX = "application/vnd.oci.image.index.v1+json";
 
-/** The script of `docker-credential-test`. Like real credential stores, it looks up hosts and not repositories. */
+/**
+ * The script of `docker-credential-test`. Like real credential stores, it finds credentials for a host name, but not for a
+ * name that includes a repository path.
+ */
 export const HELPER: string = `#!/bin/sh
 case "$(cat)" in */*) echo "credentials not found in native keychain"; exit 1;; esac
 echo '${JSON.stringify({ Username: USER, Secret: PASSWORD })}'
@@ -74,7 +77,7 @@ export function registryWith(habits: Habits, hosts: Hosts): (asked: Asked) => Pr
   return async (asked) => {
     const { transient } = habits;
     const request = `${asked.method} ${asked.url.pathname}`;
-    // Fail only the first request of each type (token, manifest, blob), so that the real programs spend little time on
+    // Fail only the first request of each type (token, manifest, blob), so that the registry clients spend little time on
     // retry delays.
     const sort = /token|manifests|blobs/.exec(request)?.[0];
     if (transient !== "none" && sort !== undefined && !failed.has(sort)) {
@@ -133,7 +136,8 @@ async function content(habits: Habits, { method, url }: Asked, { real, storage }
     const location = blobs === "relative" ? "?moved" : `http://${storage}${path}?sig=a%2Bb`;
     return { status: redirect, headers: { location } };
   }
-  // A registry with the referrers API has no `sha256-…` fallback tag.
+  // If the simulated registry serves the referrers API, hide the `sha256-…` fallback tag, which such a registry would not
+  // have.
   if (String(habits.referrers).startsWith("served") && /\/sha256-\w+$/.test(path)) return { status: 404 };
   const answer = await passOn(real, path);
   if (method !== "HEAD" || head === 200) return answer;

@@ -8,7 +8,7 @@ export function hasPrograms(...names: readonly string[]): boolean {
   return names.every((name) => spawnSync("sh", ["-c", 'command -v "$0"', name]).status === 0);
 }
 
-/** The workstation of a platform team: a temporary home in which the real programs run. */
+/** Simulates a platform team's workstation: a temporary home directory in which the real flux, cosign and sops run. */
 export class Workstation {
   readonly home: string = mkdtempSync(join(tmpdir(), "keelson-delivery-"));
 
