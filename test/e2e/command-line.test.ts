@@ -53,7 +53,7 @@ const KUBECONFIG = JSON.stringify({
   "current-context": "none",
 });
 
-/** A daemon whose API server never responds. That is enough to test the process itself. */
+/** Starts a daemon without a working API server. That is enough to test the behavior of the process itself. */
 function startDaemon(...args: readonly string[]): Daemon {
   const server = args.includes("--kubeconfig") ? [] : ["--server", NO_SERVER];
   const flags = [...server, "--http-address", "127.0.0.1:0", "--addon-path", join(directory, "addons")];
@@ -195,7 +195,7 @@ describe("the process", () => {
   });
 
   it("survives a SIGHUP during startup", async () => {
-    // Reading a kubeconfig from a named pipe blocks until the test writes to it.
+    // Use a named pipe as the kubeconfig. The daemon then blocks during startup until the test writes to the pipe.
     const kubeconfig = join(directory, "kubeconfig.pipe");
     spawnSync("mkfifo", [kubeconfig]);
     const daemon = startDaemon("--kubeconfig", kubeconfig);

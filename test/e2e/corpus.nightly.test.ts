@@ -8,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type ApiObject, type ControlPlane, startControlPlane } from "../control-plane/index.ts";
 
 /**
- * Applies real add-on directories from KEELSON_CORPUS. Every object that kubectl can apply must end up the same with
- * Keelson. The oracle is `kubectl apply`, document by document, on a separate control plane.
+ * Applies real add-on directories from KEELSON_CORPUS. For comparison, `kubectl apply` applies them to a separate control
+ * plane, one document at a time. Every object that kubectl can apply must be the same in both clusters.
  */
 const corpus = process.env.KEELSON_CORPUS;
 const directory = corpus === undefined ? undefined : join(corpus, "gce-addons");
@@ -209,7 +209,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     const patches = made
       .filter(({ verb, name }) => verb === "patch" && name !== "keelson-status")
       .map(({ name }) => name);
-    // Only the webhook configuration is patched: the API server rejects it, so Keelson retries it until the pass ends.
+    // Only the webhook configuration is patched. The API server rejects it, so Keelson retries it until the reconcile ends.
     expect([...new Set(patches)].sort()).toEqual(["cloud-pvl-admission.k8s.io"]);
   });
 
@@ -312,8 +312,8 @@ function sorted(value: unknown): unknown {
 }
 
 /**
- * Keelson's objects that changed between the snapshots. A new resourceVersion counts as a change, unless a controller
- * writes the status of that kind.
+ * The keys of Keelson's objects that changed between `before` and `after`. A new resourceVersion counts as a change, except
+ * for kinds whose status a controller writes.
  */
 function moved(before: ReadonlyMap<string, ApiObject>, after: ReadonlyMap<string, ApiObject>): readonly string[] {
   const keys = [];

@@ -10,7 +10,8 @@ import { IS_NIGHTLY } from "../nightly.ts";
 
 /**
  * Runs every `sh` block of the README, the guides and the examples. A page's blocks run in order in one shell, in a copy
- * of the checkout, against the page's own sandbox. HTML comments on the lines before a block control it:
+ * of the checkout, against the page's own test cluster (`keelson sandbox`). HTML comments on the lines before a block
+ * control it:
  *
  *   <!-- not run: REASON -->   the block cannot run here
  *   <!-- setup: COMMANDS -->   runs before the block, to create what the reader already has
@@ -52,7 +53,7 @@ interface Block {
   readonly prints: readonly string[];
 }
 
-/** The blocks of commands of a page, in order. */
+/** Extracts a page's command blocks, in order. */
 function blocksOf(page: string): readonly Block[] {
   const blocks: Block[] = [];
   const lines = page.split("\n");
@@ -138,7 +139,10 @@ const path = (): string => `${join(directory, "bin")}:${process.env.PATH ?? ""}`
 const hasKubectl = (): boolean =>
   findBinaries().kind === "ready" || spawnSync("kubectl", ["version", "--client"]).status === 0;
 
-/** A copy of the files that the pages use, so that they can change them. */
+/**
+ * Creates a working folder for a page. The examples are copied, so that the page can change them. Other folders are
+ * symlinked.
+ */
 function copyOfCheckout(name: string): string {
   const home = mkdtempSync(join(directory, `${name}-`));
   for (const each of ["bin", "dist", "templates", "docs", "deploy"])
@@ -156,7 +160,7 @@ async function startSandbox(home: string): Promise<string> {
   return kubeconfig;
 }
 
-/** Starts the API servers of a page and returns its KUBECONFIG. */
+/** Starts the API servers that a documentation page needs, and returns the path to use as KUBECONFIG. */
 async function startServers(home: string, blocks: readonly Block[]): Promise<string> {
   const sandbox = await startSandbox(home);
   if (!blocks.some(({ needsCluster }) => needsCluster)) return sandbox;
@@ -209,7 +213,7 @@ function outputOf(output: string, line: number): string {
   return output.slice(start).split(/\n@@ (?:\d+|end)\n/)[0] ?? "";
 }
 
-/** The expected lines that are not printed, or not in this order. */
+/** Returns the expected lines that are missing from the output, or that appear in the wrong order. */
 function missing(output: string, expected: readonly string[]): readonly string[] {
   const printed = output.split("\n").map((line) => line.replace(/\s+/g, " ").trim());
   let from = 0;

@@ -56,7 +56,7 @@ export function corpusCases(suite: Suite): void {
     240_000,
   );
 
-  /** The live objects of a revision by key, without the fields that every write changes. */
+  /** Reads the live state of a revision's objects, by key. Omits the fields that change on every write. */
   async function stateOf(fixture: Fixture, revision: number): Promise<Readonly<Record<string, unknown>>> {
     const shown = await fixture.json<{ contents: readonly { object: Ref }[]; unserved?: readonly string[] }>(
       "show",

@@ -42,7 +42,7 @@ export interface Suite {
   readonly printed: string[];
 }
 
-/** A daemon with its own set and state directory, and helpers that run CLI commands on that set. */
+/** A daemon with its own `--set` name and state directory, and helpers that run CLI commands with the same `--set`. */
 export class Fixture {
   readonly set: string;
   readonly stateDir: string;

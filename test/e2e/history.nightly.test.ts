@@ -21,8 +21,8 @@ import { journalCases } from "./history-journal.case.ts";
 const SECRETS = "/api/v1/namespaces/keelson-system/secrets";
 
 /**
- * Tests revisions, pins, pauses and the journal with the built program on a real API server. The tests use kubectl for
- * their own changes to the cluster.
+ * Tests revision history, pinning, pausing and the audit journal with the built program on a real API server. The tests use
+ * kubectl for their own changes to the cluster.
  */
 describeWithControlPlane(
   "history",

@@ -51,7 +51,10 @@ describeWithControlPlane(
       ["kube-system", "kube-system"],
       ["keelson-system", "base"],
     ])("0.1.0 in %s", (namespace, overlay) => {
-      /** Creates the leader election Lease as a running daemon would, then runs `upgrade`. */
+      /**
+       * Creates the leader election Lease as a running daemon would, then runs `upgrade`. Checks that the existing
+       * Deployment is updated in place, and that the Lease keeps its holder.
+       */
       async function expectUpgradeInPlace(upgrade: () => Promise<unknown>): Promise<void> {
         const metadata = { name: "keelson-addon", namespace: "kube-system" };
         const input = JSON.stringify({

@@ -6,8 +6,8 @@ import { describeWithControlPlane, eventually } from "../control-plane/index.ts"
 import { configMap, RECONCILE, useFixture } from "./operate/fixture.ts";
 
 /**
- * Tests the first commands of a new user. Migrating a real add-on directory is tested in corpus.nightly.test.ts, which
- * already has the directory and kubectl's result for it.
+ * Tests the first commands that a new user runs. Migrating a real add-on directory is tested in corpus.nightly.test.ts
+ * instead, because that suite already has such a directory and applies it with kubectl.
  */
 
 const web = (replicas: number): string => `apiVersion: apps/v1
@@ -76,7 +76,7 @@ describeWithControlPlane(
       expect(fixture.keelson("unpause", "deploy/web", "--set", "first").code).toBe(0);
       await eventually("the scale is reverted after the pause", async () => (await replicas()) === 0);
 
-      // The equivalent of `kubectl rollout undo`, for the whole set.
+      // The equivalent of `kubectl rollout undo`, but for all objects in the directory.
       writeFileSync(file, configMap("first", "two"));
       await eventually("the change is applied", async () => (await text()) === "two");
       const revisions = () => fixture.keelson("history", "--set", "first").out;

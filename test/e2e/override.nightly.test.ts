@@ -56,7 +56,10 @@ describeWithControlPlane(
     const kubectl = async (...args: readonly string[]): Promise<Live> =>
       JSON.parse((await plane().kubectl("-n", "kube-system", ...args, "-o", "json")).stdout);
 
-    /** A daemon with one object, and a workstation that has only a kubeconfig. */
+    /**
+     * Starts a daemon with one object. The returned `keelson` helper runs commands with only a kubeconfig and the daemon's
+     * `--set` name, as on a workstation that has no copy of the manifests.
+     */
     async function start(context: TestContext, text: string, more: Record<string, string> = {}) {
       const name = fresh("dns");
       const overrides = mkdtempSync(join(tmpdir(), "keelson-override-"));

@@ -15,7 +15,7 @@ interface Packed {
   readonly files: readonly { readonly path: string }[];
 }
 
-/** The examples of the library reference, with the output that each one documents. */
+/** The code examples in docs/reference/library.md, each with its documented output. */
 const examples = [
   ...readFileSync(join(root, "docs/reference/library.md"), "utf8").matchAll(
     /\n## (.+)\n[\s\S]*?```js\n(import [\s\S]*?)```/g,
@@ -102,7 +102,7 @@ describe("the package", () => {
 
     expect(mustRun(keelson, ["lint", join(examples, "addons")])).toContain("0 problems");
     expect(existsSync(join(project, "node_modules/keelson/templates/sriov"))).toBe(true);
-    // An offline plan needs the embedded API server and its data.
+    // Run an offline plan, to check that the package includes the embedded API server and its data.
     const { status, stdout, stderr } = run(keelson, ["plan", join(examples, "addons"), "--offline"]);
     expect({ status, stdout, stderr }).toMatchObject({
       status: 1,

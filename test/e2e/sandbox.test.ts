@@ -217,8 +217,8 @@ describe("keelson plan --offline", () => {
     const other = keelson("plan", changed, "--offline", "--snapshot", state);
 
     expect(applied.status).toBe(0);
-    // The plan lists the MaintenanceWindow as `wait` instead of an error, because its CRD is in the same directory.
     expect([empty.status, same.status, other.status]).toEqual([1, 0, 1]);
+    // The plan lists the MaintenanceWindow as `wait` instead of an error, because its CRD is in the same directory.
     expect(JSON.parse(empty.stdout).summary).toMatchObject({ create: 8, ensure: 1, wait: 1 });
     expect(other.stdout).toContain("ConfigMap intranet/banner (banner.yaml:2)");
     expect(other.stdout).toContain("teal");

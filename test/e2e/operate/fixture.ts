@@ -32,13 +32,13 @@ export interface Running {
 export interface Fixture {
   root(): string;
   keelson(...args: readonly string[]): Ran;
-  /** Runs a Keelson command for the named set, without the delays that wait for file changes to settle. */
+  /** Runs a Keelson command with `--set <set>`. The command does not wait for file changes to settle. */
   inSet(set: string, ...args: readonly string[]): Ran;
   /** Runs `keelson apply` without leader election. */
   apply(set: string, ...args: readonly string[]): Ran;
   /** Starts a command in the background. It is stopped when the suite ends. */
   start(...args: readonly string[]): Running;
-  /** Starts the daemon for a set, without leader election. */
+  /** Starts the daemon with `--set <set>`, without leader election. */
   daemon(set: string, path: string, ...args: readonly string[]): Running;
   directory(name: string, files: Readonly<Record<string, string>>): string;
   kubectl(...args: KubectlArguments): Promise<KubectlResult>;

@@ -28,7 +28,7 @@ export function planCases({ root, apply, inSet, directory, kubectl }: Fixture): 
 
   it("executes exactly the plan that was reviewed", async () => {
     const path = directory("exact", { "a.yaml": configMap("exact-a", "one"), "b.yaml": configMap("exact-b", "one") });
-    // The next checkout has another path, but the same --source.
+    // Pass the same --source for both directories, so that Keelson treats them as two checkouts of one source.
     const source = ["--source", "exact"];
     expect(apply("exact", path, ...source).code).toBe(0);
     const next = directory("exact-next", {

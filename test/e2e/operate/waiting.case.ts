@@ -17,12 +17,12 @@ spec:
 const descriptor = (name: string, mode: string) =>
   `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}}\nspec: {manifests: [a.yaml], mode: ${mode}}\n`;
 
-/** `keelson wait`, `apply --wait`, and the status while nothing is written. */
+/** Tests `keelson wait`, `apply --wait`, and the reported status while Keelson makes no changes, such as during a pause. */
 export function waitingCases({ directory, daemon, keelson, inSet, apply, start, kubectl }: Fixture): void {
   const statusOf = (set: string) => JSON.parse(keelson("status", "--set", set, "-o", "json").out);
   const wait = (set: string, ...args: string[]) => keelson("wait", ...args, "--set", set, "--timeout", "60s").code;
 
-  /** Marks the Pod as succeeded, as a kubelet would. The real controllers then complete the Job and delete it. */
+  /** Marks the Job's Pod as succeeded, as a kubelet would. The real controllers then complete the Job and delete it. */
   async function completeJob(name: string) {
     const pod = await eventually(
       "the Job has a Pod",

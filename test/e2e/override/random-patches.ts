@@ -1,7 +1,10 @@
 import type { JsonObject } from "../../../src/object/index.ts";
 import type { Random } from "../../random.ts";
 
-/** Generates a valid patch for the `present` value, which may be undefined. The patch includes the API server's defaults. */
+/**
+ * Generates a valid patch for a field. `present` is the field's current value, if it has one. The patch includes the API
+ * server's defaults.
+ */
 type Patcher = (random: Random, present: unknown) => unknown;
 type Fields = Readonly<Record<string, Patcher>>;
 

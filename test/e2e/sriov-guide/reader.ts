@@ -24,7 +24,7 @@ export const SECTIONS: ReadonlyMap<string, string> = new Map(
 /** Runs the guide's commands as an administrator would, and stands in for the missing kubelet. */
 export class Reader {
   readonly home: string;
-  /** Stands in for /bindata/manifests of upstream's image. */
+  /** A local folder that replaces /bindata/manifests, the template folder in the upstream operator's image. */
   readonly upstreamTemplates: string;
   readonly #plane: ControlPlane;
   readonly #admin: Admin;
@@ -57,7 +57,7 @@ export class Reader {
     return (await promisify(execFile)("bash", ["-ec", script], { cwd: this.home, env })).stdout;
   }
 
-  /** The variables that a Pod of the Deployment would get. */
+  /** The environment variables that a Pod of the Deployment would get. */
   async variablesOf(deployment: string): Promise<Record<string, string>> {
     const { env, envFrom = [] } = (await this.#admin.find(`${DEPLOYMENTS}/${deployment}`)).spec.template.spec
       .containers[0];
@@ -77,7 +77,10 @@ export class Reader {
     return variables;
   }
 
-  /** Runs Keelson with the arguments, variables and ServiceAccount of its Deployment. Returns a function that stops it. */
+  /**
+   * Runs Keelson with the arguments, environment variables and ServiceAccount of its Deployment. Returns a function that
+   * stops the process.
+   */
   async runKeelson(): Promise<() => Promise<void>> {
     const pod = (await this.#admin.find(`${DEPLOYMENTS}/keelson-sriov`)).spec.template.spec;
     const token = (await this.#plane.kubectl("create", "token", "-n", NAMESPACE, pod.serviceAccountName)).stdout.trim();
