@@ -16,14 +16,14 @@ import {
 /** The fixture of this suite's cases. */
 export interface ProxiedFixture {
   readonly admin: () => Admin;
-  /** A new fault proxy in front of the plane. */
+  /** Starts a new fault proxy in front of the API server. */
   readonly proxy: () => Promise<FaultProxy>;
   readonly start: (
     context: TestContext,
     through: FaultProxy,
     options: Omit<ProcessOptions, "kubeconfig"> & { readonly user?: User },
   ) => KeelsonProcess;
-  /** The API server's responses to Keelson's writes of ConfigMaps (`patch 201`), by name. */
+  /** The verb and status code of each of Keelson's ConfigMap writes, such as `patch 201`, keyed by ConfigMap name. */
   readonly writes: () => Promise<ReadonlyMap<string, readonly string[]>>;
 }
 
@@ -158,7 +158,8 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
     const reported = status.objects.filter(({ state }) => state === "failed").map(({ object }) => object.name);
     expect(reported.sort()).toEqual([...failing].sort());
     expect(status.phase).toBe("degraded");
-    // Each object whose connections break may cause at most one false report of an API server outage.
+    // Keelson may mistake a broken connection for an API server outage. Allow at most one such warning per object with a
+    // fault.
     expect(keelson.countInLog(/WRN: == The API server cannot be reached/)).toBeLessThanOrEqual(cells.length);
     through.restore();
     await keelson.converged(admin(), cells.length + others.length);
@@ -174,7 +175,7 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
     // Use a long interval, because the interval caps the delay before a retry.
     const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "60" };
     const keelson = start(context, through, { set, env, files: { "a.yaml": file(configMap(set)) } });
-    // Measure from the last poll that saw no rejection yet, so that slow polling cannot make the wait seem shorter.
+    // Start timing at the last poll before the rejection, so that slow polling cannot make the retry delay seem shorter.
     let refused = performance.now();
     const isRefused = (): boolean => {
       if (slow.hits === 0) refused = performance.now();
@@ -190,7 +191,10 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
   });
 }
 
-/** Creates the namespaces for the POSTs, and the objects to take over from kubectl apply. */
+/**
+ * Creates a namespace for each `create` case. For each `take over` case, creates the object as a client-side `kubectl
+ * apply` would.
+ */
 async function prepare(admin: Admin, cells: readonly Cell[]): Promise<void> {
   await Promise.all(
     cells

@@ -24,8 +24,9 @@ import {
 const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
 /**
- * The number of releases to apply, each of which changes a CRD and its custom resource together. It is high because the
- * race between the two is rare: in one run it blocked only two of fifteen releases.
+ * The number of manifest updates to apply. Each update changes a CRD and its custom resource together, so the resource may
+ * be applied before the new schema is active. That race is rare, so the test needs many updates: in one run, only two of
+ * fifteen hit it.
  */
 const RELEASES = 15;
 const namespace = (name: string): Manifest => reconciled(manifest("v1", "Namespace", { name }, {}));
@@ -42,7 +43,8 @@ describeWithControlPlane("a cluster whose APIs, webhooks or namespaces are not r
 
   it.concurrent("delays only the custom resource whose CRD is not established", async (context) => {
     const set = fresh("crd");
-    // Another CRD already uses the same short name, so the API server stores the new CRD but does not serve it.
+    // Create another CRD with the same short name first. The API server then stores the CRD that Keelson applies, but does
+    // not serve it.
     const [rival, widget] = [`rival${set.slice(4)}`, `widget${set.slice(4)}`];
     await admin.create(CRDS, crd(rival, { shortNames: [`s${set.slice(4)}`] }));
     const definition = reconciled(crd(widget, { shortNames: [`s${set.slice(4)}`] }));
@@ -88,7 +90,7 @@ describeWithControlPlane("a cluster whose APIs, webhooks or namespaces are not r
         const live = await admin.get(`/apis/faults.dev/v1/namespaces/default/${kind}s/r`);
         return live?.spec[`f${release}`] === "1";
       };
-      // Wait for the release, because the API server starts to use a new schema only a moment after accepting the CRD.
+      // Poll, because there is a short delay between the API server accepting a CRD change and using the new schema.
       await eventually(`release ${release} is applied`, isApplied, PATIENT);
     }
   });

@@ -51,7 +51,8 @@ describeWithControlPlane("least privilege for delivery", (plane) => {
     );
     await daemon.outputOf("pause", "paused");
     await daemon.end();
-    // Push a release that keeps only the object of the add-on `web`, in another file. `web` must not count as removed.
+    // Push an artifact that contains only the object of the add-on `web`, now in a different file. The move must not count
+    // as a removal of `web`.
     registry.push({ "a.yaml": file(configMap("a", "2")) });
     const planned = await daemon.outputOf("plan", `--kubeconfig=${await as("pipeline")}`, "--may-remove=old");
 

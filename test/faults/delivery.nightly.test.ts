@@ -31,7 +31,8 @@ describeWithControlPlane(
     afterAll(() => admin?.close());
 
     /**
-     * Creates a registry, a signing key and a set for one test. Each file of a release has one ConfigMap, named `SET-FILE`.
+     * Creates a registry, a signing key and helpers for one test. In an artifact that `release` pushes, each file
+     * `<name>.yaml` declares one ConfigMap, named `<set>-<name>`.
      */
     async function open(context: TestContext, set: string) {
       const registry = await new TestRegistry().listen();
@@ -64,8 +65,8 @@ describeWithControlPlane(
           });
         },
         /**
-         * Causes drift and waits for `value` to be restored, which shows that the daemon is the leader and applies that
-         * value.
+         * Causes drift and waits until `value` is restored. This shows that the daemon is the leader, and that `value` is
+         * its desired state.
          */
         async repairs(name: string, value: string): Promise<void> {
           await admin.patch(configMapPath(`${set}-${name}`), { data: { a: "drift" } });

@@ -30,7 +30,7 @@ import {
 export interface LocalFixture {
   readonly admin: () => Admin;
   readonly start: (context: TestContext, options: Omit<ProcessOptions, "kubeconfig">) => KeelsonProcess;
-  /** Names of ConfigMaps of a set that Keelson has sent a DELETE for. */
+  /** The names of the ConfigMaps for which Keelson has sent a DELETE request, limited to one set of add-ons (`--set`). */
   readonly deleted: (set: string) => Promise<readonly string[]>;
 }
 
@@ -221,7 +221,10 @@ const OTHER = { apiVersion: "v1", kind: "ConfigMap" };
 const HEAD = (name: string): string =>
   `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\n  namespace: default\n  labels: {addonmanager.kubernetes.io/mode: Reconcile}\n`;
 
-/** Malicious content that replaces a valid file. The boolean (`isBroken`) is true if none of the content is usable. */
+/**
+ * Malicious file contents, each of which replaces a valid file. An entry has a description, `isBroken` (true if none of the
+ * content is usable), and a function that builds the content.
+ */
 const HOSTILE: readonly (readonly [string, boolean, (name: string) => string | Uint8Array])[] = [
   ["an alias bomb", true, (name) => `${HEAD(name)}data: *i\n${bomb()}`],
   ["an alias bomb of its own anchors", true, (name) => `${bomb()}${HEAD(name)}data: {a: *i}\n`],

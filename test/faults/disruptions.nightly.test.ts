@@ -3,7 +3,8 @@ import { describeWithControlPlane } from "../control-plane/index.ts";
 import { DISRUPTIONS, type Program, startAddons, startSriov, untilInSync } from "./disruptions/index.ts";
 import { type Admin, adminOf } from "./fixture/index.ts";
 
-// The add-on controller and the SR-IOV operator both go through all faults without a restart.
+// Injects every fault in turn, and checks that the add-on controller and the SR-IOV operator both recover without a
+// restart.
 describeWithControlPlane(
   "everything is in sync again within an interval after",
   (plane) => {

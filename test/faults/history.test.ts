@@ -17,8 +17,8 @@ const RUNS = Number(process.env.KEELSON_CRASH_RUNS ?? "8");
 const POST_SECRET = { method: "POST", path: /\/namespaces\/keelson-system\/secrets$/ };
 
 /**
- * A point at which to kill the program while it applies a change, writes the journal line and stores the revision. `kill`
- * says how to hit that point.
+ * A point at which to kill the program while it applies a change and records it, first in the audit journal and then as a
+ * revision. `kill` says which API request or which stage of the journal write triggers the kill.
  */
 interface Point {
   readonly name: string;

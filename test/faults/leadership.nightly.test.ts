@@ -69,9 +69,10 @@ describeWithControlPlane(
       expect(mine.filter(({ receivedAt }) => Date.parse(receivedAt) > lost + 500)).toEqual([]);
       const since = (await requestsOf("controller-manager")).slice(before);
       const lists = since.filter(({ verb, uri }) => verb === "list" || uri.includes("sendInitialEvents"));
-      // Check only lists of ConfigMaps other than Keelson's own. Other lists are expected. A leader watches its status
-      // ConfigMap for liveness checks by other instances, and reads its revisions. A cluster's first leader also searches
-      // kinds that are not in the source for leftover objects.
+      // Check that the new leader did not have to relist the managed ConfigMaps. Other list requests are expected, so
+      // ignore them. A leader reads its revisions, and watches its status ConfigMap, which other instances use to check
+      // that it is alive. The first leader in a cluster also searches for leftover objects whose kinds are not in the
+      // source.
       const declared = lists.filter(({ uri }) => uri.includes("/configmaps"));
       expect(declared.filter(({ uri }) => !uri.includes("keelson"))).toEqual([]);
       expect([...mine, ...theirs].filter(({ verb }) => verb === "delete")).toEqual([]);
@@ -135,7 +136,7 @@ describeWithControlPlane(
         );
         await isReady(first);
       }
-      // Cause drift, which any instance that still believes it leads would revert.
+      // Cause drift. Any instance that still considers itself the leader would revert it.
       for (const { set } of pairs) await admin.delete(configMapPath("take-1", set));
       for (const { set } of pairs)
         await eventually("the object is recreated", () => admin.get(configMapPath("take-1", set)), PATIENT);
@@ -144,7 +145,10 @@ describeWithControlPlane(
       for (const count of before) expect(count).toBeLessThan(COUNT * 2);
     });
 
-    /** Starts two daemons for the same set. Returns while the first is still applying, which a proxy slows down. */
+    /**
+     * Starts two daemons that manage the same add-on set. A proxy slows the first one down, so that it is still applying
+     * objects when this function returns.
+     */
     async function startPair(
       context: TestContext,
       mode: "lease" | "true",

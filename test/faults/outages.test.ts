@@ -137,8 +137,9 @@ describeWithControlPlane(
             file(...numbered(`f${index}`, total / 10, namespace)),
           ]),
         );
-        // Make the daemon follow kube-controller-manager's Lease, as on most clusters. After a restart, it can then lead at
-        // once, without first checking whether the killed instance is still alive.
+        // Create kube-controller-manager's Lease, which most clusters have. The daemon is the leader if its host holds that
+        // Lease. A restarted daemon can therefore lead at once, without first checking whether the killed instance is still
+        // alive.
         await admin.create("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases", {
           apiVersion: "coordination.k8s.io/v1",
           kind: "Lease",

@@ -11,7 +11,7 @@ const BUT_SECRETS = [
 ];
 const ROLE = "/apis/rbac.authorization.k8s.io/v1/clusterroles/someone";
 
-/** Kinds without RBAC permission, and kinds whose requests hang. */
+/** Tests kinds for which Keelson lacks RBAC permissions, and kinds whose requests hang. */
 export function permissionCases({ admin, proxy, start }: ProxiedFixture): void {
   it.concurrent("reports a forbidden kind (403), converges the rest, and converges that kind once it is permitted", async (context) => {
     const set = fresh("permissions");
@@ -88,8 +88,8 @@ export function permissionCases({ admin, proxy, start }: ProxiedFixture): void {
     const files = { ...filesOf(set), "s.yaml": file(account, job) };
     const keelson = start(context, through, { set, files, kubectlOptions: "--request-timeout=60s" });
 
-    // Both ConfigMaps and the Service must converge. The Service must not wait for the hanging ServiceAccount, although
-    // Services are applied in a later phase.
+    // The two ConfigMaps and the Service must converge. The Service must not wait for the ServiceAccount, whose requests
+    // hang, even though Services are applied in a later phase.
     await keelson.statusWhere(admin(), "three converged", ({ summary }) => summary.converged === 3);
     keelson.write("a.yaml", file(configMap(`${set}-a`, "2")));
     await eventually("a change is applied meanwhile", async () => (await value(`${set}-a`)) === "2", PATIENT);

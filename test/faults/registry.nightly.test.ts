@@ -56,7 +56,7 @@ it.skipIf(!hasPrograms("crane", "flux", "cosign"))(
     };
     const live = async (name: string): Promise<string | undefined> =>
       ((await (await fetch(server.url + configMapPath(name))).json()) as { data?: { a: string } }).data?.a;
-    /** Each release changes one object, adds one and removes one. */
+    /** Pushes, signs and tags a release, and returns its digest. Each release changes one object, adds one and removes one. */
     const release = async (number: number): Promise<string> => {
       const objects = [configMap("kept", `${number}`), configMap(`only-${number}`, "1")];
       const digest = await station.push(`${real.host}/addons:next`, { "a.yaml": file(...objects) });

@@ -28,7 +28,10 @@ interface Credentials {
   revoke(): Promise<void>;
 }
 
-/** The user name in the client certificates. `TRUSTED` is the file of certificates that the API server trusts and reloads. */
+/**
+ * `CLIENT` is the user name in the client certificates. `TRUSTED` is the file that lists the certificates that the API
+ * server trusts. The server reloads this file.
+ */
 const CLIENT = "renewed";
 const [OLD, NEW] = [createLoopbackCertificate(CLIENT), createLoopbackCertificate(CLIENT)];
 const TRUSTED = join(tmpdir(), `${fresh("clients")}.pem`);
@@ -169,7 +172,10 @@ describeWithControlPlane(
       return { first: textWith(OLD), second: textWith(NEW), revoke: async () => trust(NEW) };
     }
 
-    /** A token of an administrator's ServiceAccount that is valid while a Secret of this name exists. */
+    /**
+     * Creates a token for a ServiceAccount with administrator permissions. The token is valid only while the Secret `name`
+     * exists.
+     */
     async function boundToken(name: string): Promise<string> {
       const metadata = { name, namespace: "default" };
       await admin.create("/api/v1/namespaces/default/serviceaccounts", {

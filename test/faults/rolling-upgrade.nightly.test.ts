@@ -38,7 +38,7 @@ describeWithControlPlane(
 
     const textOf = async (name: string): Promise<unknown> => (await admin.get(configMapPath(name)))?.data?.a;
 
-    /** The files of a release: one changed object, and objects that the previous release lacks. */
+    /** The files of a release: one object whose value is `version`, and one object for each name in `added`. */
     function release(set: string, version: string, added: readonly string[]): Readonly<Record<string, string>> {
       return {
         "dns.yaml": file(configMap(`${set}-dns`, version)),
@@ -59,7 +59,7 @@ describeWithControlPlane(
         PATIENT,
       );
 
-    /** Two nodes with the same release, of which the first one leads. */
+    /** Starts daemons on two nodes with the same files. The first one is the leader. */
     async function twoNodes(
       context: TestContext,
       set: string,
@@ -87,7 +87,7 @@ describeWithControlPlane(
       await lead("cp-2");
       await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
 
-      // The leader has the older files, but must recreate a deleted object as the newest release declares it.
+      // The leader has the older files, but it must recreate a deleted object from the newest release's manifest.
       await admin.delete(configMapPath(`${set}-dns`));
       await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
       expect(await textOf(`${set}-extra`)).toBe("new");

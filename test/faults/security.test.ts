@@ -24,15 +24,15 @@ const RBAC = "/apis/rbac.authorization.k8s.io/v1";
 const SRIOV_NAMESPACE = "sriov-network-operator";
 const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 
-/** A user who may do everything with the ConfigMaps of two namespaces, except delete them. */
+/** RBAC rules for a user who may read, create and change ConfigMaps in two namespaces, but not delete them. */
 const RULES = [{ apiGroups: [""], resources: ["configmaps"], verbs: ["get", "list", "create", "update", "patch"] }];
 
 interface Attack {
   /** The permission under test, as named in the table in docs/reference/security.md. */
   readonly right: string;
-  /** Whether the attack makes the victim a prune candidate. If so, Keelson must hold that prune. */
+  /** Whether the attack makes the victim object a candidate for pruning. If so, Keelson must block that prune. */
   readonly isHeld?: true;
-  /** Acts on the add-on, and on `victim`, an object that Keelson does not manage. */
+  /** Performs the attack on the add-on and on `victim`, an object that Keelson does not manage. */
   readonly act: (as: {
     readonly kubectl: (input: unknown, ...args: string[]) => Promise<void>;
     readonly set: string;
@@ -159,8 +159,8 @@ describeWithControlPlane(
       await operator.declared.disturb();
       await operator.declared.change();
 
-      // As a control, wait until the operator prunes an object with the same forged metadata in its own namespace. This
-      // proves that pruning has run.
+      // As a control, wait until the operator prunes `witness`, which has the same forged metadata but is in the operator's
+      // own namespace. This proves that pruning has run.
       await eventually("the operator has pruned the witness", async () => !(await admin.get(witness)), PATIENT);
       await untilInSync(operator);
       await expectSurvival(admin, before);

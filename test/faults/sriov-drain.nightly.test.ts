@@ -12,8 +12,8 @@ const CORDONED = "n3";
 const CURRENT = "sriovnetwork.openshift.io/current-state";
 const WRITE = /fieldManager=keelson-sriov-drain/;
 /**
- * How many writes each operator process makes before it is killed. Draining and uncordoning a node take six writes, so each
- * process dies at a different step of the drain.
+ * How many writes each operator process makes before it is killed. Draining and uncordoning a node take six writes. This
+ * number is one less, so that each process dies at a different step of the drain.
  */
 const EACH_LIFE = 5;
 /** The maximum number of operator processes to start. Three drains need fewer. */
@@ -53,7 +53,8 @@ describeWithControlPlane(
       const seen = new Set<string>();
       let lives = 0;
       for (; lives < MAX_LIVES; lives += 1) {
-        // The server applies the write, but the program never gets the response.
+        // Make the process hang at its last allowed write: the API server executes the write, but the response never
+        // arrives.
         const fault = proxy.addFault({ query: WRITE, nth: EACH_LIFE }, { kind: "hang", when: "after" });
         const isOver = await eventually(
           "the operator writes, or has finished",

@@ -51,12 +51,12 @@ export function startUpCases({ admin, proxy, start }: ProxiedFixture): void {
         files: { "a.yaml": file(configMap(`${set}-a`), configMap(`${set}-b`), custom(kind, "later")) },
         // Use a short timeout only if requests hang, because on a busy machine healthy requests can exceed it too.
         kubectlOptions: `--request-timeout=${action.kind === "hang" ? 3 : 30}s`,
-        // Use a long interval, so that only a working watch can detect the changes.
+        // Use a long resync interval, so that only a working watch can detect the changes.
         env: { TEST_ADDON_CHECK_INTERVAL_SEC: "600" },
       });
       await keelson.statusWhere(admin(), "both ConfigMaps converged", ({ summary }) => summary.converged === 2);
-      // Check that each fault was hit, except the last. That request, a lookup by name, is not sent if the watch recovers
-      // first.
+      // Check that each fault was hit, except the last one. Its request is a lookup by name, which the daemon skips if the
+      // watch recovers first.
       expect(REQUESTS.slice(0, -1).filter((_request, at) => faults[at]!.hits === 0)).toEqual([]);
 
       await admin().create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd(kind));

@@ -15,8 +15,9 @@ import {
 } from "./fixture/index.ts";
 
 /**
- * The API server rejects a CRD update that drops a version in which objects may still be stored. To check that no object
- * remains stored in the dropped version, the tests read all objects: the server could no longer decode such an object.
+ * The API server rejects a CRD update that drops a version in which objects may still be stored. After the version is
+ * dropped, the tests read all objects. That read would fail if any object were still stored in the dropped version, because
+ * the server could no longer decode it.
  */
 describeWithControlPlane("a CRD that drops a version in which objects are stored", (plane) => {
   let admin: Admin;

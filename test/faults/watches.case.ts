@@ -32,7 +32,7 @@ const OBSTACLES: Readonly<Record<string, FaultAction>> = {
 /** Matches the two ConfigMap watches that select by label. Watches of single objects have a namespace in their path. */
 const WATCH = { path: /^\/api\/v1\/configmaps$/, query: /(^|&)watch=true(&|$)/ };
 
-/** Watches that are cut, rejected or silent. Changes in the meantime must still be detected. */
+/** Tests that the daemon still detects changes that happen while its watches are cut, rejected or silent. */
 export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
   it.concurrent("repairs at once after all watches were cut, and after all were ended", async (context) => {
     const set = fresh("cut");
@@ -165,7 +165,7 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
         "a.yaml": file(...names.slice(0, 2).map((name) => configMap(name))),
         "b.yaml": file(configMap(`${set}-left`)),
       };
-      // Use a longer interval, because the interval caps the retry back-off. Retries every second would overload a busy
+      // Use a longer resync interval, because it also caps the retry backoff. Retries every second would overload a busy
       // machine, and every request would exceed the short timeout.
       const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "5" };
       const keelson = start(context, through, { set, files, env, kubectlOptions: "--request-timeout=2s" });

@@ -7,7 +7,10 @@ import type { Subject } from "./subject.ts";
 
 const INSTANCE = "keelson.dev/instance";
 
-/** The add-on controller, on a directory with one ConfigMap. It represents the controllers that use the apply engine. */
+/**
+ * The add-on controller, running on a directory with one ConfigMap. In these tests it represents the controllers that use
+ * Keelson's apply engine.
+ */
 export const addon: Subject = {
   name: "the add-on controller",
   async start({ name: set, plane, admin, kubeconfig, elector }) {

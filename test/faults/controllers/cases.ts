@@ -44,7 +44,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Fixture): vo
     );
   const disturb = ({ running }: Started): Promise<void> => running.disturb?.() ?? admin().delete(running.kept);
 
-  /** Starts a controller, and waits until it has done its work. */
+  /** Starts a controller, and waits until it has created its object and reported its status. */
   async function settled(name = fresh("frame")): Promise<Started> {
     const started = await start(name);
     await isKept(started);
@@ -89,7 +89,7 @@ export function controllerCases(subject: Subject, { plane, admin }: Fixture): vo
     const refused = proxy.addFault(running.reportRequest, { kind: "respond", status: 403 });
     await running.change();
     await eventually("a write was rejected", () => refused.hits > 0, PATIENT);
-    // Make another request, to give the controller time to process the rejection.
+    // Make an unrelated request as a short delay, so that the controller has time to process the rejection.
     await admin().find(running.kept);
 
     elector.set(LOST);

@@ -15,8 +15,8 @@ const SPEC = {
 };
 
 /**
- * The controller that deploys the SR-IOV operands. It represents controllers that use both the apply engine and their own
- * reconcile function.
+ * The controller that deploys the SR-IOV operands. In these tests it represents the controllers that use both Keelson's
+ * apply engine and their own reconcile function.
  */
 export const sriovConfig: Subject = {
   name: "the SriovOperatorConfig controller",

@@ -2,7 +2,7 @@ import type { LeaderElector } from "../../../src/leader-election/index.ts";
 import type { ControlPlane, FaultMatch } from "../../control-plane/index.ts";
 import type { Admin } from "../../integration/addon-fixture/index.ts";
 
-/** The interface through which the cases test any controller. */
+/** A controller under test. The shared test cases use only this interface, so they work for any controller. */
 export interface Subject {
   readonly name: string;
   /** Creates the controller's prerequisites and starts the controller. It runs until the test ends. */

@@ -9,7 +9,7 @@ import type { Subject } from "./subject.ts";
 const CONFIG_MAPS = defineResource("v1", "ConfigMap", "configmaps");
 const NAMESPACE = "default";
 
-/** A minimal controller that reconciles by key: it copies each labelled ConfigMap, and records its shutdown. */
+/** A minimal controller that copies each labelled ConfigMap. At shutdown, it writes the ConfigMap `<label>-stopped`. */
 function copying(label: string): Controller {
   const maps = new Informer({
     resource: CONFIG_MAPS,

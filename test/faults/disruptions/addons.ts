@@ -6,8 +6,8 @@ import type { Declared } from "./disruption.ts";
 import { type Program, type ProgramOptions, startProgram } from "./program.ts";
 
 /**
- * Starts the add-on controller on a directory of ten files. The reconcile interval defaults to an hour, so that a periodic
- * pass cannot be what repairs drift during a test.
+ * Starts the add-on controller on a directory of ten files. The reconcile interval defaults to an hour, so that no periodic
+ * reconcile reverts drift during a test.
  */
 export function startAddons(
   plane: ControlPlane,

@@ -38,7 +38,7 @@ export const clusterDisruptions: readonly Disruption[] = [
     what: "it is restored from an older backup",
     begin: async ({ plane, subjects }) => {
       plane.copyEtcd();
-      // Changes that the backup does not have.
+      // Make changes after the backup, so that the restore loses them.
       for (const { declared } of subjects) {
         await declared.change();
         await declared.disturb();

@@ -34,8 +34,8 @@ export interface Subject {
   /** The file with the offset of the program's wall clock, in milliseconds; undefined if the clock cannot be shifted. */
   readonly clockFile?: string;
   /**
-   * Whether the program uses watches instead of polling. {@link Disruption.begin} waits for a program to hit the fault only
-   * if this is true.
+   * Whether the program uses watches instead of polling. If false, {@link Disruption.begin} does not wait for the program
+   * to hit the fault.
    */
   readonly isWatching: boolean;
   /** The program's own proxy to the API server. The program connects as user `keelson`. */
@@ -63,7 +63,7 @@ export interface Disruption {
   readonly begin: (fixture: DisruptionFixture) => Promise<End>;
 }
 
-/** A fault that is injected separately for each program. */
+/** Builds a {@link Disruption.begin} function that injects a fault separately for each program. */
 export function forEach(begin: (subject: Subject, fixture: DisruptionFixture) => Promise<End>): Disruption["begin"] {
   return async (fixture) => {
     const ends = await Promise.all(fixture.subjects.map((subject) => begin(subject, fixture)));
@@ -100,7 +100,10 @@ export async function untilFollowed(subject: Subject): Promise<void> {
   if (subject.isWatching) await untilInSync(subject);
 }
 
-/** Changes the desired state and waits until it is applied. For faults that must not stop the program from applying. */
+/**
+ * Changes the desired state and waits until it is applied. Use it for faults during which the program must still apply
+ * changes.
+ */
 export async function followsChange(subject: Subject): Promise<void> {
   await subject.declared.change();
   await untilFollowed(subject);

@@ -11,7 +11,7 @@ const OVERFLOW = 20_000;
 const STRANGERS = 200;
 const HANGUPS = 100;
 
-/** Faults of a program's machine. */
+/** Faults on the machine where a program runs. */
 export const machineDisruptions: readonly Disruption[] = [
   {
     kind: "clock",

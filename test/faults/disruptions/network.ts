@@ -1,6 +1,6 @@
 import { type Disruption, followsChange, forEach, untilMet } from "./disruption.ts";
 
-/** The collections of the objects that the programs manage. */
+/** Matches the API collection paths of the objects that the programs manage. */
 const KEPT = /\/(configmaps|network-attachment-definitions)$/;
 const OLD = { metadata: { resourceVersion: "1" } };
 const END_OF_LIST = { "k8s.io/initial-events-end": "true" };

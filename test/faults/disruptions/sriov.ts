@@ -34,7 +34,7 @@ const CONFIG = {
   spec: { enableInjector: true, enableOperatorWebhook: false, featureGates: { metricsExporter: true } },
 };
 
-/** Starts the whole SR-IOV operator on the examples, with simulated nodes and NICs. */
+/** Starts all SR-IOV controllers with the example configuration, on simulated nodes and NICs. */
 export async function startSriov(plane: ControlPlane, admin: Admin): Promise<Program> {
   const client = await clientOf(plane, "admin");
   const end = new AbortController();
@@ -65,7 +65,10 @@ export async function startSriov(plane: ControlPlane, admin: Admin): Promise<Pro
   };
 }
 
-/** A config, a policy and a network, and the objects that the operator derives from them. */
+/**
+ * An SriovOperatorConfig, an SriovNetworkNodePolicy and an SriovNetwork, and the objects that the operator derives from
+ * them.
+ */
 class DeclaredNetworks implements Declared {
   readonly #admin: Admin;
   #changes = 0;
