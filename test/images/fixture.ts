@@ -1,6 +1,6 @@
 /**
- * The fixture of the image tests: a registry on loopback, and containers without a container engine. An image is
- * pulled, unpacked and entered with chroot, using qemu's user emulation for other architectures.
+ * The fixture for the image tests. It starts a registry on loopback, and runs images without a container engine: it pulls
+ * and unpacks an image, then enters it with chroot. Images for other architectures run under qemu's user-mode emulation.
  */
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -72,7 +72,7 @@ export async function obstacle(): Promise<string | undefined> {
   return exitCode === 0 ? undefined : stderr.trim();
 }
 
-/** The only account of a registry that asks for credentials. */
+/** The only credentials that a test registry accepts if it requires a login. */
 export const ACCOUNT = { username: "publisher", password: "test-password" } as const;
 const HTPASSWD = "publisher:$2a$10$efnsYFqYkuNAglJolvOADOZYVE5nUM0zHiPhL71LtATehS23cWyNu\n";
 
@@ -87,7 +87,7 @@ export class Registry {
     this.#directory = directory;
   }
 
-  /** Debian's docker-registry, empty, on a loopback port of its own. */
+  /** Starts an empty registry (Debian's docker-registry) on a free loopback port. */
   static async start({ needsLogin = false }: { readonly needsLogin?: boolean } = {}): Promise<Registry> {
     const directory = mkdtempSync(join(tmpdir(), "keelson-registry-"));
     const address = `127.0.0.1:${await freePort()}`;
@@ -143,7 +143,7 @@ export interface Container {
   readonly architecture: Architecture;
 }
 
-/** Pulls the reference for an architecture, and unpacks it into a folder. */
+/** Pulls the image for the given architecture, and unpacks it into `folder`. */
 export async function pull(reference: string, architecture: Architecture, folder: string): Promise<Container> {
   const [arch, variant] = architecture.platform;
   const platform = [`--override-arch=${arch}`, ...(variant === "" ? [] : [`--override-variant=${variant}`])];
@@ -183,8 +183,8 @@ const whereIs = async (program: string): Promise<string> =>
   (await mustRun("sh", ["-c", `command -v ${program}`])).trim();
 
 /**
- * Runs a program inside the image, as the image's user and with only its environment. The root is read-only unless
- * `writable` is set.
+ * Returns the program and arguments that run `command` inside the image, with the image's user and environment. The root
+ * filesystem is read-only unless `writable` is set.
  */
 export function enter(
   { root, image, architecture }: Container,
@@ -219,8 +219,8 @@ export interface DockerfileBuild {
 }
 
 /**
- * Builds directly from the Dockerfile, without image/build, as a container engine would. It uses buildah, and a base
- * image built from packages.
+ * Builds the image directly from the Dockerfile, as a container engine would, instead of running the `image/build` script.
+ * Uses buildah and a base image that is built from Debian packages.
  */
 export async function buildByDockerfile(options: DockerfileBuild): Promise<void> {
   const { target, architecture, date, work, layout } = options;

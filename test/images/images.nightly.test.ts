@@ -52,8 +52,8 @@ const version = (await mustRun("make", ["-s", "print-version"])).trim();
 const date = (await mustRun("git", ["log", "-1", "--format=%ct"])).trim();
 const MAX_SIZE = 60e6;
 const MAX_PROGRAMS_SIZE = 35e6;
-// Bundle Helm and the other programs only for amd64. For any other architecture, building Helm takes minutes, so only a
-// release does that.
+// Bundle Helm and the other programs only for amd64. Building Helm for another architecture takes minutes, so that is done
+// only for releases.
 const KEELSON_IMAGE_PROGRAMS = "amd64";
 const PROGRAMS_OF: Readonly<Record<string, readonly string[]>> = {
   keelson: ["helm", "kustomize"],
@@ -61,7 +61,7 @@ const PROGRAMS_OF: Readonly<Record<string, readonly string[]>> = {
 };
 const programsOf = (image: string, architecture: string): readonly string[] =>
   architecture === KEELSON_IMAGE_PROGRAMS ? (PROGRAMS_OF[image] ?? []) : [];
-/** The repository that has an image for an architecture. */
+/** Returns the repository name for an image. Only kube-addon-manager has a separate repository per architecture. */
 const nameOf = (image: string, architecture: string): string =>
   image === "kube-addon-manager" ? `${image}-${architecture}` : image;
 
@@ -86,7 +86,7 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
   const runIn = (image: Container, command: readonly string[], options: Parameters<typeof enter>[2] = {}) =>
     run(...enter(image, command, options), { timeoutMs: 120_000 });
 
-  /** Publishes as the release workflow does, and then logs in to the registry for the test cases. */
+  /** Publishes the images in the same way as the release workflow, and then logs in to the registry for the test cases. */
   async function publish(images: Readonly<Record<string, string>>): Promise<void> {
     const env = {
       ...images,
@@ -119,8 +119,8 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       timeoutMs: 1_500_000,
     });
     process.stdout.write(`${stdout}\n`);
-    // Collect the architectures whose packages the mirror does not serve. They do not fail the test, as long as the build
-    // reports them.
+    // Collect the architectures that were not built because the package mirror has no packages for them. The test tolerates
+    // such a failure if the build reports it.
     missing = / not served: (.*)/.exec(stderr)?.[1]?.split(" ") ?? [];
     if (exitCode !== 0 && missing.length === 0) expect({ exitCode, stdout, stderr }).toBe("built");
     await publish(env);

@@ -9,7 +9,7 @@ import { type Finished, mustRun, run } from "./fixture.ts";
 export interface Published {
   /** A folder for the cases, with the key pairs `ours` and `other`. */
   readonly work: string;
-  /** The output of tools/release. */
+  /** The folder that contains the output of tools/release. */
   readonly folder: string;
   readonly repository: string;
   /** The version, with a leading `v`. */

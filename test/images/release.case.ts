@@ -1,6 +1,6 @@
 /**
- * The cases for the folder that `make release` creates. Everything is installed as a user would, using only that folder
- * and the system.
+ * Test cases for the folder that `make release` creates. They install Keelson as a user would, using only that folder and
+ * the system's own programs.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
