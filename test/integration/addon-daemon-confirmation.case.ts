@@ -66,7 +66,7 @@ export function confirmationCases(plane: () => Plane, admin: () => Admin): void 
       client.close();
       await eventually("it is accepted", () => daemon.log.some((line) => line.includes("confirmed")));
 
-      // Restore the files before the prune's settle delay has passed, then remove them again.
+      // The daemon waits briefly before it prunes. Restore the files during that delay, then remove them again.
       for (const [name, text] of Object.entries(files)) daemon.write(name, text);
       await daemon.converged();
       for (const name of Object.keys(files)) daemon.remove(name);

@@ -16,7 +16,7 @@ import {
 
 export const WRITES: readonly string[] = ["create", "update", "patch", "delete"];
 
-/** The log, the status and the Events that the daemon writes. */
+/** Tests the log, the status and the Events that the daemon writes. */
 export function reportCases(
   plane: () => Plane,
   admin: () => Admin,
@@ -67,7 +67,8 @@ export function reportCases(
       const own = await first.statusConfigMap();
       return decodeState(own?.data?.state)?.isSearched === true && own;
     });
-    // Flush the Events of the two creates now. They are written after a delay, and would be counted as writes below.
+    // Flush the Events for the two created objects now. Events are written after a delay, so they would otherwise be
+    // counted as writes below.
     await first.recorder.flush();
     const before = (await requests()).length;
     const writes = async () =>

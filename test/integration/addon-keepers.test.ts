@@ -96,8 +96,8 @@ describeWithApiServer(
         await expect(second.ended).rejects.toMatchObject({ code: "AnotherInstance" });
         expect((await admin.find(pathOf(configMap("two-a")))).data).toEqual({ by: "first" });
         await first.stop();
-        // Check that the stopped daemon has removed its owner annotation, so that the next instance can claim the set at
-        // once.
+        // Check that the stopped daemon has removed its owner annotation, so that the next instance can take over the
+        // add-on set at once.
         const { metadata } = await admin.find("/api/v1/namespaces/keelson-system/configmaps/keelson-status-two");
         expect(metadata.annotations?.["keelson.dev/instance"]).toBeUndefined();
 

@@ -14,7 +14,8 @@ import {
 
 type Spec = Readonly<Record<string, unknown>>;
 
-// A field that a manifest ignores or omits keeps its live value, whichever manager wrote it.
+// If a manifest omits a field, or lists it in `keelson.dev/ignore-fields`, the field keeps its live value, regardless of
+// which field manager wrote it.
 describeWithApiServer("a field that Keelson does not manage", (plane) => {
   let admin: Admin;
   beforeAll(async () => {

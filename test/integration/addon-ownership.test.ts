@@ -147,8 +147,8 @@ describeWithApiServer(
           const now = await admin.get(pathOf(configMap("n-a")));
           return now?.data.a === "1" && now.metadata.labels?.[MODE] === "EnsureExists";
         });
-        // Expect only one POST, after the deletion. At startup the engine read the existing object instead of trying to
-        // create it.
+        // Expect only one POST: the one that recreates the deleted object. At startup the object already existed, so the
+        // engine read it and did not try to create it.
         const posts = (await plane().requests({ user: "keelson" })).filter(
           ({ verb, uri }) => verb === "create" && /fieldManager=keelson\.n(&|$)/.test(uri),
         );
@@ -214,8 +214,8 @@ describeWithApiServer(
         await daemon.converged();
         const live = await admin.find(pathOf(configMap("y-a")));
         expect(live.metadata).toMatchObject({ uid, labels: { [MODE]: "Reconcile" } });
-        // Expect the field that the file no longer declares to be removed. The apply can remove it because Keelson first
-        // converted its own Update entry in managedFields, left by the create, to an Apply entry.
+        // Expect the field that was removed from the file to be gone. Keelson's create left an Update entry in
+        // managedFields. Keelson converted it to an Apply entry, which lets server-side apply remove the field.
         expect(live.data).toEqual({ a: "1" });
         expect(managersOf(live)).toContain("keelson.y Apply");
 
@@ -336,7 +336,8 @@ describeWithApiServer(
       });
       const setUid = (await admin.list("/apis/apps/v1/namespaces/default/replicasets?labelSelector=app%3Dcopy"))[0];
 
-      // These derived objects match the label selector but are not declared. The engine must see them and not prune them.
+      // Wait until the engine sees the objects that Kubernetes controllers created. They match the label selector and have
+      // no manifest, but the engine must not prune them.
       await eventually("they are seen", () => {
         const seen = [...daemon.engine.objects].flatMap(({ live }) => live?.ref.kind ?? []);
         return seen.includes("Endpoints") && seen.includes("ReplicaSet") && seen.includes("EndpointSlice");

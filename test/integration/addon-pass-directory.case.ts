@@ -14,7 +14,7 @@ import type { ApplyReport, PassOptions, PassPorts, PlanReport } from "../../src/
 import { DirectorySource } from "../../src/source/index.ts";
 import { clientOf, file, type Plane, PRUNE } from "./addon-fixture/index.ts";
 
-/** A modification time so old that Keelson does not wait for the files to settle. */
+/** An old modification time. With it, Keelson reads the files at once instead of waiting for them to stop changing. */
 const LONG_AGO = new Date(Date.now() - 3_600_000);
 
 export interface Directory {
@@ -23,7 +23,10 @@ export interface Directory {
   replace(...objects: readonly KubeObject[]): void;
   plan(options?: Partial<PassOptions>): Promise<PlanReport>;
   apply(options?: Partial<PassOptions>, elector?: LeaderElector): Promise<ApplyReport>;
-  /** Applies a plan through a wrapped client, with which a test can change an object before Keelson writes it. */
+  /**
+   * Applies a plan with the client that `through` returns. A test can use that client to change an object just before
+   * Keelson writes it.
+   */
   applyPlan(plan: PlanReport, through: (client: KubeClient) => KubeClient): Promise<ApplyReport>;
 }
 

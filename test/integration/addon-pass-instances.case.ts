@@ -22,7 +22,10 @@ interface Helpers {
   readonly writesSince: (count: number) => Promise<readonly AuditedRequest[]>;
 }
 
-/** Tests a one-off pass, as `keelson apply` runs it, while another instance is the leader or has claimed the set. */
+/**
+ * Tests a single reconcile pass, as run by `keelson apply`, while another instance is the leader or is recorded as the
+ * owner of the add-on set.
+ */
 export function otherInstanceCases(
   plane: () => Plane,
   admin: () => Admin,

@@ -91,8 +91,8 @@ describeWithApiServer(
       await admin.delete("/api/v1/namespaces/keelson-system/configmaps/keelson-status-searched");
       directory.replace(reconciled(configMap("searched")));
       const lists = async (since: number): Promise<readonly string[]> =>
-        // Ignore lists that select a single name. If the server lacks WatchList, such a list precedes each watch of one of
-        // Keelson's own ConfigMaps.
+        // Ignore list requests for a single name. If the server does not support WatchList, Keelson sends one before it
+        // watches each of its own ConfigMaps.
         (await requests())
           .slice(since)
           .flatMap(({ verb, resource, name }) => (verb === "list" && name === "" ? [resource] : []));

@@ -34,7 +34,7 @@ interface Helpers {
   readonly stays: (daemon: TestEngine, of: KubeObject, filter: string | undefined) => Promise<void>;
 }
 
-/** A prune's DELETE requests: their preconditions, targets and order. */
+/** Tests the preconditions, targets and order of the DELETE requests that a prune sends. */
 export function deleteCases(plane: () => Plane, admin: () => Admin, { isThere, gone, stays }: Helpers): void {
   describe("the delete", () => {
     beforeEach((context) => skipWhereEmbedded(context, plane(), "has no fault proxy"));

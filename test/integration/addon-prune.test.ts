@@ -36,7 +36,7 @@ describeWithApiServer(
     const gone = (of: KubeObject) => eventually(`${of.metadata.name} is gone`, async () => !(await isThere(of)));
     /**
      * Expects that the prune rule `filter` blocks the object's deletion, and that the object still exists after another
-     * pass.
+     * reconcile pass.
      */
     async function stays(daemon: TestEngine, of: KubeObject, filter: string | undefined): Promise<void> {
       const name = of.metadata.name ?? "";
@@ -134,7 +134,10 @@ describeWithApiServer(
     });
 
     describe("look-alikes that were not applied by this set", () => {
-      /** A leftover of kube-addon-manager: it has the labels and the last-applied annotation of `kubectl apply`. */
+      /**
+       * Creates a ConfigMap as kube-addon-manager would have left it: with the add-on labels and the last-applied
+       * annotation of `kubectl apply`.
+       */
       async function leftOver(name: string): Promise<KubeObject> {
         const object = labelled(configMap(name), { [MODE]: "Reconcile", [CLUSTER_SERVICE]: "true" });
         await plane().kubectl("apply", "-f", "-", { input: file(object) });
@@ -271,11 +274,12 @@ describeWithApiServer(
       await stays(second, a, "source-was-empty");
       await second.declare(a, b);
       await second.converged();
-      // Ignore `unchanged`. If the engine saw an object while it was not declared, it verifies the object with a no-op
-      // apply once it is declared again.
+      // Ignore the outcome `unchanged`. The engine saw `a` while its manifest was missing, so it checks `a` with a no-op
+      // apply when the manifest returns.
       expect(second.changes.filter(({ outcome }) => outcome !== "unchanged")).toEqual([]);
 
-      // Remove `a` from the source. This time it must be pruned, because it was declared again in between.
+      // Remove `a` from the source again. This time it must be pruned, because the rule `source-was-empty` stopped
+      // protecting `a` when its manifest returned.
       await second.declare(b);
       await gone(a);
     });

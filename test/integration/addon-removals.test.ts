@@ -21,7 +21,7 @@ import {
 
 type Daemon = Awaited<ReturnType<typeof startDaemon>>;
 
-// Common edits of a directory that must not delete objects. Each daemon has its own set.
+// Tests common edits of the manifest directory that must not delete objects. Each daemon manages its own add-on set.
 describeWithApiServer("an object that is missing from the directory", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
@@ -36,7 +36,7 @@ describeWithApiServer("an object that is missing from the directory", (plane) =>
     eventually("it is deleted", async () => (await admin.get(pathOf(of))) === undefined);
   const start = (set: string, options: Omit<DaemonOptions, "set">): Promise<Daemon> =>
     startDaemon(plane(), { set, prune, ...options });
-  /** Waits until the prune of exactly one object is held, and checks the reason. */
+  /** Waits until pruning is blocked for exactly one object, and checks the reason. */
   const held = async (daemon: Daemon, reason: string): Promise<void> => {
     const { held } = await daemon.statusWhere("one object is held", ({ summary }) => summary.held === 1);
     expect(held.objects[0]?.reason).toContain(reason);

@@ -1,7 +1,8 @@
 import type { KubeObject } from "../../src/object/index.ts";
 import { deployment, type Live, service } from "./addon-fixture/index.ts";
 
-// Edits of a Deployment, by another field manager or in its file, that the daemon must handle.
+// Changes to a Deployment or Service that the daemon must handle. Some are edits by another field manager, and others are
+// changes to the manifest.
 
 const PROBE = { httpGet: { path: "/", port: 80 } };
 
@@ -87,7 +88,7 @@ const withContainers = (name: string, ...containers: readonly object[]): KubeObj
 export const FILE_CHANGES: readonly {
   readonly name: string;
   readonly before: (name: string) => KubeObject;
-  /** A JSON patch that another field manager makes after `before` is applied and before `after` is. */
+  /** A JSON patch that another field manager sends between the two applies, of `before` and of `after`. */
   readonly edit?: unknown;
   readonly after: (name: string) => KubeObject;
   readonly part: (live: Live) => unknown;

@@ -331,7 +331,9 @@ describeWithApiServer("repairs beyond an apply", (plane) => {
   });
 });
 
-/** Waits until a CRD is established. Before that, the API server lets all of its fields change, including its scope. */
+/**
+ * Waits until a CRD is established. Until then, the API server allows changes to any field of the CRD, including its scope.
+ */
 async function established(admin: Admin, path: string): Promise<void> {
   await eventually("the CRD is established", async () => {
     const { status } = await admin.find(path);

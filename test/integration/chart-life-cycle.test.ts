@@ -14,10 +14,13 @@ const SLOW = { timeoutMs: 60_000 };
 const VALUE = configMap("a", "{{ .Values.v }}");
 const GENERATED = configMap("generated", "{{ randAlphaNum 16 }}");
 const when = (condition: string, text: string) => `{{ if ${condition} }}\n${text}{{ end }}\n`;
-/** A hook ConfigMap, which completes immediately. Each render gives it a new random value. */
+/**
+ * A ConfigMap that is a Helm hook. Such a hook completes immediately. It gets a new random value each time the chart is
+ * rendered.
+ */
 const mark = (name: string, event: string, more = "") =>
   configMap(name, "{{ randAlphaNum 8 }}", `helm.sh/hook: '${event}', ${more}`);
-/** A hook Job. Its `managedBy` makes the Job controller ignore it, so the test decides how it ends. */
+/** A Job that is a Helm hook. The Job controller ignores it because of its `managedBy`, so the test decides how it ends. */
 const job = (name: string, event: string, spec = "") => `---
 apiVersion: batch/v1
 kind: Job
@@ -25,7 +28,7 @@ metadata: {name: ${name}, annotations: {helm.sh/hook: '${event}', helm.sh/hook-w
 spec: {${spec} managedBy: example.test/test, template: {spec: {restartPolicy: Never, containers: [{name: c, image: example.test/a}]}}}
 `;
 
-// Each test uses the same name for its set, its package and its namespace.
+// Each test uses a single name for its add-on set, its add-on package and its namespace.
 describeWithApiServer("the life cycle of a chart", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
@@ -74,7 +77,10 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
           async () => expect(JSON.stringify(await daemon.status())).toContain(text),
           SLOW,
         ),
-      /** Stops the daemon, calls `edit` on the package's stored render, and starts the daemon again. */
+      /**
+       * Stops the daemon, calls `edit` on the record of the rendered chart that Keelson stores in a Secret, and starts the
+       * daemon again.
+       */
       async restart(edit: (stored: Live) => unknown, render = PROGRAMS) {
         await daemon.stop();
         const stored = await record();
@@ -190,8 +196,8 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     const init = job("init", "").replace(/, annotations: .*/, "}");
     const chart = await install("cleanup", VALUE + init + job("cleanup", "post-install,post-upgrade"));
     /**
-     * Acts as a post hook that deletes the Job `init`, as in Consul's chart. With foreground propagation, Keelson sees the
-     * Job terminating before it is gone.
+     * Simulates a post-install or post-upgrade hook that deletes the Job `init`, as in Consul's chart. With foreground
+     * propagation, Keelson sees the Job terminating before it is gone.
      */
     const cleanUp = async (before: string | undefined, propagation: string): Promise<string> => {
       const hook = await chart.hook("cleanup", before);

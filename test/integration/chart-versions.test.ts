@@ -26,8 +26,8 @@ metadata: {name: lb, labels: {app: web}, annotations: {lb.example.test/scheme: i
 spec: {ports: [{port: 80}]}
 `;
 
-// Cases that the simulation cannot cover, because they need Helm, the API server's managedFields, or an earlier
-// release's stored state.
+// Cases that the simulation tests cannot cover, because they need Helm, the API server's managedFields, or state stored by
+// an earlier release.
 describeWithControlPlane("the versions of a chart", (plane) => {
   let admin: Admin;
   beforeAll(async () => {

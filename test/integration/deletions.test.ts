@@ -22,8 +22,8 @@ describeWithControlPlane("deletions by others", (plane) => {
   });
   afterAll(() => admin.close());
 
-  // The other client is Kubernetes' token controller, which immediately deletes a token Secret whose ServiceAccount does
-  // not exist.
+  // Here the deleting client is Kubernetes' token controller. It immediately deletes a token Secret whose ServiceAccount
+  // does not exist.
   it("backs off from a client that keeps deleting an object, and reports it", async () => {
     const token = object("v1", "Secret", "d-token", {
       metadata: { annotations: { "kubernetes.io/service-account.name": "d-missing" } },

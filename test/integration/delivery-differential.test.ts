@@ -40,7 +40,7 @@ describe.skipIf(!hasPrograms("crane", "flux", "cosign", "cosign2"))("beside cran
     return () => registry.stop().finally(() => station.remove());
   });
 
-  /** Lets the real programs and then Keelson read one repository. */
+  /** Reads one repository with crane and cosign, and then with Keelson. */
   async function compare(habits: Habits, repository: Repository): Promise<[boolean, ManifestSnapshot]> {
     const [front, storage] = await Promise.all([Front.start(), Front.start()]);
     const folder = join(station.home, front.host);

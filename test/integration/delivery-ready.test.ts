@@ -47,7 +47,7 @@ const RULES = [
 
 const found = findBinaries();
 
-// kubectl evaluates the rule itself, so the embedded API server is enough.
+// `kubectl wait` evaluates its condition on the client side, so these tests need only the embedded API server.
 describe.skipIf(found.kind !== "ready")("keelson.dev/ready-when", () => {
   let station: Workstation;
   const kubectl = (...args: readonly string[]): Promise<boolean> =>
@@ -74,8 +74,8 @@ describe.skipIf(found.kind !== "ready")("keelson.dev/ready-when", () => {
   });
 
   it.each(RULES)("judges %s as kubectl wait does", async (rule) => {
-    // Test JSONPath rules on an up-to-date status. For JSONPath rules, kubectl ignores observedGeneration, but Keelson
-    // checks it.
+    // For JSONPath rules, use a status whose observedGeneration is current. With such a rule, kubectl ignores
+    // observedGeneration but Keelson checks it, so they would disagree on a stale status.
     const [name, status] = rule.startsWith("condition") ? ["old", STATUS] : ["current", CURRENT];
 
     const isMet = await kubectl("wait", `knob/${name}`, `--for=${rule}`, "--timeout=0");

@@ -15,7 +15,7 @@ it.skipIf(LACKS_PROGRAMS)("keelson rbac allows watching the objects of valuesFro
   ];
   const chart = chartOf("{apiVersion: v1, kind: ServiceAccount, metadata: {name: a}}");
   writeFiles(join(root, "addons/p"), { ...chart, "keelson.yaml": descriptor({ chart: "chart", valuesFrom }) });
-  // Override the prune list, because the default list would already grant watching all ConfigMaps and Secrets.
+  // Override the prune list. With the default list, the RBAC rules would already allow watching all ConfigMaps and Secrets.
   const pruned = { KUBECTL_PRUNE_ALLOWLIST_OVERRIDE: "core/v1/ServiceAccount" };
   const env = { PATH: process.env.PATH, HOME: root, KEELSON_HELM: PROGRAMS.helm, ...pruned };
 
@@ -33,7 +33,8 @@ it.skipIf(LACKS_PROGRAMS)("keelson rbac allows watching the objects of valuesFro
     resourceNames: ["site"],
     verbs: ["get", "list", "watch"],
   });
-  // Expect no separate rule for the Secret `db`. The rule for stored renders already covers all Secrets of the namespace.
+  // Expect no separate rule for the Secret `db`. Keelson stores rendered charts in Secrets, and the rule for those already
+  // covers all Secrets in the namespace.
   expect(rules).toContainEqual({
     apiGroups: [""],
     resources: ["secrets"],

@@ -12,7 +12,10 @@ const revisions = { namespace: "keelson-system", limit: 20 };
 const prune = { settleMs: 500 };
 const AFTER_CNI = { "keelson.dev/after": "cni" };
 
-/** The files of three add-ons: `cni`, and a plain object and a package that both depend on `cni`. */
+/**
+ * The files of three add-ons. `dns` consists of plain manifests, and one of its objects depends on `cni`. `web` is an
+ * add-on package that depends on `cni` as a whole.
+ */
 const release = (set: string, tag: string, value: string) => ({
   "cni.yaml": plain(workload(set, tag)),
   "dns/a.yaml": plain(waitingFor("cni", valued(`${set}-object`, value)), valued(`${set}-free`, value)),

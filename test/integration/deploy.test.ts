@@ -277,8 +277,7 @@ describeWithControlPlane("deploy on an API server", (plane) => {
         const certificate = new X509Certificate(decode("tls.crt"));
         expect(certificate.checkHost(`${service}.ops.svc`)).toBeDefined();
         expect(certificate.checkPrivateKey(createPrivateKey(decode("tls.key")))).toBe(true);
-        // `bundle` becomes an environment variable that must contain the CA in base64, so it is still encoded after
-        // decoding.
+        // `bundle` is base64-encoded twice, because it becomes an environment variable that must contain the CA in base64.
         expect(decode("bundle")).toBe(data["tls.crt"]);
       }
       expect(text).toMatch(/CERT_MANAGER_ENABLED\n +value: "false"/);

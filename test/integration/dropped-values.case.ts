@@ -19,7 +19,10 @@ const struct = (properties: object): object => ({ type: "object", properties });
 const list = (items: object): object => ({ type: "array", items });
 const map = (additionalProperties: unknown): object => ({ type: "object", additionalProperties });
 
-/** `spec.conversion` for a webhook on loopback: `spec.size` of v1alpha1 is `spec.capacity` of v1. */
+/**
+ * Starts a conversion webhook on loopback, and returns the CRD's `spec.conversion` for it. The webhook converts between
+ * `spec.size` in v1alpha1 and `spec.capacity` in v1.
+ */
 async function renamingWebhook(): Promise<object> {
   const { key, certificate } = createLoopbackCertificate();
   const server = createServer({ key, cert: certificate }, async (incoming, response) => {
@@ -45,7 +48,7 @@ async function renamingWebhook(): Promise<object> {
   return { strategy: "Webhook", webhook: { conversionReviewVersions: ["v1"], clientConfig } };
 }
 
-/** Which CRD changes count as a loss of data. */
+/** Tests which CRD changes Keelson treats as data loss. */
 export function droppedValuesCases(plane: () => Plane, admin: () => Admin): void {
   async function check(wanted: KubeObject): Promise<string | undefined> {
     const client = await clientOf(plane());

@@ -10,7 +10,7 @@ interface Helpers {
   readonly writesSince: (since: number) => Promise<readonly AuditedRequest[]>;
 }
 
-/** When and how the engine deletes a removed object. */
+/** Tests when and how the engine deletes an object that was removed from the source. */
 export function pruneCases(
   plane: GetControlPlane,
   admin: () => Admin,
@@ -66,8 +66,8 @@ export function pruneCases(
     await daemon.engine.whenIdle();
     await daemon.converged();
 
-    // Ignore `unchanged`: if a watch reported the object while it was not declared, the engine verifies it with a no-op
-    // apply.
+    // Ignore the outcome `unchanged`. If a watch reported the object while its manifest was missing, the engine checks the
+    // object with a no-op apply.
     expect(daemon.outcomesOf("z-a").filter((outcome) => outcome !== "unchanged")).toEqual(["created"]);
     expect((await admin().find(pathOf(a))).metadata.uid).toBe(uid);
   });

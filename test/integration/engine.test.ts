@@ -77,7 +77,7 @@ describeWithControlPlane(
       await daemon.declare(a);
       await daemon.converged();
       let decisions = 0;
-      // Count the engine's decisions in the pause callback, which the engine calls once per decision.
+      // The engine calls this callback each time it decides what to do with an object, so use it to count those decisions.
       daemon.engine.setPauses(() => {
         decisions += 1;
         return undefined;

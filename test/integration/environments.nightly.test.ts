@@ -29,7 +29,10 @@ describeWithApiServer(
     });
     afterAll(() => admin.close());
 
-    /** A plain add-on and a package. Each has a ConfigMap whose data shows which release and environment were applied. */
+    /**
+     * Two add-ons: a plain manifest file, and a package with a `keelson.yaml`. Each has a ConfigMap whose data shows which
+     * release and environment were applied.
+     */
     function fixture(set: string) {
       const names = [set, `${set}-p`];
       const release = (number: string) => ({

@@ -22,7 +22,7 @@ describeWithApiServer("the state that an older release kept in kube-system", (pl
 
   const rootOf = (namespace: string, resource: string) => `/api/v1/namespaces/${namespace}/${resource}`;
 
-  /** Moves the state of a set to kube-system, as an older release stored it. */
+  /** Moves the stored state of an add-on set to kube-system, where older Keelson releases kept it. */
   async function moveBack(set: string): Promise<void> {
     const secrets = await admin.list(`${rootOf("keelson-system", "secrets")}?labelSelector=keelson.dev%2Fset%3D${set}`);
     const status = await admin.find(`${rootOf("keelson-system", "configmaps")}/keelson-status-${set}`);

@@ -12,8 +12,9 @@ import { Release } from "./helm-differential/release.ts";
 const SEQUENCES = Number(process.env.KEELSON_HELM_SEQUENCES || (IS_NIGHTLY ? 60 : 1));
 const SEEDS = Array.from({ length: SEQUENCES }, (_, at) => TEST_SEED + at);
 /**
- * Which tool, if any, takes over the release after it was left unmanaged. The seed picks one entry, so three consecutive
- * seeds cover them all.
+ * The test may leave the release unmanaged for a while. These are the tools that can take it over afterwards. `undefined`
+ * means that the release stays managed throughout. The seed picks one entry, so three consecutive seeds cover all three
+ * cases.
  */
 const HEIRS = ["helm", "keelson", undefined] as const;
 
@@ -72,7 +73,7 @@ describeWithApiServer("a chart beside Helm", (plane) => {
     }
     await Promise.all([oracle.remove(), subject.remove()]);
 
-    // Unlike Helm, Keelson deletes hook objects with the package.
+    // Unlike Helm, Keelson also deletes the hook objects when the chart is removed.
     await agree("the removal", (key) => !key.includes("/hook-"));
     expect(Object.keys(await subject.objects()).filter((key) => key.includes("/hook-"))).toEqual([]);
   });

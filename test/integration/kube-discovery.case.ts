@@ -4,7 +4,7 @@ import { eventually, type GetControlPlane } from "../control-plane/index.ts";
 import { crd } from "./kube-objects.case.ts";
 import { options, type Running } from "./kube-reflector.case.ts";
 
-/** Discovery while CRDs and APIServices come and go. */
+/** Tests API discovery while CRDs and APIServices are created and deleted. */
 export function discoveryCases(
   plane: GetControlPlane,
   client: () => KubeClient,

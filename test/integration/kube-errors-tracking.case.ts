@@ -12,7 +12,7 @@ interface Helpers {
   readonly refused: (result: Promise<unknown>, code: ErrorCode, message?: string) => Promise<void>;
 }
 
-/** The errors for managedFields that the API server can no longer read. */
+/** Tests the errors that occur if the API server can no longer read an object's managedFields. */
 export function trackingCases(client: () => KubeClient, { resource, apply, refused }: Helpers): void {
   async function applyWhenServed(object: Record<string, unknown>): Promise<WriteResult> {
     return eventually("the kind is served", () => {

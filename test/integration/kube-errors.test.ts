@@ -308,7 +308,7 @@ describeWithControlPlane(
       await refused(send({ ...configMap("x"), kind: "Secret" }), "BadRequest");
       await refused(send(configMap("x", { data: { a: "x".repeat(3 << 20) } })), "BadRequest", "too large");
       await refused(client.raw("PATCH", "/api/v1/namespaces/default/configmaps", { body: "{}" }), "BadRequest");
-      // Create the object first, because an older API server checks that it exists before it parses the patch.
+      // Create the object first, because older API servers check that the object exists before they parse the patch.
       await apply(configMap("x"));
       await refused(client.patch(configMaps, target, { type: "json", body: "no" }, options), "BadRequest");
     });

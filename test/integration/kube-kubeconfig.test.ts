@@ -5,7 +5,7 @@ import { systemClock } from "../../src/async/index.ts";
 import { createClient, type KubeconfigFlags, loadKubeconfig } from "../../src/kube/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 
-// Each case runs through kubectl and through the client. kubectl is the oracle for what a kubeconfig means.
+// Each case runs with both kubectl and Keelson's client. The client must interpret a kubeconfig as kubectl does.
 
 interface WhoAmI {
   readonly username: string;
@@ -365,8 +365,8 @@ contexts: [{name: a, context: {cluster: one, user: u, namespace: second}}, {name
     });
 
     /**
-     * Runs kubectl with $KUBECONFIG set to `list`. Passes an empty --kubeconfig, which kubectl ignores, in place of the
-     * fixture's own.
+     * Runs kubectl with $KUBECONFIG set to `list`. The fixture normally passes --kubeconfig, which would override the
+     * variable, so this passes an empty value, which kubectl ignores.
      */
     function runKubectlWith(
       list: string,

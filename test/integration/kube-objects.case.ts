@@ -36,7 +36,7 @@ export interface CrdVersion {
   readonly spec: Fields;
 }
 
-/** A cluster-scoped kind of the group test.dev; `name` is its singular. */
+/** Builds a CRD for a cluster-scoped kind in the group test.dev. `name` is the singular resource name. */
 export function crd(name: string, versions: readonly CrdVersion[]): Fields {
   return {
     apiVersion: "apiextensions.k8s.io/v1",

@@ -52,7 +52,10 @@ const SCHEMA = {
   map: { type: "object", additionalProperties: TEXT },
 };
 
-/** Manifests with the shapes that the normaliser changes or that a server-side apply treats specially. */
+/**
+ * Generates random manifests with values that Keelson's manifest normaliser changes, or that server-side apply treats
+ * specially.
+ */
 function generate(random: Random, name: string): readonly KubeObject[] {
   const many = <T>(make: (index: number) => T): T[] =>
     Array.from({ length: random.below(4) }, (_, index) => make(index));
@@ -104,7 +107,10 @@ const placed = (of: KubeObject, where: string): KubeObject => ({
 const stream = (objects: readonly KubeObject[], where: string): string =>
   objects.map((each) => JSON.stringify(placed(each, where))).join("\n");
 
-/** The differential test of the normaliser. The oracle is `kubectl create`, which sends a manifest unchanged. */
+/**
+ * Tests Keelson's manifest normaliser by comparing the stored objects with those from `kubectl create`, which sends a
+ * manifest unchanged.
+ */
 export function kubectlParityCases(plane: () => Plane, admin: () => Admin): void {
   it(`stores what kubectl stores, or reports the object and writes nothing (seed ${TEST_SEED})`, async () => {
     const random = new Random(TEST_SEED);

@@ -19,7 +19,7 @@ import { describeWithControlPlane, eventually } from "../control-plane/index.ts"
 
 interface Participant {
   readonly elector: LeaderElector;
-  /** Every state, with the time at which it was reported. */
+  /** Every leadership state that the elector has reported, with the time of the report. */
   readonly states: { readonly at: number; readonly state: LeaderState }[];
   readonly lines: string[];
   readonly stop: () => Promise<void>;
@@ -139,8 +139,8 @@ describeWithControlPlane(
         return spec.renewTime !== renewTime;
       });
 
-      // Allow the leader to step down, but not too early. On a busy machine, the API server's restart may take longer than
-      // the 10 s after which a leader must step down.
+      // Allow the leader to step down, but not too early. A leader must step down after 10 s without renewing its Lease,
+      // and on a busy machine the API server's restart may take longer than that.
       const lost = a.states.slice(before).filter(({ state }) => state.kind !== "leading");
       for (const { at } of lost) expect(at - stopped).toBeGreaterThan(7000);
     });

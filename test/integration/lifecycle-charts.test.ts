@@ -19,7 +19,7 @@ import { itNightly } from "../it-nightly.ts";
 import type { Daemon } from "./addon-fixture/daemon.ts";
 import { Admin, crd, file, object, reconciled, startDaemon } from "./addon-fixture/index.ts";
 
-// Each test uses the same name for its set, its package and its namespace.
+// Each test uses a single name for its add-on set, its add-on package and its namespace.
 const revisions = { namespace: "keelson-system", limit: 20 };
 const WITHOUT_HELM = { ...PROGRAMS, helm: "no-such-program" };
 const SLOW = { timeoutMs: 60_000 };
@@ -28,7 +28,7 @@ const GENERATED = configMap("generated", "{{ randAlphaNum 16 }}");
 const when = (condition: string, text: string) => `{{ if ${condition} }}\n${text}{{ end }}\n`;
 const OLD = when('eq .Values.v "1"', configMap("old"));
 
-/** A hook Job. Its `managedBy` makes the Job controller ignore it, so the test decides how it ends. */
+/** A Job that is a Helm hook. The Job controller ignores it because of its `managedBy`, so the test decides how it ends. */
 const job = (name: string, event: string, more = "") => `---
 apiVersion: batch/v1
 kind: Job

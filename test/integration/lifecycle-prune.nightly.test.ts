@@ -344,7 +344,7 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
     expect(stored.map(({ spec }) => spec.retention)).toEqual([undefined, undefined, 30]);
   });
 
-  // This test must run last, because every set would see the ConfigMap `provider` that it creates.
+  // This test must run last, because it creates the ConfigMap `provider`, which the daemons of all other tests would see.
   it("confirms another addon manager's objects separately, and follows --legacy-prune after a first start", async () => {
     const theirs = reconciled(configMap("provider"));
     await plane().kubectl("apply", "-f", "-", { input: JSON.stringify(theirs) });

@@ -8,7 +8,7 @@ import { loadText } from "../../src/manifest/index.ts";
 import { isJsonObject, parseJson } from "../../src/object/index.ts";
 import { findBinaries } from "../control-plane/index.ts";
 
-/** How many texts are compared in each test. */
+/** The number of generated YAML texts that each test parses with both Keelson and kubectl. */
 const TEXTS = 400;
 
 /**
@@ -272,15 +272,15 @@ function readWithKubectl(texts: readonly string[]): readonly Reading[] {
 const nameOf = (index: number): string => `t${String(index).padStart(5, "0")}`;
 
 /**
- * Matches errors for texts that kubectl accepts but Keelson rejects on purpose: duplicate keys, and content after the end
- * of a document. "cannot be represented in JSON" is also caused by duplicate keys: Keelson rejects the first value, which
- * kubectl never sees because the second value overwrites it.
+ * Matches the errors for texts that kubectl accepts but Keelson rejects on purpose: duplicate keys, and content after the
+ * end of a document. A duplicate key can also cause "cannot be represented in JSON", if its first value is not valid in
+ * JSON. kubectl never sees that value, because the second one overwrites it.
  */
 const STRICTER = /appears twice|after the end of the document|cannot be represented in JSON/;
 
 /**
- * Normalises both sides for comparison: drops the fields that Keelson drops, and turns integers beyond int64 into
- * floats, as kubectl does.
+ * Normalises an object parsed by Keelson or by kubectl, so that the two results can be compared. Drops the fields that
+ * Keelson drops, and turns integers beyond int64 into floats, as kubectl does.
  */
 function comparable(value: unknown): unknown {
   if (typeof value === "bigint") return Number(value);

@@ -62,7 +62,7 @@ spec:
 
 type Fixture = (set: string, files: Files, overrides: Files) => { readonly addons: string; apply(): Promise<object> };
 
-/** Overrides of the unmodified release manifests in KEELSON_CORPUS. */
+/** Tests overrides on the unmodified release manifests of real add-ons, which are read from KEELSON_CORPUS. */
 export function releaseCases(admin: () => Admin, fixture: Fixture): void {
   const workload = (namespace: string, name: string) => admin().get(`/apis/apps/v1/namespaces/${namespace}/${name}`);
 

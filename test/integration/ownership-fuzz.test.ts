@@ -7,8 +7,9 @@ import { WIDGET_CRD } from "./ownership-fuzz/scenarios.ts";
 
 /**
  * Tests drift detection with random edits by other field managers on a real API server. The expected result comes from
- * comparing a forced dry-run apply with the live object. KEELSON_FUZZ_EDITS raises the default of 2,000 edits (or 60 s).
- * KEELSON_SEED chooses other edits. The same seed repeats a run, except for the order of concurrent requests.
+ * comparing a forced dry-run apply with the live object. By default the test stops after 2,000 edits or 60 s. Set
+ * KEELSON_FUZZ_EDITS for a longer run, and KEELSON_SEED for different edits. The same seed repeats a run, except for the
+ * order of concurrent requests.
  */
 const edits = Number(process.env.KEELSON_FUZZ_EDITS ?? 2000);
 const budgetMs = process.env.KEELSON_FUZZ_EDITS === undefined ? 60_000 : 3_600_000;

@@ -78,7 +78,8 @@ export function pruneReportCases(
     await gone(a);
   });
 
-  // k0sproject/k0s#295: unchanged objects were skipped, not marked as kept, and therefore pruned.
+  // k0sproject/k0s#295: unchanged objects were pruned, because skipping their apply also left them off the list of objects
+  // to keep.
   it("deletes nothing on a run in which nothing has changed", async () => {
     const files = { "a.yaml": file(reconciled(configMap("again-a")), reconciled(deployment("again-d"))) };
     const first = await startDaemon(plane(), { set: "again", files });

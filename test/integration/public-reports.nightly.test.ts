@@ -23,9 +23,9 @@ import {
 } from "./addon-fixture/index.ts";
 import { pruneReportCases } from "./public-reports-prune.case.ts";
 
-// Checks that Keelson does not have the bugs that users of other add-on managers have reported. Other suites cover more
-// such reports. addon-prune: objects that moved to another API group, replacement during a delete, and look-alike objects.
-// addon-daemon: two writers, and Events. addon-pass: applying a plan. failures.test.ts: retries.
+// Checks that Keelson does not have the bugs that users of other add-on managers have reported. More such reports are
+// covered in addon-prune (objects that moved to another API group, replacement during a delete, look-alike objects),
+// addon-daemon (two writers, Events), addon-pass (applying a plan) and failures.test.ts (retries).
 
 const WRITES = ["create", "update", "patch", "delete"];
 
@@ -151,7 +151,7 @@ describeWithControlPlane(
       await eventually("it is recreated", () => isThere(a));
     });
 
-    // kubernetes/kubernetes#89539: a Pod that was declared before its namespace stopped the rest.
+    // kubernetes/kubernetes#89539: if a Pod was declared before its namespace, the remaining objects were not applied.
     it("creates a namespace before what is in it, whatever the order of the files", async () => {
       const within = { metadata: { namespace: "order" } };
       const pod = object("v1", "Pod", "order", {

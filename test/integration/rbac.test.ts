@@ -85,7 +85,10 @@ class World {
     return end;
   }
 
-  /** Runs one pass. Its error is added to the log, as the command would print it on stderr. */
+  /**
+   * Runs one reconcile pass, as `keelson apply` does. If it fails, adds the error to `log`, because the command would print
+   * it on stderr.
+   */
   async apply(kubeconfig: string): Promise<void> {
     const pass = operations.apply(this.#settings("apply", {}, kubeconfig), this.#io(neverStopped()));
     await pass.catch((error: unknown) => this.log.push(String(error)));
@@ -124,7 +127,7 @@ const PRUNED = "core/v1/ConfigMap core/v1/Service core/v1/Namespace apps/v1/Depl
 const neverStopped = (): AbortSignal => new AbortController().signal;
 const at = (ns: string): Readonly<Record<string, unknown>> => ({ metadata: { namespace: ns } });
 
-/** A Reconcile ConfigMap, an EnsureExists Secret, a Role and its binding, all in namespace `ns`. */
+/** A ConfigMap in Reconcile mode, a Secret in EnsureExists mode, a Role and its RoleBinding, all in namespace `ns`. */
 function filesOf(ns: string): Readonly<Record<"config.yaml" | "secret.yaml" | "roles.yaml", string>> {
   const rules = [{ apiGroups: [""], resources: ["pods"], verbs: ["get"] }];
   const roleRef = { apiGroup: RBAC, kind: "Role", name: "reader" };
@@ -160,8 +163,8 @@ const LATER: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the reason to skip the test of a permission: why, on this API server, the daemon does not use it within seconds.
- * Returns undefined if the permission can be tested.
+ * Returns the reason why a permission cannot be tested, or undefined if it can. A permission cannot be tested if, on this
+ * API server, the daemon does not use it within a few seconds.
  */
 function reasonToSkip(permission: RbacReport["rights"][number]): string | undefined {
   const { verb, resource, names, namespace: ns } = permission;
@@ -180,7 +183,7 @@ function reasonToSkip(permission: RbacReport["rights"][number]): string | undefi
   return ns === "kube-system" && resource === "leases" && verb === "list" ? "as above" : undefined;
 }
 
-/** The RBAC objects without one permission. */
+/** Returns the report's RBAC objects with the given permission removed. */
 function without(report: RbacReport, permission: RbacReport["rights"][number]): RbacReport["objects"] {
   const isMeant = (rule: Rule): boolean =>
     rule.apiGroups.includes(permission.group) &&

@@ -185,7 +185,7 @@ describeWithControlPlane("removals", (plane) => {
     const daemon = await startEngine(plane(), { set: name, prune: { kinds } });
     await daemon.declare(gadgets, gadget, operator, rest);
     await daemon.converged();
-    // A finalizer that only the operator would remove.
+    // Add a finalizer that only the operator would remove.
     await admin.patch(pathOf(gadget), { metadata: { finalizers: ["example.dev/clean-up"] } });
 
     if (name === "m11-later") {

@@ -74,7 +74,8 @@ export function storedFormCases(plane: () => Plane): void {
     expect(await isInSync(desired, JSON.stringify(desired))).toBe(true);
   });
 
-  // Each change is applied under Keelson's own field manager, so that only the values reveal the drift, not the ownership.
+  // Each change is applied under Keelson's own field manager. Field ownership therefore cannot reveal the drift, and
+  // Keelson must detect it from the values.
   it.each([
     ['"hostNetwork":false', '"hostNetwork":true', deployment],
     ['"value":""', '"value":"a"', deployment],

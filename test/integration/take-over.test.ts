@@ -16,7 +16,7 @@ import { describeWithControlPlane } from "../control-plane/index.ts";
 import { itNightly } from "../it-nightly.ts";
 import { Admin } from "./addon-fixture/index.ts";
 
-// Each test uses the same name for its set, its package and its namespace.
+// Each test picks one name and uses it for its add-on set, its package and its namespace.
 const VALUE = configMap("a", "{{ .Values.v }}");
 const GENERATED = configMap("generated", "{{ randAlphaNum 16 }}");
 const hook = (name: string, event: string) => `---
@@ -110,7 +110,7 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
         );
         return { code, text: out + err };
       },
-      /** The properties that a take-over must not change. */
+      /** The properties that must not change when Keelson takes over the Helm release. */
       facts: async () => ({
         values: await Promise.all(["a", "generated", "installed", "upgraded"].map(value)),
         password: (await admin.find(`${core}/secrets/s`)).data,
