@@ -33,7 +33,10 @@ export async function clientOf(
   });
 }
 
-/** An administrator's API client that addresses objects by path. Tests use it to act as other clients. */
+/**
+ * An API client with administrator permissions that addresses objects by path. Tests use it to simulate clients other than
+ * Keelson.
+ */
 export class Admin {
   readonly #client: KubeClient;
 

@@ -31,7 +31,7 @@ import { PRUNE } from "./policy.ts";
 export interface DaemonOptions {
   readonly set: string;
   readonly files?: Readonly<Record<string, string>>;
-  /** A directory to use instead of creating one. It may be shared with another daemon, or not exist. */
+  /** A directory to use instead of a newly created one. It does not have to exist, and another daemon may share it. */
   readonly directory?: string;
   readonly admission?: Readonly<Record<string, string>>;
   readonly prune?: Partial<PrunePolicy>;
@@ -45,11 +45,11 @@ export interface DaemonOptions {
   readonly source?: Source;
   readonly intervalMs?: number;
   readonly rollbackAfterMs?: number;
-  /** A source to use instead of the directory of admission controls. */
+  /** A source to use instead of the `admission-controls` directory. */
   readonly admissionSource?: Pick<Source, "load">;
-  /** `--environment`. */
+  /** The values of the `--environment` flag. */
   readonly environment?: readonly string[];
-  /** `--source`. */
+  /** The value of the `--source` flag. */
   readonly sourceName?: string;
   /** The name of the control-plane node that the directory is on. */
   readonly node?: string;
@@ -58,7 +58,7 @@ export interface DaemonOptions {
   readonly revisions?: AddonOptions["revisions"];
 }
 
-/** An addon controller in this process, on a real directory and a real API server. */
+/** An add-on controller that runs in the test process, with a real directory and a real API server. */
 export class Daemon {
   readonly path: string;
   /** Every line of the daemon's log. */
@@ -146,7 +146,7 @@ export class Daemon {
     return writePause(this.#client, this.names, { ...statement(), target, until: Date.now() + 600_000 });
   }
 
-  /** Waits until the status reports that the object's prune is held, with a reason that matches `reason`. */
+  /** Waits until the status reports that pruning the object is blocked, for a reason that matches `reason`. */
   holding(name: string, reason: RegExp): Promise<StatusReport> {
     return this.statusWhere(`${name} is held: ${reason}`, ({ held }) =>
       held.objects.some((each) => each.object.name === name && reason.test(each.reason)),
@@ -181,7 +181,7 @@ export class Daemon {
     return this.statusWhere("converged", ({ asDeclared, summary }) => asDeclared && (summary.desired ?? 0) > 0);
   }
 
-  /** Waits until automatic rollback has stored a healthy version of an add-on. */
+  /** Waits until the daemon has recorded a healthy version of the add-on, which automatic rollback can return to. */
   async knowsHealthy(addon: string): Promise<void> {
     await eventually(
       `${addon} is stored as healthy`,

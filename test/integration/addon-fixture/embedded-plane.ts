@@ -14,7 +14,7 @@ import {
 } from "../../control-plane/index.ts";
 import { RecordingProxy } from "./recording-proxy.ts";
 
-/** The part of a control plane that the add-on tests need. Both API servers provide it. */
+/** The part of a control plane that the add-on tests need. Both the real and the embedded API server provide it. */
 export type Plane = Pick<
   ControlPlane,
   "kubeconfigFor" | "kubeconfigThrough" | "kubectl" | "requests" | "startFaultProxy"
@@ -23,8 +23,8 @@ export type Plane = Pick<
 const USERS = ["admin", "keelson"] as const;
 
 /**
- * Like `describeWithControlPlane`, but uses the embedded API server if no control plane can be built or
- * KEELSON_API_SERVER=embedded is set. It still needs kubectl, which some tests use as another client.
+ * Like `describeWithControlPlane`, but uses the embedded API server if KEELSON_API_SERVER=embedded is set, or if no control
+ * plane can be built. In that case kubectl is still required, because some tests use it as a second client.
  */
 export function describeWithApiServer(
   name: string,

@@ -1,6 +1,6 @@
 import type { LeaderElector, LeaderState } from "../../../src/leader-election/index.ts";
 
-/** An elector that the test controls. */
+/** A leader elector whose state the test sets. */
 export class HandElector implements LeaderElector {
   #state: LeaderState;
   #asked = 0;
@@ -15,7 +15,7 @@ export class HandElector implements LeaderElector {
     return this.#state;
   }
 
-  /** How often the state was read. */
+  /** How many times the leadership state has been read. */
   get asked(): number {
     return this.#asked;
   }
@@ -25,7 +25,10 @@ export class HandElector implements LeaderElector {
     for (const listener of this.#listeners) listener(state);
   }
 
-  /** Ends leadership without notifying listeners. Simulates a Lease that has expired before the elector's timer has fired. */
+  /**
+   * Ends leadership without notifying listeners. This simulates a Lease that has expired but whose expiry the elector has
+   * not reported yet.
+   */
   expire(): void {
     this.#state = { kind: "unknown", reason: "not renewed" };
   }

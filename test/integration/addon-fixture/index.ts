@@ -1,9 +1,9 @@
 /**
- * # addon-fixture: the fixture of the integration tests of the engine and the add-on controller
+ * # addon-fixture: shared setup for the integration tests of the reconciliation engine and the add-on controller
  *
- * {@link Admin} acts as all other clients, {@link TestEngine} is one engine that the test feeds directly, and {@link
- * Daemon} is a whole add-on controller on its own directory. Each test uses its own set, so that a whole test file can
- * share one cluster.
+ * {@link Admin} simulates API clients other than Keelson. {@link TestEngine} runs only the engine, and gets its
+ * manifests directly from the test. {@link Daemon} runs a complete add-on controller with its own manifest directory.
+ * Each test uses its own add-on set name, so that all tests in a file can share one cluster.
  */
 export { Admin, clientOf, type Live } from "./admin.ts";
 export { type DaemonOptions, startDaemon } from "./daemon.ts";

@@ -6,7 +6,7 @@ import { deployment } from "./manifests.ts";
 const [PODS, NODES] = ["/api/v1/namespaces/default/pods", "/api/v1/nodes"];
 const HEARTBEAT_MS = 5_000;
 
-/** A workload whose Pods {@link ScriptedPods} run. */
+/** Builds a workload of the given kind. {@link ScriptedPods} reports the status of its Pods. */
 export function workloadOf(kind: string, name: string, tag: string, spec: object = {}): KubeObject {
   const pod = { tolerations: [{ operator: "Exists" }] };
   const { spec: common, ...rest } = deployment(name, { image: `${name}:${tag}` }, { pod });

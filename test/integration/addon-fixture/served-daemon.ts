@@ -115,7 +115,7 @@ export class ServedDaemon {
   }
 }
 
-/** The token of a new ServiceAccount, which may read metrics if `mayRead` is set. */
+/** Creates a ServiceAccount and returns its token. The ServiceAccount may read metrics only if `mayRead` is set. */
 export async function account(plane: ControlPlane, name: string, mayRead: boolean): Promise<string> {
   await plane.kubectl("-n", "default", "create", "serviceaccount", name);
   if (mayRead) {

@@ -6,7 +6,7 @@ import { deployment } from "./manifests.ts";
 const PODS = "/api/v1/namespaces/default/pods";
 const NODE = "/api/v1/nodes/simulated";
 
-/** A Deployment whose Pods a {@link SimulatedNode} starts, unless the tag begins with `bad`. */
+/** A Deployment for rollout tests. A {@link SimulatedNode} starts its Pods, unless the image tag begins with `bad`. */
 export function workload(name: string, tag: string, replicas = 1): KubeObject {
   const strategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
   return deployment(name, { image: `${name}:${tag}` }, { spec: { replicas, strategy } });

@@ -20,7 +20,7 @@ import { file } from "./manifests.ts";
 import { PRUNE } from "./policy.ts";
 
 export interface TestEngineOptions {
-  /** The set's name. It must be unique to the test, so that one test's engine does not manage another test's objects. */
+  /** The name of the add-on set. It must be unique to the test, so that tests do not manage each other's objects. */
   readonly set: string;
   readonly prune?: Partial<PrunePolicy>;
   readonly state?: EngineState;
@@ -31,8 +31,8 @@ export interface TestEngineOptions {
 }
 
 /**
- * An engine that runs against the real API server and is the leader from the start. Records the events that the engine
- * reports.
+ * A reconciliation engine that runs against the real API server and is the leader from the start. Records the changes,
+ * field manager conflicts and unavailable kinds that the engine reports.
  */
 export class TestEngine {
   readonly engine: Engine;
@@ -72,7 +72,7 @@ export class TestEngine {
     this.engine.lead(this.#stop.signal);
   }
 
-  /** Declares these objects, as if they were the directory's only file. */
+  /** Makes these objects the desired state, as if the manifest directory had a single file that contains them. */
   declare(...objects: readonly KubeObject[]): Promise<void> {
     return this.declareFiles({ "a.yaml": file(...objects) });
   }
@@ -100,7 +100,10 @@ export class TestEngine {
     return this.changes.filter(({ ref }) => ref.name === name).map(({ outcome }) => outcome);
   }
 
-  /** For each removed object that is not deleted, by name: the prune rule that prevents its deletion. */
+  /**
+   * Lists the objects that were removed from the source but not deleted. Maps each name to the prune rule that blocks the
+   * deletion.
+   */
   kept(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.engine.status().kept.map(({ live, filter }) => [live.ref.name, filter]));
   }

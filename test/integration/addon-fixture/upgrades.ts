@@ -49,7 +49,7 @@ export class RolloutCluster {
     });
   }
 
-  /** The value of a ConfigMap. */
+  /** Returns `data.a` of the named ConfigMap. */
   async value(name: string): Promise<string | undefined> {
     return (await this.admin.get(pathOf(configMap(name))))?.data.a;
   }
@@ -72,7 +72,7 @@ export class RolloutCluster {
   }
 }
 
-/** Runs a command for a set, in this process. */
+/** Runs a `keelson` command for the given set, in the test process. */
 export async function runKeelson(plane: Plane, set: string, ...args: string[]): Promise<Ran & { warnings: string }> {
   const environment = {
     KUBECONFIG: plane.kubeconfigFor("keelson"),
