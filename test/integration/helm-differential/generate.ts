@@ -18,7 +18,7 @@ export interface Scenario {
   readonly steps: readonly Values[];
   /** How many steps Helm runs before Keelson takes over. */
   readonly helmSteps: number;
-  /** The index of the successful upgrade after which the test may temporarily set the package to `Unmanaged`. */
+  /** The index in `steps` of a successful upgrade. After this step, the test may temporarily leave the release unmanaged. */
   readonly unmanagedAfter: number;
 }
 
@@ -78,7 +78,8 @@ function hookOf(random: Random, at: number): { readonly failing: readonly string
   const events = [...new Set([random.pick(EVENTS), ...random.some(EVENTS, 0.25)])];
   const isJob = random.chance(0.5);
   const chosen = random.some(POLICIES, 0.4);
-  // Add the delete policy `hook-failed`. Otherwise a failed Job would remain, and Helm could not run the hook again.
+  // If a Job's only delete policy is `hook-succeeded`, add `hook-failed`. Otherwise a failed Job would remain, and Helm
+  // could not run the hook again.
   const policies = isJob && chosen.join() === "hook-succeeded" ? [...chosen, "hook-failed"] : chosen;
   const annotations = [
     `helm.sh/hook: '${[...events, ...random.some(["test", "pre-rollback"], 0.15)].join(random.pick([",", ", "]))}'`,
@@ -130,8 +131,9 @@ export function scenarioOf(random: Random): Scenario {
     steps.push({ ...values, step: `s${steps.length}`, fail: "" });
   }
   const chosen = random.chance(0.4) ? 1 + random.below(steps.length - 1) : 0;
-  // If Helm's last step fails in a post-install hook, let Helm run one more step. Otherwise the release would count as
-  // never deployed, so the next step would be another install, which Helm cannot do while the objects exist.
+  // If the last step that Helm runs fails in a post-install hook, let Helm run one more step before Keelson takes over.
+  // Otherwise the release would count as never deployed, and the next step would be another install. Helm cannot install
+  // while the objects exist.
   const helmSteps = steps[chosen - 1]?.fail === "post-install" ? chosen + 1 : chosen;
   const upgrades = steps.flatMap(({ fail }, at) => (fail === "" ? [at] : [])).slice(1);
   return { files, steps, helmSteps, unmanagedAfter: random.pick(upgrades.filter((at) => at + 1 >= helmSteps)) };

@@ -49,7 +49,7 @@ export class Release {
     this.#environment = { ...folders, KUBECONFIG: plane.kubeconfigFor("keelson"), KEELSON_HELM: PROGRAMS.helm };
   }
 
-  /** Creates the namespace, and starts recording. */
+  /** Creates the namespace, and starts recording writes to the hook objects and to the ConfigMap `marker`. */
   async begin(): Promise<void> {
     await this.#admin.create("/api/v1/namespaces", { metadata: { name: this.#namespace } });
     const stop = new AbortController();
@@ -85,7 +85,7 @@ export class Release {
     });
   }
 
-  /** Changes the package, or writes it for the first time, and waits for the outcome. */
+  /** Installs or upgrades the release with Keelson: writes these values to `keelson.yaml`, and waits for the outcome. */
   async byKeelson(values: Values): Promise<void> {
     const needsAdoption = this.#daemon === undefined && Boolean(this.#values?.fail);
     this.#values = values;
@@ -139,7 +139,7 @@ export class Release {
     return [...(releases.length > 0 ? ["helm"] : []), ...("keelson.dev/package" in metadata.labels ? ["keelson"] : [])];
   }
 
-  /** Changes the package's README, which has no effect on the render. */
+  /** Changes a README next to the chart. This must have no effect on the rendered manifests. */
   touch(): void {
     this.#daemon?.write("p/README.md", this.#values?.step ?? "");
   }
@@ -201,8 +201,8 @@ export class Release {
   }
 
   /**
-   * Marks a hook Job as complete, or as failed if it runs for the step's `fail` event. The Job counts as a pre hook if the
-   * ConfigMap `marker` does not have the current step's label yet.
+   * Marks a hook Job as complete, or as failed if it runs for the hook event named in `fail`. To tell pre hooks from post
+   * hooks, it checks the ConfigMap `marker`: during a pre hook, `marker` does not have the current step's label yet.
    */
   async #finish(name: string): Promise<void> {
     const path = `/apis/batch/v1/namespaces/${this.#namespace}/jobs/${name}`;
@@ -218,7 +218,10 @@ export class Release {
     });
   }
 
-  /** Waits for the files to be applied. Confirms the prune of adopted objects, which Helm deletes without asking. */
+  /**
+   * Waits for the files to be applied. Keelson needs a confirmation before it prunes objects that it adopted, whereas Helm
+   * deletes them without asking, so this also confirms those prunes.
+   */
   async #waitForFiles(): Promise<void> {
     let isWaiting = true;
     const wait = this.#keelson("wait", `--for-source=${this.#daemon?.path}`, "--timeout=80s").finally(() => {
@@ -231,7 +234,10 @@ export class Release {
     await Promise.all([wait, eventually("keelson wait ends", confirm, SLOW)]);
   }
 
-  /** Confirms the held prunes once, if the reason of one of them matches. */
+  /**
+   * Confirms the list of blocked prunes if any of them is blocked for a reason that matches `pattern`. Does not confirm the
+   * same digest twice in a row.
+   */
   async #confirm(pattern: RegExp): Promise<void> {
     const { held } = (await this.#daemon?.status()) ?? {};
     const digest = held?.objects.some(({ reason }) => pattern.test(reason)) ? held.digest : undefined;
