@@ -12,7 +12,7 @@ export interface EditContext {
   readonly desired: Loose;
 }
 
-/** One kind of write by another client. Returns undefined if it does not apply to this object. */
+/** Makes one kind of write as another client. Returns undefined if that kind of write is not possible for this object. */
 export type Edit = (context: EditContext) => Promise<ApiAnswer | undefined>;
 
 /** The field manager names that edits use. `keelson` is included, because another tool may use that name too. */
@@ -144,7 +144,7 @@ function applyByOthers(force: boolean): Edit {
   };
 }
 
-/** Another client applies a modified copy of our manifest under our manager name. */
+/** Simulates another client that applies a modified copy of the manifest under Keelson's field manager name. */
 const applyAsUs: Edit = ({ api, random, scenario, path, live, desired }) => {
   const kinds = [
     () => mutate(desired, random, scenario),

@@ -53,7 +53,7 @@ export interface FuzzResult {
   edits: number;
   refused: number;
   drifts: number;
-  /** Drifts that an apply alone cannot repair (422). */
+  /** The number of drifts for which the API server rejected the repairing apply with 422. */
   refusedRepairs: number;
   /** Drifts that neither the apply nor {@link replaceParents} repaired. */
   readonly stuck: Stuck[];
@@ -165,8 +165,8 @@ function isConvergedAtRestart(live: Loose, desired: Loose): boolean {
 }
 
 /**
- * Compares Keelson's drift detection with the result of a dry-run apply, and repairs any drift. Returns the new baseline,
- * or undefined to stop editing this object.
+ * Compares Keelson's drift detection with the result of a dry-run apply, and repairs any drift. Returns the in-sync state
+ * to compare the next edit with, or undefined to stop editing this object.
  */
 async function judge(
   { api, result }: Run,
@@ -208,8 +208,9 @@ async function judge(
 }
 
 /**
- * Repairs drift after the API server has rejected the apply, as `engine/actions/apply.ts` does. Replaces the parents of the
- * rejected fields with a patch, applies again, and drops the patch's Update entry from managedFields.
+ * Repairs drift after the API server has rejected the apply, as `engine/actions/apply.ts` does. First it sends a patch that
+ * replaces the parent of each rejected field. Then it applies again, and removes the patch's Update entry from
+ * managedFields.
  */
 async function replaceParents(
   api: Api,
@@ -246,7 +247,7 @@ async function replaceParents(
   }
 }
 
-/** Whether an apply changes neither the content nor the fields that we own. */
+/** Whether an apply leaves both the object's content and the set of fields that Keelson owns unchanged. */
 function isSame(live: Loose, applied: Loose): boolean {
   return equalJson(contentOf(live), contentOf(applied)) && equalJson(ownedBy(live), ownedBy(applied));
 }

@@ -8,7 +8,10 @@ export interface Scenario {
   readonly name: string;
   readonly collection: string;
   readonly desired: (random: Random, name: string) => Loose;
-  /** The key fields of each keyed list, by the list's path without indices. `[]` marks a set. Other lists are atomic. */
+  /**
+   * Maps the path of each keyed list, without indices, to the list's key fields. An empty array means that the list type is
+   * `set`. Lists without an entry are atomic.
+   */
   readonly lists: Readonly<Record<string, readonly string[]>>;
   readonly hasScale?: boolean;
   readonly hasStatus?: boolean;
