@@ -17,7 +17,10 @@ interface Helpers {
   readonly ended: (operator: Operator) => Promise<void>;
 }
 
-/** Tests that operands are created and deleted when the SriovOperatorConfig's spec changes. */
+/**
+ * Tests that operands (the objects that the operator deploys) are created and deleted when the SriovOperatorConfig's spec
+ * changes.
+ */
 export function toggleCases(admin: () => Admin, { started, ended }: Helpers): void {
   it("removes the injector and the webhook, and restores them", async () => {
     const operator = await started();

@@ -300,8 +300,8 @@ describeWithControlPlane(
       await ended(operator);
     });
   },
-  // Disable admission webhooks: they have no backend here, so calling them would fail every write of the operator's
-  // resources.
+  // Disable admission webhooks. No webhook server runs in these tests, so every write to the operator's custom resources
+  // would fail.
   {
     auditLog: true,
     apiServerFlags: ["--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook"],

@@ -1,4 +1,4 @@
-// These tests use the real API server, because its managedFields decide whether a change needs a confirmation.
+// These tests use the real API server, because Keelson reads managedFields to decide whether a user must confirm a change.
 import { beforeAll, expect, it, onTestFinished } from "vitest";
 import {
   CONFIG_MAPS,
@@ -27,7 +27,7 @@ describeWithControlPlane(
   (plane) => {
     let count = 0;
     let cluster: SriovCluster;
-    /** The name of the namespace, the node and the MachineConfigPool. */
+    /** One name that is used for the namespace, the node and the MachineConfigPool. */
     let name: string;
     const machineConfig = (): string => `00-${name}-ovs-hw-offload`;
     const written = (): (readonly [ApiResource, string])[] => [
@@ -39,7 +39,10 @@ describeWithControlPlane(
     ];
     beforeAll(() => installNodeCrds(plane()));
 
-    /** Sets up a converged cluster in which the upstream operator is the field manager of all operator-written fields. */
+    /**
+     * Sets up a converged cluster as the upstream operator would have left it. The upstream operator is the field manager
+     * of every field that an operator writes.
+     */
     async function leftByUpstream(): Promise<void> {
       count += 1;
       name = `migrated-${count}`;

@@ -1,4 +1,4 @@
-// The node controllers beside simulated config daemons, on the embedded API server.
+// Tests the SR-IOV node controllers together with simulated config daemons, on the embedded API server.
 import { expect, it, onTestFinished } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
 import {
@@ -17,7 +17,7 @@ import { silentLogger } from "../../src/log/index.ts";
 import { policy, SriovCluster, until } from "./sriov-nodes/cluster.ts";
 import { startControllers } from "./sriov-nodes/replica.ts";
 
-/** Two nodes with four VFs each. */
+/** Sets up a cluster of two nodes with four VFs each. */
 async function configured() {
   const cluster = await SriovCluster.embedded();
   const { client, namespace } = cluster;

@@ -141,8 +141,8 @@ describeWithControlPlane("drains for config daemons", (plane) => {
     await first.finish();
     await second.answered("DrainComplete");
 
-    // Check that waiting caused no requests: apart from Events, the first request must be the one that ends the first
-    // node's drain.
+    // Check that the operator sent no requests while the second node was waiting. Apart from Events, its first request must
+    // be the one that ends the first node's drain.
     const paths = proxy.requests().map(({ path }) => path);
     expect(paths.find((path) => !path.includes("/events"))).toBe(first.path);
   });

@@ -1,6 +1,6 @@
-// Applies the same random edits to two clusters. In one, the operator is killed, restarted or failed over between any two
-// writes. In the other, it runs undisturbed. KEELSON_SEED chooses other edits, and KEELSON_SRIOV_SEQUENCES sets the number
-// of sequences.
+// Applies the same sequence of random edits to two clusters. In one cluster, the operator is killed, restarted or failed
+// over after a random number of writes. In the other, it runs without interruption. KEELSON_SEED sets the random seed, and
+// KEELSON_SRIOV_SEQUENCES sets the number of edit sequences.
 import { expect, it, onTestFinished } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
 import {
@@ -114,7 +114,10 @@ class Run {
     );
   }
 
-  /** Waits until the daemons have finished and each resource offers its policy's VFs, then starts a Pod on every node. */
+  /**
+   * Waits until the config daemons have finished and the device plugin's config offers the VFs of each policy. Then starts
+   * a Pod on every node.
+   */
   async startPods(): Promise<void> {
     await until(() => this.#expectConfigured());
     for (const name of this.#model.nodes) if (!(await this.cluster.hasVfPod(name))) await this.cluster.addVfPod(name);

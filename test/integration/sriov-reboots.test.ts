@@ -1,7 +1,8 @@
-// A randomized test of the drain handshake between the operator and the config daemons. It checks three invariants. A node
-// reboots or loses VFs in use only if it was drained or disableDrain is set. No more nodes are disrupted than the pool
-// allows. Every node finishes once nothing blocks it. KEELSON_SEED chooses other edits, and KEELSON_SRIOV_REBOOT_SEQUENCES
-// sets the number of sequences.
+// A randomized test of the drain handshake between the operator and the config daemons. It checks three invariants. First,
+// a node reboots, or loses VFs that are in use, only if it was drained or disableDrain is set. Second, no more nodes are
+// disrupted at once than the pool allows. Third, every node finishes its configuration once nothing blocks it. Each test
+// case applies a sequence of random edits. KEELSON_SEED sets the random seed, and KEELSON_SRIOV_REBOOT_SEQUENCES sets the
+// number of test cases.
 import { expect, it } from "vitest";
 import { TEST_SEED } from "../seed.ts";
 import { Edits, type Intent } from "./sriov-reboots/edits.ts";
