@@ -1,7 +1,7 @@
 import { eventually } from "../../control-plane/eventually.ts";
 import type { Live } from "../addon-fixture/admin.ts";
 
-/** An API client that acts as any client other than the operator. It addresses objects by path. */
+/** An API client that simulates clients other than the operator. It addresses objects by path. */
 export interface OtherClient {
   find(path: string): Promise<Live>;
   create(collection: string, object: unknown): Promise<unknown>;
@@ -45,7 +45,10 @@ export class DrainedNode {
     await this.#admin.delete(this.statePath);
   }
 
-  /** A running Pod that uses a VF. It has no grace period, because no kubelet would confirm its termination. */
+  /**
+   * Creates a running Pod that uses a VF, and returns its API path. The Pod has no grace period, because no kubelet would
+   * confirm its termination.
+   */
   async runPod(name: string): Promise<string> {
     const collection = `/api/v1/namespaces/${this.#namespace}/pods`;
     const resources = { limits: { [`${RESOURCE_PREFIX}/vf`]: "1" } };
@@ -76,7 +79,10 @@ export class DrainedNode {
     await this.require("Idle");
   }
 
-  /** Like {@link ask}, without waiting for the operator's `Idle`. */
+  /**
+   * Writes `request` to the Node's state annotation at once. Unlike {@link ask}, it does not first wait for the operator to
+   * set `Idle`.
+   */
   async require(request: string): Promise<void> {
     await this.#admin.patch(this.path, { metadata: { annotations: { [`${GROUP}/state`]: request } } });
   }

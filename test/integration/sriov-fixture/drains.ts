@@ -16,7 +16,7 @@ const POOLS = { ...NODE_STATES, kind: "SriovNetworkPoolConfig", resource: "sriov
 
 export interface DrainsOptions {
   readonly namespace: string;
-  /** The replica's name in leader election. Without it, the controller always leads. */
+  /** The replica's name in leader election. If it is omitted, there is no election and the controller is always the leader. */
   readonly replica?: string;
   /** Default: the control plane's admin kubeconfig. */
   readonly kubeconfig?: string;

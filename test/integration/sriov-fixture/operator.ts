@@ -172,8 +172,8 @@ export function conditionOf(config: Live, type: string): any {
 }
 
 /**
- * Whether all operands of the config's current generation are applied. Accepts `PodsNotReady`, because without kubelets
- * their Pods never run.
+ * Whether the operator has applied all operands for the config's current generation. The reason `PodsNotReady` also counts
+ * as in sync, because the test cluster has no kubelets to run the operands' Pods.
  */
 export function isInSync(config: Live): boolean {
   const ready = conditionOf(config, "Ready");
@@ -203,7 +203,10 @@ export async function createDaemonAccount(admin: Admin, namespace: string): Prom
   await admin.apply(pathTo("ServiceAccount", name, namespace), account, "installation");
 }
 
-/** Starts an operator in a freshly installed namespace. It stops with the test. */
+/**
+ * Creates the config daemon's ServiceAccount, and starts an operator in that namespace. The operator stops when the test
+ * ends.
+ */
 export async function startOperator(plane: ControlPlane, admin: Admin, options: OperatorOptions): Promise<Operator> {
   await createDaemonAccount(admin, options.namespace);
   const client = await clientOf(plane, "keelson", options.kubeconfig);

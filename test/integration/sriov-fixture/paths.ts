@@ -1,4 +1,7 @@
-/** The API path of an operand. The functions below ignore `namespace` for cluster-scoped kinds. */
+/**
+ * The API path of an operand, that is, an object that the operator deploys. The functions below ignore `namespace` for
+ * cluster-scoped kinds.
+ */
 export type Path = string;
 
 const COLLECTIONS = {
