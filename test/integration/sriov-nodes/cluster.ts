@@ -26,15 +26,15 @@ export function until<T>(probe: () => T | Promise<T>): Promise<T> {
   return vi.waitFor(probe, { timeout: 30_000, interval: 25 });
 }
 
-/** Installs every CRD that the node controllers use on a real control plane. */
+/** Prepares a real control plane by installing every CRD that the node controllers use. */
 export function installNodeCrds(plane: ControlPlane): Promise<void> {
   const pool = { ...MACHINE_CONFIG, kind: "MachineConfigPool", plural: "machineconfigpools" };
   return installDefinitions(plane, [NETWORK_ATTACHMENT, MACHINE_CONFIG, pool].map(definitionOf));
 }
 
 /**
- * Helpers that act as a user in the operator's namespace. The SriovOperatorConfig there selects only the nodes that {@link
- * addNode} creates.
+ * Helpers that act as a user in the operator's namespace. That namespace's SriovOperatorConfig selects only the nodes that
+ * {@link addNode} creates.
  */
 export class SriovCluster {
   readonly client: KubeClient;
@@ -73,7 +73,7 @@ export class SriovCluster {
     await this.apply(PODS, `plugin-${nodeName}`, { metadata: { labels: { app: "sriov-device-plugin" } }, spec });
   }
 
-  /** The Pod `vf-NODE`, which uses a VF. With a finalizer it blocks the drain. */
+  /** Creates the Pod `vf-NODE`, which uses a VF. Give it a finalizer to make it block the node's drain. */
   async addVfPod(nodeName: string, finalizers: readonly string[] = []): Promise<void> {
     const vf = { [`${RESOURCE_PREFIX}/a`]: "1" };
     const containers = [{ name: "c", image: "example.test/app", resources: { requests: vf, limits: vf } }];

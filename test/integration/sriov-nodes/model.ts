@@ -1,9 +1,10 @@
-// The expected behavior of the SR-IOV controllers after a sequence of edits. It shares no logic with them.
+// A model that predicts the behavior of the SR-IOV controllers after a sequence of edits. It shares no logic with the
+// controllers.
 import { NODE_STATES, NODES, POLICIES, POOLS, SRIOV_NETWORKS } from "../../../src/controllers/sriov/api/index.ts";
 import { policy, type SriovCluster } from "./cluster.ts";
 
 export const WORKERS: readonly string[] = ["n1", "n2", "n3"];
-/** Two policies share a NIC, the third has its own. */
+/** The NIC and first VF index of each policy. Policies `a` and `b` share a NIC, and `c` has its own. */
 const POLICY_PLACES = [
   { name: "a", nic: "ens1f0", first: 0 },
   { name: "b", nic: "ens1f0", first: 4 },
@@ -30,7 +31,7 @@ export interface Edit {
   readonly run: (cluster: SriovCluster) => Promise<void>;
 }
 
-/** Draws random edits, and tracks their expected result. */
+/** Generates random edits, and tracks the cluster state that they should produce. */
 export class Model {
   /** `pfNames` entry of the last valid version of each policy. */
   readonly policies: Map<string, string> = new Map();
@@ -40,7 +41,10 @@ export class Model {
   readonly maxUnavailable: number;
   /** Policies that have lost VFs through a valid edit since the cluster last converged. */
   readonly shrunk: Set<string> = new Set();
-  /** Policies whose MTU the NICs reject. Their nodes never finish configuring, and so keep other nodes from draining. */
+  /**
+   * Policies whose MTU the NICs reject. Their nodes never finish configuring, which prevents other nodes from being
+   * drained.
+   */
   readonly #failing: Set<string> = new Set();
   readonly #invalidPolicies = new Set<string>();
   readonly #random: () => number;
@@ -64,7 +68,7 @@ export class Model {
     return items[Math.floor(this.#random() * items.length)] as T;
   }
 
-  /** Valid versions of all policies and of the pool. */
+  /** Returns edits that set every policy and the pool to a valid version. */
   everythingValid(): readonly Edit[] {
     return [this.#setPool(), ...POLICY_PLACES.map((place) => this.#setPolicy(place))];
   }

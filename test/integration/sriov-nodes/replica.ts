@@ -39,7 +39,7 @@ export interface ControllersOptions {
   readonly namespace: string;
   readonly elector?: LeaderElector;
   readonly clock?: Clock;
-  /** The names of the only controllers to run. */
+  /** If set, only the controllers with these names run. */
   readonly only?: string | readonly string[];
 }
 
@@ -49,7 +49,7 @@ export interface Controllers {
   stop(): Promise<void>;
 }
 
-/** Runs the policy, network, offload and drain controllers in this process, at most until the test ends. */
+/** Runs the policy, network, offload and drain controllers in this process, until they are stopped or the test ends. */
 export function startControllers({
   client,
   namespace,
