@@ -1,9 +1,9 @@
-// The user's edits and the faults that happen to the model's cluster.
+// Random user edits and faults for the simulated cluster.
 import { CONFIGS, NODE_STATES, NODES, POLICIES, POOLS } from "../../../src/controllers/sriov/api/index.ts";
 import type { Worker } from "./worker.ts";
 import type { World } from "./world.ts";
 
-/** The settings that decide the specs of node states. */
+/** The user's settings from which the operator derives each node state's spec. */
 export interface Intent {
   readonly pfNames: readonly string[];
   readonly numVfs: number;
@@ -15,7 +15,7 @@ export interface Intent {
 
 const FIRST: Intent = { pfNames: ["ens1f0"], numVfs: 4, deviceType: "netdevice", mellanoxVfs: 0, rdmaMode: null };
 
-/** Draws random edits and applies them. */
+/** Generates random edits and applies them to the simulated cluster. */
 export class Edits {
   readonly #world: World;
   #intent = FIRST;
@@ -36,7 +36,7 @@ export class Edits {
     const edits = [
       ...Array.from({ length: 3 }, () => () => this.#set({ ...this.#intent, ...this.#change() })),
       ...Array.from({ length: 2 }, () => () => this.#set(this.#good)),
-      // A correction: a revert together with another change.
+      // Simulate a user who corrects a mistake: revert to the last good settings, and make another change in the same edit.
       ...Array.from({ length: 3 }, () => () => this.#set({ ...this.#good, ...this.#change() })),
       () => this.#disturb(worker),
       () => this.#disturb(worker),
@@ -61,7 +61,7 @@ export class Edits {
       world.history.push(this.#set({ ...this.#intent, numVfs: 12 - this.#intent.numVfs }));
   }
 
-  /** Applies a chosen edit of the settings. */
+  /** Applies the given change to the settings, instead of a random one. */
   set(change: Partial<Intent>): void {
     this.#world.history.push(this.#set({ ...this.#intent, ...change }));
   }

@@ -1,5 +1,5 @@
-// The embedded API server without HTTP. Every request and every watch event waits until the test runs it, so a seed decides
-// the order of all of them, and a failing sequence replays exactly.
+// The embedded API server without HTTP. Every request and watch event is queued until the test runs it. The seed therefore
+// determines their order, and a failing sequence can be replayed exactly.
 import { readdirSync, readFileSync } from "node:fs";
 import { startControllers } from "../../../src/apiserver/controllers/index.ts";
 import { CustomResources } from "../../../src/apiserver/custom/index.ts";
@@ -27,7 +27,7 @@ import type { WatchOptions } from "../../../src/kube/kube-client.ts";
 import { collectionPath, objectPath } from "../../../src/kube/resource.ts";
 import { apiVersionOf, equalJson } from "../../../src/object/index.ts";
 
-/** JSON that the model reads without a schema. */
+/** JSON that the simulation reads without a schema. */
 // biome-ignore lint/suspicious/noExplicitAny: the model reads any field of any kind
 export type Loose = any;
 
@@ -41,7 +41,7 @@ const TYPES = new BuiltinTypes(DATA);
 
 /** One action that the simulation may run next, such as a request or a watch event. */
 export interface Step {
-  /** The actor that runs the step. A test can slow down all steps of one actor. */
+  /** The component that runs the step, such as a watch or a config daemon. A test can slow down all steps of one component. */
   readonly actor: string;
   readonly run: () => void;
 }
@@ -73,7 +73,7 @@ export class SteppedCluster {
     startControllers(this.#served, { controllers: false });
   }
 
-  /** A snapshot of a cluster with the operator's CRDs installed, from which other clusters can start. */
+  /** Installs the operator's CRDs in a new cluster, and returns a snapshot from which other clusters can start. */
   static install(): StoreSnapshot {
     const cluster = new SteppedCluster();
     for (const file of readdirSync(CRDS).filter((name) => /node|pool|operator/.test(name))) {
@@ -102,7 +102,7 @@ export class SteppedCluster {
     );
   }
 
-  /** Calls `listener` at once for every write of a kind. */
+  /** Calls `listener` immediately whenever an object of this resource is written. */
   observe(resource: ApiResource, listener: (event: StoreEvent) => void): void {
     this.#served.store.subscribe(this.#apiOf(resource).table, listener);
   }

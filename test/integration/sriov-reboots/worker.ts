@@ -1,5 +1,5 @@
-// One node of the model: its hardware, config daemon, kubelet and Pods. At each disruption, it checks which Pods are still
-// on the node.
+// One simulated node: its hardware, config daemon, kubelet and Pods. On every reboot or change to existing VFs, it checks
+// which Pods are still on the node.
 import {
   CONFIGS,
   CURRENT_ANNOTATION,
@@ -25,8 +25,8 @@ export interface Incident {
   /** The Pods that are still on the node although a drain should have evicted them. */
   readonly victims: readonly string[];
   /**
-   * Whether the incident is allowed. It is if the user has set `disableDrain`. It is also allowed if the config daemon
-   * acted on a stale DrainComplete, left from a drain that the daemon had just ended.
+   * Whether the reboot or VF change is allowed without a drain. It is allowed if the user has set `disableDrain`, or if the
+   * config daemon acted on a stale DrainComplete that was left from its previous drain.
    */
   readonly isExcused: boolean;
 }
@@ -107,7 +107,7 @@ export class Worker {
 
   /**
    * Kills the config daemon. Does nothing and returns false if the daemon has written only the first of its two
-   * annotations, because the real daemon cannot recover from a kill at that point with any operator.
+   * annotations. The real daemon cannot recover from a kill at that point, no matter which operator manages it.
    */
   killDaemon(): boolean {
     if (this.#isAnnotating) return false;
@@ -214,8 +214,9 @@ export class Worker {
       annotations[DESIRED_ANNOTATION] === "Idle" &&
       annotations[CURRENT_ANNOTATION] === "DrainComplete" &&
       generation <= this.#finishedGeneration;
-    // Pods without VFs count as victims only if the daemon requested a reboot. The daemon cannot change its request during
-    // a drain, so after a plain drain request it may reboot while those Pods still run.
+    // Pods without VFs must have been evicted only if the daemon requested a reboot. A request for just a drain evicts only
+    // Pods with VFs, and the daemon cannot change its request during the drain. So it may then reboot the node while the
+    // other Pods still run.
     const victims = this.#pods.filter(
       (pod) => pod.startsWith("vf-") || (kind === "reboot" && request === "Reboot_Required"),
     );
@@ -225,5 +226,5 @@ export class Worker {
   }
 }
 
-/** The daemon's process has ended, or its node state was deleted. */
+/** Signals that the config daemon's process has ended, or that its node state was deleted. */
 const GONE = Symbol("gone");

@@ -1,5 +1,5 @@
-// The real policy and drain controllers beside three simulated nodes. A seed chooses the user's edits, and the order of every
-// request, watch event and step of a daemon.
+// Runs the real policy and drain controllers with three simulated nodes. The seed determines the user's edits, and the
+// order of all requests, watch events and config daemon steps.
 import { setImmediate } from "node:timers/promises";
 import { ApiError } from "../../../src/apiserver/rest/index.ts";
 import {
@@ -28,11 +28,17 @@ export class World {
   readonly workers: readonly Worker[];
   readonly history: string[] = [];
   readonly violations: string[] = [];
-  /** How often each situation occurred, to show that the model reaches it. */
+  /**
+   * How often each situation, such as a reboot, occurred. The test uses the counts to check that the random edits cover
+   * these situations.
+   */
   readonly seen: Map<string, number> = new Map();
   readonly #random: () => number;
   readonly #limit: number;
-  /** Nodes that no longer match the config's selector, and whose removal the operator has had time to see. */
+  /**
+   * Nodes that no longer match the config's node selector. A node is added here only after the operator has had time to
+   * notice the change.
+   */
   readonly #left: Set<string> = new Set();
   #slowActor = "";
   #killOperator: () => void = () => {};
@@ -109,7 +115,10 @@ export class World {
     this.violations.push("the cluster never becomes quiet");
   }
 
-  /** Expects each node to end up idle, uncordoned and configured. Call it after all obstacles have been removed. */
+  /**
+   * Expects each node to end up idle, uncordoned and configured. Call `Edits.removeObstacles` first, so that nothing blocks
+   * the nodes.
+   */
   async expectRecovery(): Promise<void> {
     const stuck = (): readonly Worker[] => this.workers.filter((worker) => !isFinished(worker));
     await this.settle();
