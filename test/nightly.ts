@@ -1,4 +1,7 @@
-/** `make test-nightly` sets KEELSON_NIGHTLY: files named *.nightly.test.ts run too, and repeated tests have their full size. */
+/**
+ * Whether this is the nightly run (`make test-nightly` sets KEELSON_NIGHTLY). That run also includes the *.nightly.test.ts
+ * files, and runs repeated tests with their full number of repetitions.
+ */
 export const IS_NIGHTLY: boolean = Boolean(process.env.KEELSON_NIGHTLY);
 
 /** All cases in the nightly run, and otherwise only the first `count`. */
@@ -7,8 +10,8 @@ export function firstOrAll<T>(count: number, cases: readonly T[]): readonly T[] 
 }
 
 /**
- * For each vitest project, the environment variables that reduce the repetitions of its tests. Without them, tests run at
- * their full size.
+ * For each vitest project, the environment variables that reduce the repetitions of its tests. Without these variables,
+ * tests run their full number of repetitions.
  */
 const SHORT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   conformance: { KEELSON_DIFFERENTIAL_SEQUENCES: "200" },

@@ -1,8 +1,8 @@
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /**
- * Test files that are slow despite their small size. They are listed because in a fresh clone, vitest has no recorded
- * durations and would start the largest files first.
+ * Test files that are small but slow, and so should start first. In a fresh clone, vitest has no recorded durations and
+ * would otherwise start the largest files first.
  */
 const LONG_FILES = [
   "images/images.nightly",
