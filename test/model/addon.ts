@@ -2,12 +2,12 @@ import { type Live, type Manifest, manifest } from "../faults/fixture/index.ts";
 
 export type Mode = "Reconcile" | "EnsureExists";
 
-/** An object as a file declares it. */
+/** An object that a manifest file declares. */
 export interface Addon {
   /** Resource and name, as in API paths: `configmaps/dns`. */
   readonly key: string;
   readonly mode: Mode;
-  /** The value of its only field, `a`. */
+  /** The value of the object's only data field, `a`. */
   readonly value: string;
 }
 
@@ -20,8 +20,8 @@ interface Resource {
 }
 
 /**
- * The resources under test. Each sequence has its own CRD, because creating and deleting a shared CRD would affect the
- * other sequences.
+ * The resources under test. Each random test sequence has its own CRD, because creating and deleting a shared CRD would
+ * affect the sequences that run concurrently.
  */
 const RESOURCES: Readonly<Record<string, Resource>> = {
   configmaps: { path: "/api/v1/namespaces/NAMESPACE", apiVersion: "v1", kind: "ConfigMap" },
@@ -34,7 +34,7 @@ const RESOURCES: Readonly<Record<string, Resource>> = {
   },
 };
 
-/** The CRD of the widgets. Deleting it deletes them. */
+/** The key of the Widget CRD. Deleting the CRD also deletes all Widgets. */
 export const DEFINITION = "customresourcedefinitions/widgets";
 
 /**
@@ -70,12 +70,15 @@ export function keyOf(kind: string, name: string): string {
   return `${kind.toLowerCase()}s/${kind === "CustomResourceDefinition" ? name.split(".")[0] : name}`;
 }
 
-/** Builds a partial object with these fields: in `data`, or in the annotations for the CRD. */
+/**
+ * Builds a partial object that contains these fields. They go into `data`, except for the CRD, where they go into the
+ * annotations.
+ */
 export function fieldsIn(key: string, fields: Readonly<Record<string, string>>): Readonly<Record<string, unknown>> {
   return key === DEFINITION ? { metadata: { annotations: fields } } : { data: fields };
 }
 
-/** The fields of a live object. */
+/** Returns a live object's `data`, or its annotations if it is a CRD. */
 export function fieldsOf(live: Live): Readonly<Record<string, string | undefined>> {
   return (live.kind === "CustomResourceDefinition" ? live.metadata.annotations : live.data) ?? {};
 }

@@ -3,7 +3,7 @@ import { type Admin, type Live, PATIENT } from "../faults/fixture/index.ts";
 import { DEFINITION, encoded, fieldsIn, isWidget, pathOf, plain } from "./addon.ts";
 import type { Model, Seen } from "./model.ts";
 
-/** The changes that users make in one namespace. Each is also recorded in the model. */
+/** Simulates users who change objects in one namespace, and records each change in the model. */
 export class Cluster {
   readonly namespace: string;
   readonly #admin: Admin;
@@ -59,7 +59,7 @@ export class Cluster {
     if (live !== undefined) this.#model.made(key, live.metadata.uid, { a: encoded(value) });
   }
 
-  /** Copies an object with Keelson's metadata to another name, like a backup that is restored elsewhere. */
+  /** Copies an object to another name, as if a backup were restored elsewhere. The copy keeps Keelson's metadata. */
   async copy(from: string, to: string): Promise<void> {
     // Skip the CRD, which cannot be copied to another name.
     if (to === DEFINITION) return;
@@ -98,7 +98,10 @@ export class Cluster {
     if (live !== undefined) this.#model.shared(key, live);
   }
 
-  /** Returns undefined if the object already exists, or its CRD does not. */
+  /**
+   * Creates the object. For a Widget, returns undefined if the create fails, as it does if the Widget already exists or its
+   * CRD is missing.
+   */
   async #create(key: string, object: unknown): Promise<Live | undefined> {
     const work = this.#admin.create(this.#path(key.split("/")[0] ?? ""), object);
     return isWidget(key) ? work.catch(() => undefined) : work;

@@ -10,7 +10,7 @@ export type Declaration =
   | { readonly kind: "unclear"; readonly wasSeen: boolean }
   | { readonly kind: "nothing" };
 
-/** One document, and whether it is still valid. */
+/** One YAML document of a manifest file, and whether it is still valid. */
 interface Document {
   readonly addon: Addon;
   readonly isClear: boolean;
@@ -35,7 +35,7 @@ export class Directory {
     return [...this.#files.keys()];
   }
 
-  /** Whether no valid document is left. Nothing may be pruned then. */
+  /** Whether no valid document is left. In that case Keelson must not prune anything. */
   get isSilent(): boolean {
     return [...this.#files.values()].flat().every(({ isClear }) => !isClear);
   }
@@ -44,7 +44,10 @@ export class Directory {
     return (this.#files.get(path) ?? []).map(({ addon }) => addon);
   }
 
-  /** What the files declare for an object. Among duplicates, a Reconcile document wins, and then the last in path order. */
+  /**
+   * Returns what the files declare for an object. If several valid documents declare it, the last Reconcile document in
+   * path order wins. If there is no Reconcile document, the last document wins.
+   */
   about(key: string): Declaration {
     const documents = [...this.#files]
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -58,7 +61,7 @@ export class Directory {
 
   /**
    * Writes a file atomically, as editors and configuration management do. If `addons` is empty, the file counts as
-   * corrupted, so its former objects do not count as removed.
+   * corrupted, so the objects that it used to declare do not count as removed.
    */
   write(path: string, addons: readonly Addon[]): void {
     if (addons.length === 0) {

@@ -26,7 +26,10 @@ const STEPS = 12;
 const SETTLE_MS = 300;
 const PATIENT = { timeoutMs: 60_000, intervalMs: 200 };
 
-/** One add-on: a webhook with its Service, a ServiceAccount (not in the prune list), and a ConfigMap that each release renames. */
+/**
+ * One add-on. It has a webhook with its Service, a ServiceAccount (a kind that is not in the prune list), and a ConfigMap
+ * whose name changes with each release.
+ */
 class Addon {
   readonly name: string;
   form: "plain" | "package" | undefined;
@@ -35,7 +38,7 @@ class Addon {
   readonly live = new Map<string, string | undefined>();
   /** Objects that must not exist. */
   readonly gone = new Set<string>();
-  /** Objects whose prune was held before. It may be held again while any add-on is invalid. */
+  /** Objects whose prune has been held before. Their prune may be held again while any add-on is invalid. */
   readonly wasHeld = new Set<string>();
   #release = 0;
 

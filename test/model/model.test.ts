@@ -7,18 +7,27 @@ import { run } from "./sequence.ts";
 import { stepsOf } from "./steps.ts";
 
 /**
- * The number of random sequences in this file: a quarter of the total. This file tests plain files. Other files in this
- * folder test packages, pins, overrides and dependencies.
+ * The number of random test sequences in this file: a quarter of KEELSON_MODEL_SEQUENCES. This file tests plain manifest
+ * files. Other files in this folder test packages, pins, overrides and dependencies.
  */
 const COUNT = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 4);
-/** The number of sequences that run concurrently. They spend most of their time waiting. Lower it on a shared machine. */
+/**
+ * The number of test sequences that run concurrently. They spend most of their time waiting. Use a lower number on a shared
+ * machine.
+ */
 const LANES = Number(process.env.KEELSON_MODEL_LANES ?? "12");
-/** The time limit of one sequence on a busy machine. `SHRINKING_MS` is added to shrink a failing one. */
+/**
+ * The time limit for one test sequence, chosen for a busy machine. `SHRINKING_MS` is extra time for fast-check to shrink a
+ * failing sequence.
+ */
 const SEQUENCE_MS = 5_000;
-/** The number of failed sequences after which the rest is skipped. */
+/** After this many test sequences have failed, the remaining ones are skipped. */
 const ENOUGH = 5;
 const SHRINKING_MS = 600_000;
-/** The fast-check options for one sequence. A failing sequence is shrunk to its relevant operations only if COUNT is 1. */
+/**
+ * The fast-check options for one test sequence. Only if `COUNT` is 1 does fast-check shrink a failing sequence to the
+ * operations that cause the failure.
+ */
 const ONE = { numRuns: 1, endOnFailure: COUNT > 1, interruptAfterTimeLimit: SHRINKING_MS };
 
 describeWithControlPlane(

@@ -31,11 +31,13 @@ interface Known {
 /** The observed state of the cluster. */
 export interface Seen {
   readonly objects: ReadonlyMap<string, Live>;
-  /** Removed objects that Keelson's status lists as held. */
+  /** The keys of the objects whose prune is held, according to Keelson's status. */
   readonly listed: ReadonlySet<string>;
 }
 
-/** A model of how Keelson is documented to behave for one set. Its only inputs are the file changes and the users' actions. */
+/**
+ * A model of Keelson's documented behavior for one add-on set. Its only inputs are the file changes and the users' actions.
+ */
 export class Model {
   readonly #directory: Directory;
   readonly #objects: Map<string, Known> = new Map();
@@ -60,7 +62,8 @@ export class Model {
   made(key: string, uid: string, own: Readonly<Record<string, string>>): void {
     const isNamed = this.#directory.about(key).kind !== "nothing";
     const known: Known = {
-      // Do not protect a custom resource whose CRD may be pruned, because deleting the CRD deletes the resource too.
+      // Leave the uid unset for a custom resource whose CRD may be pruned. Deleting the CRD also deletes the resource, so
+      // the model must allow the resource to disappear.
       uid: isWidget(key) && this.#isFree(DEFINITION) ? undefined : uid,
       maker: isNamed ? "either" : "person",
       mode: "either",
@@ -149,7 +152,7 @@ export class Model {
     return { kind: declared.kind === "unclear" || maker === "either" || mode === "either" ? "either" : "goes" };
   }
 
-  /** A CRD must stay while one of its custom resources is declared. */
+  /** Whether `key` is the CRD and the files declare one of its custom resources. The CRD must not be deleted in that case. */
   #isNeeded(key: string): boolean {
     return key === DEFINITION && KEYS.some((each) => isWidget(each) && this.#directory.about(each).kind === "declared");
   }

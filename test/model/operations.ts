@@ -22,7 +22,10 @@ export interface Operation {
 }
 
 const PATHS: readonly [string, ...string[]] = ["a.yaml", "b.yaml", "c.yaml", "d/a.yaml", "d/b.yaml"];
-/** Pause lengths. Some are shorter and some longer than the daemon's settle times and reconcile interval. */
+/**
+ * Pause lengths. Some are shorter and some longer than the daemon's delays: `--settle`, `--prune-settle` and the reconcile
+ * interval.
+ */
 const PAUSES_MS: readonly [number, ...number[]] = [20, 60, 150, 400, 1_100];
 
 function addons(random: Random): readonly Addon[] {

@@ -15,13 +15,15 @@ const parts = fc.record({
   before: stepsOf(4),
   release: stepsOf(6),
   lagging: stepsOf(6, WITHOUT_FILES),
-  /** The seed for breaking a file of the lagging node. */
+  /** The seed for corrupting a file on the node that has the older files. */
   fault: fc.option(fc.nat()),
   isTakenBack: fc.boolean(),
   after: stepsOf(4),
 });
 
-/** A step that makes the directory declare an object, because an empty directory does not count as a release. */
+/**
+ * A step that makes the directory declare an object. Keelson does not treat an empty directory as a release of the add-ons.
+ */
 const A_RELEASE = ["the CRD gets a file of its own", 0] as const;
 
 describeWithControlPlane(

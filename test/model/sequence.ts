@@ -17,7 +17,10 @@ import { OPERATIONS, SETTLE, type Targets } from "./operations.ts";
  */
 export type Step = readonly [what: string, seed: number];
 
-/** Longer than the settle times and the interval of {@link KeelsonProcess}. */
+/**
+ * A pause that is longer than each delay of {@link KeelsonProcess}: `--settle`, `--prune-settle` and the reconcile
+ * interval.
+ */
 const QUIET_MS = 1_300;
 
 export interface Fixture {
@@ -27,7 +30,7 @@ export interface Fixture {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Runs a sequence, and throws if the cluster contradicts the model. */
+/** Runs a sequence of test steps, and throws if the cluster does not match the model. */
 export async function run(fixture: Fixture, name: string, steps: readonly Step[]): Promise<void> {
   const sequence = await Sequence.begin(fixture, name);
   try {
@@ -38,7 +41,7 @@ export async function run(fixture: Fixture, name: string, steps: readonly Step[]
   }
 }
 
-/** Runs one sequence of random operations, with its own set, directory and namespace. */
+/** Runs one sequence of random operations, with its own add-on set, directory and namespace. */
 export class Sequence {
   readonly #root: string;
   readonly #model: Model;
@@ -47,7 +50,7 @@ export class Sequence {
   readonly #nodes: KeelsonProcess[];
   #hands: Targets;
   #takeBack: () => void = () => {};
-  /** The objects that the added node's files declare. */
+  /** The objects declared in the files that {@link addNode} copied to the new node. */
   #copied: readonly (readonly [path: string, object: string])[] = [];
 
   private constructor(root: string, fixture: Fixture, name: string) {
@@ -78,7 +81,7 @@ export class Sequence {
     });
   }
 
-  /** Saves the model at a backup of etcd. Call the returned function after the restore. */
+  /** Saves the model's state when etcd is backed up. Call the returned function after etcd has been restored. */
   remember(): () => void {
     const recall = this.#model.remember();
     return () => {
@@ -111,8 +114,9 @@ export class Sequence {
   }
 
   /**
-   * Breaks one file of the added node, and returns a function that fixes it. Chooses a file only if another file has an object
-   * that the release has changed or removed. Otherwise nothing would show that the node lags.
+   * Corrupts one file on the node that {@link addNode} added, and returns a function that fixes the file. Another file
+   * there must still declare an object that has since been changed or removed on the first node. Otherwise nothing would
+   * show that the added node has the older files. If no file qualifies, nothing is corrupted.
    */
   breakFile(seed: number): () => void {
     const random = new Random(seed);
@@ -128,14 +132,17 @@ export class Sequence {
     return () => writeFileSync(path, text);
   }
 
-  /** Copies the release to the current node, which must be the one that was added. */
+  /**
+   * Copies the new release's files from the first node to the current node, which must be the node that {@link addNode}
+   * added.
+   */
   upgrade(): void {
     const { daemon, directory } = this.#hands;
     rmSync(daemon.directory, { recursive: true });
     cpSync(directory.root, daemon.directory, { recursive: true });
   }
 
-  /** Reverts the release: the first node gets its earlier files back. */
+  /** Reverts the rolling upgrade: restores the files that the first node had when {@link addNode} was called. */
   takeBack(): void {
     this.#takeBack();
     this.#model.filesChanged(KEYS);

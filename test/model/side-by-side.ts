@@ -2,12 +2,18 @@ import fc from "fast-check";
 import { TEST_SEED } from "../seed.ts";
 import { type Fixture, Sequence } from "./sequence.ts";
 
-/** Runs a function on all sequences concurrently. Rejects with the first failure, after all have finished. */
+/**
+ * Runs a function on all test sequences concurrently. Waits for all of them to finish, then rejects with the first failure,
+ * if any.
+ */
 export type Each<Parts> = (run: (sequence: Sequence, parts: Parts) => Promise<void>) => Promise<void>;
 
-/** The number of sequences that run together and share each cluster-wide event, such as an etcd restore. */
+/** The number of test sequences that run concurrently and share each cluster-wide event, such as an etcd restore. */
 const WIDTH = 8;
-/** The number of rounds. It is 1 if the test runs only a single seed, which is how a failure is shrunk. */
+/**
+ * How many times the scenario runs. fast-check shrinks a failure only if this is 1, so rerun a failing seed with a single
+ * round.
+ */
 const ROUNDS = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 50);
 const ROUND_MS = 90_000;
 const SHRINKING_MS = 600_000;
@@ -16,7 +22,10 @@ const ONE = { numRuns: 1, endOnFailure: ROUNDS > 1, interruptAfterTimeLimit: SHR
 /** The time limit of all rounds on a busy machine, including the time to shrink a failing one. */
 export const ROUNDS_MS: number = ROUNDS * ROUND_MS + SHRINKING_MS;
 
-/** Runs a cluster-wide scenario in rounds. Each round has new sequences, each with its own random parts. */
+/**
+ * Runs a cluster-wide scenario several times. Each round runs up to `WIDTH` test sequences concurrently, and gives each one
+ * its own random input, generated from `parts`.
+ */
 export async function sideBySide<Parts>(
   fixture: Fixture,
   { name, parts }: { readonly name: string; readonly parts: fc.Arbitrary<Parts> },
