@@ -19,7 +19,7 @@ export interface Sample {
   readonly value: readonly [number, string];
 }
 
-/** A Prometheus on loopback, with a folder of its own, until closed. */
+/** A Prometheus server that runs on loopback, with its own temporary folder, until it is closed. */
 export class Prometheus {
   readonly #folder: string;
   readonly #process: ChildProcess;
