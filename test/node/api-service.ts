@@ -3,8 +3,8 @@ import { createLoopbackCertificate } from "../control-plane/certificate.ts";
 import { STATIC_POD } from "./add-ons.ts";
 
 /**
- * The source of a server that responds with the caller's user name. Like metrics-server, it trusts that name only from a
- * client that has the API server's certificate.
+ * The source code of a server that responds with the caller's user name. Like metrics-server, it trusts the name in the
+ * request header only if the client presents the API server's certificate.
  */
 const SERVER = `
 const { readFileSync } = require("node:fs");
@@ -19,7 +19,7 @@ require("node:https").createServer({ key, cert, ca, requestCert: true }, ({ url,
 /** The path at which the API server passes requests to {@link apiServiceAddon}. */
 export const WHOAMI = "/apis/whoami.test/v1";
 
-/** The manifests of an aggregated API. Its server is the Node.js of Keelson's image. */
+/** The manifests of an aggregated API. Its server is a script that runs on the Node.js in Keelson's image. */
 export function apiServiceAddon(): string {
   const image = /image: "?([^\s"]+)/.exec(readFileSync(STATIC_POD, "utf8"))?.[1];
   const { key, certificate: cert } = createLoopbackCertificate();

@@ -47,12 +47,15 @@ export class Cluster {
     spawn(join(TOOLS, "simulate"), [this.#folder, String(nodes)], { stdio: "ignore" });
   }
 
-  /** Cuts a node off from all others, or joins it again. */
+  /** Disconnects a node from the cluster's network, or reconnects it. */
   async connect(node: string, isConnected: boolean): Promise<void> {
     await this.sh("plane", `ip link set ${node} ${isConnected ? "up" : "down"}`);
   }
 
-  /** Kills a node, or etcd and the API server (`plane`), and resolves when it runs again with its data. */
+  /**
+   * Kills and restarts a node, keeping its data. If `machine` is `plane`, restarts etcd and the API server instead.
+   * Resolves when the machine is running again.
+   */
   async restart(machine: string): Promise<void> {
     await promisify(execFile)(join(TOOLS, "restart"), [this.#folder, machine]);
   }

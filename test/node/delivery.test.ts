@@ -36,7 +36,7 @@ describeWithNodes("a node without add-on files", 1, (cluster) => {
     await onNode(
       `cosign sign --yes --key cosign.key --use-signing-config=false --tlog-upload=false ${REGISTRY}/addons@${digest}`,
     );
-    // Edit the static Pod manifest as its comments instruct. Skip the instruction about registry credentials.
+    // Enable the optional settings that are commented out in the static Pod manifest, except for the registry credentials.
     const pod = readFileSync(STATIC_POD, "utf8")
       .replace(/# (- \{ name: (?:ADDON_PATH|KEELSON_VERIFY_KEY|SOPS_AGE_KEY_FILE))/g, "$1")
       .replace(/oci:\/\/[^"]+/, `oci://${REGISTRY}/addons:v1`)

@@ -4,7 +4,7 @@ import { buildNode, type Cluster, startCluster } from "./cluster.ts";
 
 const START_WITHIN_MS = 300_000;
 
-/** A `describe` whose tests share one cluster. If this machine cannot run one, it is skipped with the reason. */
+/** A `describe` whose tests share one cluster. If this machine cannot run a cluster, skips the tests and prints the reason. */
 export function describeWithNodes(name: string, nodes: number, declare: (cluster: () => Cluster) => void): void {
   const missing = buildNode();
   if (missing !== undefined) {

@@ -10,8 +10,8 @@ describeWithNodes(`Keelson beside ${NODES} simulated nodes`, 1, (cluster) => {
 
   it(`sends a handful of requests while ${podsOn(NODES)} Pods of an add-on start`, { timeout: 600_000 }, async () => {
     const { requests } = await rollOut(cluster(), NODES);
-    // Check that the number of requests does not grow with the Pods. Keelson writes only the object, two status updates, a
-    // revision and Events.
+    // Check that the number of requests does not grow with the number of Pods. Keelson writes only the Deployment, two
+    // status updates, a revision and Events.
     expect(requests).toBeLessThan(40);
   });
 });

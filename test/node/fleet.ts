@@ -16,7 +16,7 @@ export function podsOn(nodes: number): number {
   return Math.ceil((nodes * 20) / 3);
 }
 
-/** Starts Keelson's static pod on a cluster of one node, and adds `nodes` that are simulated. */
+/** Starts Keelson's static Pod on a single-node cluster, and adds `nodes` simulated nodes. */
 export async function prepareFleet(cluster: Cluster, nodes: number): Promise<void> {
   await prepare(cluster);
   await cluster.sh("node-1", `cp ${STATIC_POD} ${PLACED}`);
@@ -29,7 +29,10 @@ export async function prepareFleet(cluster: Cluster, nodes: number): Promise<voi
   );
 }
 
-/** Adds an add-on with Pods on all simulated nodes, and returns Keelson's resource usage until they all run. */
+/**
+ * Adds an add-on with Pods on all simulated nodes, and waits until they all run. Returns Keelson's resource usage for that
+ * rollout.
+ */
 export async function rollOut(cluster: Cluster, nodes: number): Promise<Cost> {
   const pods = podsOn(nodes);
   const before = await cost(cluster);

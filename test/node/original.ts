@@ -5,8 +5,8 @@ import { repositoryRoot } from "../control-plane/binaries.ts";
 import { IMAGE_TAG } from "./add-ons.ts";
 
 /**
- * The folder `cluster` of the Kubernetes sources in Go's module cache. It has kube-addon-manager's manifest and
- * scripts.
+ * Returns the path of the `cluster` folder of the Kubernetes sources in Go's module cache. That folder contains
+ * kube-addon-manager's manifest and scripts.
  */
 export function originalFolder(): string {
   const env = { ...process.env, PATH: `${process.env.PATH}:/usr/local/go/bin` };

@@ -30,7 +30,7 @@ describeWithNodes("Keelson on three control-plane nodes", 3, (cluster) => {
 
   const text = (): Promise<string> => cluster().kubectl("get", "configmap", "web", "-o", "jsonpath={.data}");
 
-  /** Edits an add-on, and returns the seconds until a leader has reverted the edit. */
+  /** Causes drift in an add-on's ConfigMap, and returns the seconds until a leader has reverted it. */
   async function repairTime(): Promise<string> {
     const started = performance.now();
     await cluster().kubectl("patch", "configmap", "web", "--type=merge", "-p", '{"data":{"index.html":"spoiled"}}');
