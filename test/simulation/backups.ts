@@ -47,8 +47,8 @@ export function isPlain(simulation: Simulation): boolean {
 }
 
 export const BACKUP_STEPS: Readonly<Record<string, StepKind>> = {
-  // Makes a backup, or restores the previous backup. A restore must not change any add-on, or revert it to its state in the
-  // backup.
+  // Makes a backup or, if one exists, restores it. A restore must not change any add-on. In particular, it must not revert
+  // an add-on to its state at the time of the backup.
   "back-up-or-restore": {
     weight: 3,
     isToggle: true,

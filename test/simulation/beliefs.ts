@@ -1,32 +1,38 @@
 import { type Source, stampOf } from "./source.ts";
 
-/** The simulated user's knowledge, from their own commands and from observing the cluster. */
+/** What the simulated user knows about the add-ons, from the commands that they ran and from observing the cluster. */
 export class Beliefs {
   /** Add-ons that a user has rolled back. */
   readonly pinned: Set<string> = new Set();
   readonly paused: Set<string> = new Set();
   /** Packages whose `keelson refresh` may still be pending, for example until a pause ends. */
   readonly refreshing: Set<string> = new Set();
-  /** Charts that ran in a mistyped namespace in the disturbed run. That was a version, so the two histories differ. */
+  /**
+   * Charts that were installed in a mistyped namespace. This happens in only one of the simulation's two runs. Keelson
+   * stores the mistake as a version, so the chart's version history differs between the runs.
+   */
   readonly misplaced: Set<string> = new Set();
   isSetPinned = false;
-  /** Add-ons whose earlier versions the previous release may have deleted: it keeps only `--revisions` revisions. */
+  /**
+   * Add-ons whose earlier versions may have been deleted while the previous Keelson release was running. That release keeps
+   * only as many revisions as `--revisions` specifies.
+   */
   readonly expired: Set<string> = new Set();
   /**
-   * Add-ons whose objects were deleted by a rollback of the whole set. This does not count as an uninstall, so restoring
-   * such an add-on is an upgrade.
+   * Add-ons whose objects were deleted when all add-ons were rolled back together. This does not count as an uninstall, so
+   * restoring such an add-on is an upgrade.
    */
   readonly deletedByRollback: Set<string> = new Set();
   /** For each add-on, the versions that Keelson rolled back automatically. Each is recorded together with its override. */
   readonly rejected: Map<string, Set<string>> = new Map();
   /**
-   * For each add-on, the versions that consecutive edits have applied, oldest first. Events such as a rollback reset the
-   * list.
+   * For each add-on, the versions that consecutive edits have applied, oldest first. Some actions, such as a rollback,
+   * reset the list.
    */
   readonly lineage: Map<string, string[]> = new Map();
   /**
-   * Pairs of revision numbers that were current at the same moment: one from the undisturbed run, one from the disturbed
-   * run.
+   * Pairs of revision numbers that were current at the same moment in the simulation's two runs. The undisturbed run's
+   * number comes first.
    */
   readonly revisions: (readonly number[])[] = [];
 

@@ -1,4 +1,4 @@
-// The invariants that are checked after every step of a simulated history.
+// The invariants that are checked after every step of the simulation.
 import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import { shortAddonName } from "../../src/controllers/addon/state/addon.ts";
 import { awaitsAdoption } from "./deletions.ts";
@@ -22,8 +22,8 @@ function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
 }
 
 /**
- * Groups the effects into ordered lists: one for the changes of each object, and one for the successful hooks of each
- * add-on. Omits hook starts, because the number of retries depends on timers.
+ * Groups the recorded object changes and hook events into ordered lists. Each object gets a list of its changes, and each
+ * add-on gets a list of its successful hooks. Omits hook starts, because the number of retries depends on timers.
  */
 function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
   const trails = new Map<string, string[]>();
@@ -35,7 +35,10 @@ function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
   return trails;
 }
 
-/** An add-on's state and stage as text, for comparing the two runs. Omits details that may differ after a disturbance. */
+/**
+ * Returns the `state` and `stage` of an add-on's status as text, for comparing the simulation's two runs. Omits details
+ * that a disturbance, such as a failover, may legitimately change.
+ */
 function comparableStatus(
   { beliefs, source, disturbed }: Simulation,
   addon: Addon,
@@ -43,24 +46,24 @@ function comparableStatus(
 ): string {
   if (entry === undefined) return "not listed";
   const [isPaused, { hasTypo }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
-  // Ignore the state if a rollback of the set may have removed the ConfigMap from which the chart reads its values.
+  // Ignore the state if a rollback of all add-ons may have removed the ConfigMap from which the chart reads its values.
   const mayLackValues = beliefs.isSetPinned && disturbed.layoutOf(addon).values === "declared";
   // Also ignore the state of a pinned add-on with a typo. If its files do not parse, Keelson cannot tell that a renamed
   // folder still belongs to the same add-on.
   const isUnknown = mayLackValues || (hasTypo && (beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id)));
-  // Ignore the state of a paused add-on: Keelson may need an apply to find out whether it is in sync, and the pause forbids
-  // applies. Treat `broken` as `failed`: a kind that is no longer served can cause both states, depending on when API
-  // discovery last ran.
+  // Ignore the state of a paused add-on. Keelson may need an apply to find out whether the add-on is in sync, and a pause
+  // forbids applies. Also treat `broken` as `failed`, because a kind that is no longer served can cause either state,
+  // depending on when API discovery last ran.
   const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state.replace("broken", "failed");
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
-  // Treat the stage `failed` as `paused` during a pause: a new leader does not render a paused chart, so it never sees the
-  // failure.
+  // Treat the stage `failed` as `paused` during a pause. A new leader does not render a paused chart, so it cannot report a
+  // failure that the previous leader saw.
   return `${state} (${isPaused && entry.stage === "failed" ? "paused" : entry.stage})`;
 }
 
 /**
- * Checks that the disturbed run has the same effects and status as the undisturbed run. This tests the laws Undo,
- * Independence, Layout and Writer of docs/reference/laws.md.
+ * Checks that the run with disturbances, such as failovers, has the same object changes, hooks and status as the run
+ * without them. This tests the guarantees Undo, Independence, Layout and Writer in docs/reference/laws.md.
  */
 function compareRuns(simulation: Simulation, statuses: Statuses): void {
   const [calm, disturbed] = [
@@ -90,7 +93,7 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
   }
 }
 
-/** Whether Keelson should be able to apply the add-on's version in the source, because nothing blocks it. */
+/** Whether nothing prevents Keelson from applying the add-on's current version from the source. */
 function isFree(simulation: Simulation, addon: Addon): boolean {
   const { source, beliefs, addons } = simulation;
   const { isRemoved, hasTypo, release } = source.addons[addon.id]!;
@@ -104,8 +107,8 @@ function isFree(simulation: Simulation, addon: Addon): boolean {
 }
 
 /**
- * Requires that every valid, unblocked version is applied, and that the status reports it. Comparing the two runs is not
- * enough, because both could be wrong in the same way.
+ * Checks that every valid, unblocked version is applied, and that the status reports it. Comparing the runs with and
+ * without disturbances is not enough, because both could be wrong in the same way.
  */
 function requireProgress(simulation: Simulation, [status]: Statuses): void {
   const { source, calm, addons } = simulation;
@@ -143,7 +146,10 @@ export async function checkOutcome(simulation: Simulation): Promise<void> {
   for (const [at, world] of simulation.worlds.entries()) simulation.deletions.checkOutcomes(world, statuses[at]);
 }
 
-/** Whether an effect is part of an upgrade: a rotated password, a hook that has run, or another version. */
+/**
+ * Whether a recorded change is part of an upgrade: a password was rotated, a hook succeeded, or another version was
+ * deployed.
+ */
 const isUpgrade = ({ key, what }: Effect): boolean =>
   what === "succeeded" || (what !== "deleted" && /^(Secret|Deployment)\//.test(key));
 
@@ -214,7 +220,7 @@ function noteNames({ addons, source, beliefs }: Simulation, world: World, status
   }
 }
 
-/** Updates the simulated user's knowledge. */
+/** Reads the status and the running versions, and updates `simulation.beliefs` (what the simulated user knows). */
 export async function observe(simulation: Simulation): Promise<void> {
   const { addons, beliefs, source, calm } = simulation;
   const statuses = await simulation.both((world) => world.status());
@@ -250,7 +256,8 @@ export async function observe(simulation: Simulation): Promise<void> {
 
 function noteLineage({ beliefs, source }: Simulation, id: string, running: string | undefined): void {
   const lineage = beliefs.lineage.get(id) ?? [];
-  // If the history was lost while a pause kept an earlier version running, no revision has that version.
+  // Detect a running version that no stored revision contains. This happens if the revisions were lost while a pause kept
+  // an earlier version running.
   const isUnstored = lineage.length === 0 && beliefs.paused.has(id) && running !== stampOf(source, id);
   if (running === undefined || isUnstored || beliefs.isPinned(id) || source.addons[id]!.isRemoved)
     beliefs.lineage.delete(id);

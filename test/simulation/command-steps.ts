@@ -1,5 +1,5 @@
-// Simulation steps that run modifying Keelson commands, or change the cluster as another client. They happen in both the
-// undisturbed and the disturbed run.
+// Simulation steps that run Keelson commands with side effects, or change the cluster as another client would. Each step
+// happens in both runs, undisturbed and disturbed.
 import { CRDS, pathOf, SYSTEM } from "./cluster.ts";
 import { awaitsAdoption, wasUninstalled } from "./deletions.ts";
 import { describeEffect } from "./effects.ts";
@@ -30,8 +30,8 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
   const running = simulation.running(addon);
   if (isRemoved || hasTypo || beliefs.isHeld(addon.id) || addon.after !== undefined || lineage.at(-1) !== running)
     return undefined;
-  // Make no prediction if the previous version may have been rolled back automatically. `rollback` skips such a version,
-  // even if a resume has applied it again.
+  // Make no prediction if the previous version may have been rolled back automatically. `keelson rollback` skips such a
+  // version, even if `keelson resume` has applied it again.
   const mayBeRejected =
     has(addon, "auto-rollback") && /image|invalid|post-/.test(releaseOf(lineage.at(-2) ?? "v0/good").flaw ?? "");
   if (running === stampOf(source, addon.id)) return mayBeRejected ? undefined : lineage.at(-2);
@@ -39,9 +39,10 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
 }
 
 async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
-  // Skip a chart that ran in a mistyped namespace, unless the target is known to be newer than that mistake.
+  // If the chart once ran in a mistyped namespace, its version history differs between the simulation's two runs. Roll it
+  // back only if the target version is known to be newer than that mistake.
   if (simulation.beliefs.misplaced.has(addon.id) && rollbackTarget(simulation, addon) === undefined) return;
-  // Skip a pinned add-on that was once uninstalled: its earlier versions may have expired with the set's revisions.
+  // Skip a pinned add-on that was once uninstalled: the revisions that contained its earlier versions may have expired.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
   const mayBeExpired = simulation.beliefs.isPinned(addon.id) || simulation.beliefs.expired.has(addon.id);
   if (mayBeExpired || has(addon, "capabilities")) {
@@ -69,7 +70,7 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   simulation.require(isDone && running === target, "Independence/rollback-target", message);
 }
 
-/** Rolls the whole set back to a revision that both runs still have. */
+/** Rolls all add-ons back to a revision that is still stored in both runs of the simulation. */
 async function rollbackSet(simulation: Simulation, back: number): Promise<void> {
   const { beliefs, worlds, addons } = simulation;
   const revisions = beliefs.revisions.at(-2 - back);
@@ -85,8 +86,8 @@ async function rollbackSet(simulation: Simulation, back: number): Promise<void> 
 }
 
 /**
- * Rolls an add-on back to the oldest version that `keelson history` lists, provided that a dry run shows the same changes
- * in both runs.
+ * Rolls an add-on back to the oldest version that `keelson history` lists. Does so only if `--dry-run` shows the same
+ * changes in both runs of the simulation.
  */
 async function rollbackFar(simulation: Simulation, addon: Addon): Promise<void> {
   const targets = await simulation.both(async (world) => {
@@ -165,7 +166,10 @@ function resumedAll(simulation: Simulation): void {
   simulation.touch(...simulation.addons.map(({ id }) => id));
 }
 
-/** Changes an object manually. Checks that the drift is reverted, and that the journal shows no encrypted value. */
+/**
+ * Changes an object manually. Checks that the drift is reverted, and that `keelson audit` does not reveal an encrypted
+ * value.
+ */
 async function drift(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { beliefs, disturbed, source } = simulation;
   const name = `${addon.id}-config`;
@@ -235,7 +239,8 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
   prune: {
     weight: 3,
     play: async (simulation, addon) => {
-      // Like a real user, do not confirm if the list has a warning, or an object that has only moved to another add-on.
+      // Like a real user, do not confirm the deletion if `keelson prune` prints a warning, or lists an object that has only
+      // moved to another add-on.
       const lists = await simulation.both((world) => world.keelson(["prune", world.nameOf(addon)]));
       if (!lists.some(({ out }) => /\/(claim|settings)\b|Fix the source first/.test(out)))
         await order(simulation, addon, "prune", "--yes");

@@ -17,7 +17,7 @@ interface Reported {
 /** The prune rules that delay a deletion only until every add-on is applied and healthy. */
 const WAITS_FOR_ADDONS = ["change-incomplete", "package-not-rendered", "upgrade-not-healthy", "doubtful-source"];
 
-/** The outcomes in a report by `Kind/name`, read as docs/reference/prune.md describes them. */
+/** Returns the outcome and prune rules of each removed object in `held`, by `Kind/name`. See docs/reference/prune.md. */
 function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "outcome" | "rules">> {
   const { objects = [], waiting = [], findings = [] } = held ?? {};
   return new Map(
@@ -59,8 +59,8 @@ export class Deletions {
   }
 
   /**
-   * Checks that no object was deleted against its reported outcome. An object reported as staying must not be deleted, and
-   * an object that needs a confirmation may be deleted only after `keelson prune` has confirmed it.
+   * Checks that each deletion agrees with what Keelson reported earlier. An object reported as staying must not be deleted.
+   * An object that needs a confirmation may be deleted only after `keelson prune` has confirmed it.
    */
   checkPromises(world: World): void {
     const simulation = this.#simulation;
@@ -114,8 +114,8 @@ export class Deletions {
     const ids = [...MOVABLES, ...this.#simulation.addons.map(({ id }) => id)];
     for (const key of new Set([...before.keys(), ...after.keys()])) {
       if (!ids.includes(key.split(/[/-]/)[1] ?? "")) continue;
-      // Skip an object that waits for a package's render, for example because it moved into a paused chart. The plan does
-      // not list it, because a plan shows the result after all waits.
+      // Skip an object whose prune waits until a package is rendered, for example because the object moved into a paused
+      // chart. The plan does not list such an object, because a plan shows the state after all waiting has ended.
       if (!before.has(key) && after.get(key)?.rules.includes("package-not-rendered")) continue;
       const [said, became] = [before, after].map((each) => each.get(key)?.outcome ?? "will be deleted");
       const message = `${world.name}: the plan says that ${key} ${said}, and the status that it ${became} (${after.get(key)?.rules})`;

@@ -3,7 +3,7 @@ import { fitsFlaw } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout, stampOf } from "./source.ts";
 
-/** The `note` value that marks a release which only the disturbed run sees. */
+/** The value of `release.note` in an add-on version that is published only in the disturbed run. */
 export const DETOUR = "detour";
 
 /** Changes an add-on in a way that must not affect its objects, and reverts the change. */
@@ -32,8 +32,8 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
 }
 
 /**
- * Temporarily puts a mistake into a chart's descriptor (keelson.yaml), which keeps edits from being applied. Then reverts
- * the mistake and any edit made meanwhile.
+ * Temporarily puts a mistake into a chart's keelson.yaml. The mistake keeps Keelson from applying edits. Then reverts the
+ * mistake and any edit made meanwhile.
  */
 async function misdescribe(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine, addons } = simulation;
@@ -81,8 +81,8 @@ async function lend(simulation: Simulation, addon: Addon): Promise<void> {
 }
 
 /**
- * Temporarily adds a plain Job with a TTL to both runs. After the Job has run, turns its folder into a package in the
- * disturbed run only.
+ * Temporarily adds a Job with a TTL, as a plain manifest, to both runs of the simulation. After the Job has finished, turns
+ * its folder into a package in the disturbed run only.
  */
 async function packageJob(simulation: Simulation): Promise<void> {
   const { disturbed, beliefs } = simulation;

@@ -1,5 +1,5 @@
-// Disturbances: simulation steps that happen in only one of the two runs. By the laws in docs/reference/laws.md, they must
-// not change the result.
+// The simulation runs twice and compares the results. Disturbances, such as failovers, are steps that happen in only one of
+// the runs. docs/reference/laws.md guarantees that they do not change the result.
 import { restoreState } from "./backups.ts";
 import { NEIGHBOUR } from "./effects.ts";
 import { deliveryOf, tinyAddon } from "./files.ts";
@@ -25,8 +25,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
       await machine.sleep(3_000);
     }
   } else if (!simulation.beliefs.isSetPinned) {
-    // Make this change only if the set is not pinned. A resume applies all pending changes together, so this change would
-    // no longer be independent of the add-ons under test.
+    // Upgrade the unrelated chart only if the add-on set is not pinned. `keelson resume` applies all pending changes
+    // together, so this upgrade would no longer be independent of the add-ons under test.
     const addon: Addon = { id: NEIGHBOUR, kind: "chart", traits: ["pre-hooks", "crds", "generated"] };
     const release = {
       version: fresh,
@@ -36,8 +36,9 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
     };
     const source = changed(simulation.source, addon.id, { release });
     neighbours.set("chart", deliveryOf(addon, source, disturbed.layoutOf(addon), String).files);
-    // If an add-on is pinned, publish a harmless change after this one. When that add-on is resumed, Keelson treats its
-    // deletions as part of the newest change, and they must not depend on this change.
+    // If an add-on is pinned, publish a harmless change, so that this upgrade is not the newest change. When the add-on is
+    // resumed, Keelson treats the add-on's deletions as part of the newest change. They must not depend on whether this
+    // upgrade succeeds.
     if (simulation.addons.some(({ id }) => simulation.beliefs.isPinned(id))) {
       await simulation.publish(disturbed);
       await machine.sleep(3_000);
@@ -49,7 +50,7 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
 
 function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) => Partial<Layout>): Promise<void> {
   const { disturbed, machine, source } = simulation;
-  // Change the layout only if Keelson can still recognize the add-on by its descriptor or its objects. If neither is
+  // Change the file layout only if Keelson can still recognize the add-on by its keelson.yaml or its objects. If neither is
   // readable, a renamed add-on would look like a new one.
   const { isRemoved, hasTypo } = source.addons[addon.id]!;
   if (!hasTypo && (isPackage(addon) || !isRemoved))
@@ -95,7 +96,7 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
   world.deliver();
 }
 
-/** Saves a plan on the leader's node. Returns the flag with which `apply` executes it, unless the plan has errors. */
+/** Saves a plan on the leader's node. Returns the `--plan` flag for `keelson apply`, or no flag if the plan has errors. */
 async function savePlan(world: World, machine: Machine): Promise<readonly string[]> {
   // Let the files settle first, because `keelson plan` does not wait for files that are being written.
   await machine.sleep(3_000);
@@ -105,7 +106,10 @@ async function savePlan(world: World, machine: Machine): Promise<readonly string
   return code <= 1 ? [`--plan=${path}`] : [];
 }
 
-/** Returns a function that delivers the next change to the disturbed run in the unusual way that `how` names. */
+/**
+ * Returns a function that delivers the next source change to the disturbed run in an unusual way, for example with a
+ * renamed folder. `how` selects the way.
+ */
 function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number): () => Promise<void> {
   const { disturbed: world, machine, addons } = simulation;
   if (how === "rename") return () => relayout(simulation, addon, (fresh) => ({ folder: `${addon.id}-${fresh}` }));
@@ -147,9 +151,9 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     };
   return async () => {
     const up = world.nodes.filter(({ isDown }) => !isDown);
-    // If the change is a revert and a node is down, publish it without stopping the daemons. A running daemon must see the
-    // revert. Otherwise Keelson would treat the reverted files as outdated, because the stopped node still has the newer
-    // files.
+    // If the change is a revert and a node is down, publish it without stopping the daemons, so that a daemon sees the
+    // revert happen. Otherwise Keelson would treat the reverted files as outdated, because the node that is down still has
+    // the newer files.
     const isRevert = simulation.sources.slice(0, -1).some((each) => isSameSource(each, simulation.source));
     if (isRevert && up.length < world.nodes.length) return simulation.publish(world);
     await Promise.all(up.map((node) => world.stop(node)));

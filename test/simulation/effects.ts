@@ -18,7 +18,7 @@ export interface Effect {
   readonly content: string;
 }
 
-/** The name prefix of neighbours: unrelated add-ons that exist in only one of the two runs. */
+/** The name prefix of unrelated add-ons that exist in only one of the simulation's two runs. */
 export const NEIGHBOUR = "other";
 
 /** Whether an object belongs to an add-on under test. */
@@ -30,7 +30,7 @@ export function isSubject({ metadata }: Live): boolean {
 export const describeEffect = ({ key, what, stamp, content }: Effect): string =>
   [key, what, stamp, content].filter(Boolean).join(" ");
 
-/** Records the effects on the add-ons under test from watch events. */
+/** Uses watch events to record the object changes and hook events of the add-ons under test. */
 export class Effects {
   /** All effects so far, in order. */
   readonly all: Effect[] = [];

@@ -6,8 +6,8 @@ import { VirtualMachine } from "./machine/virtual-machine.ts";
 import { play, STEPS } from "./play.ts";
 
 /**
- * The ordinary kinds of simulation steps that this test mixes with the steps that disturb environments. `tools/simulate
- * --environments` uses all kinds.
+ * The general step kinds that this test mixes with `ENVIRONMENT_STEPS`. In contrast, `tools/simulate --environments` uses
+ * all step kinds.
  */
 const BESIDE = ["edit", "override", "failover", "node-down-or-leads", "next-change-by"];
 

@@ -1,4 +1,5 @@
-// Runs the simulation with its overrides stored in environments, and defines the disturbances that affect environments.
+// Runs the simulation with its overrides stored in Keelson environments, such as `production`. Also defines steps that
+// change or misconfigure those environments.
 
 import { pathOf } from "./cluster.ts";
 import { DETOUR } from "./detours.ts";
@@ -10,7 +11,7 @@ import type { Node, World } from "./world.ts";
 const SELECTED = "production,eu";
 const FOLDER = "addons/_environments";
 
-/** How one run uses environments. */
+/** How the Keelson environments are set up in one run of the simulation. */
 interface Arrangement {
   /** The add-ons whose overrides are in the environment `eu`. All other overrides are in `production`. */
   readonly inEu: Set<string>;
@@ -27,8 +28,8 @@ const replicas = (id: string, count: number): string =>
   `---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: ${id}, namespace: ${NAMESPACE}}\nspec: {replicas: ${count}}\n`;
 
 /**
- * Overrides that must never be applied. They set 9 replicas, which nothing else uses, so applying them makes the two runs
- * differ.
+ * Overrides that must never be applied. They set the replica count to 9, which no other step uses, so the two runs would
+ * differ if Keelson applied them.
  */
 const wrongOverrides = ({ addons }: Simulation): string => addons.map(({ id }) => replicas(id, 9)).join("");
 
@@ -131,7 +132,7 @@ async function applyStaging(simulation: Simulation): Promise<void> {
   simulation.require(code === 3, "Truth/environment", `apply --environment=staging exits with ${code}: ${err}`);
 }
 
-/** The steps that disturb environments. They require {@link useEnvironments}. */
+/** The simulation steps that change or misconfigure Keelson environments. They require {@link useEnvironments}. */
 export const ENVIRONMENT_STEPS: Readonly<Record<string, StepKind>> = {
   "production-away": { law: "Undo", weight: 5, play: productionAway },
   "other-environment": {

@@ -7,13 +7,13 @@ export const MISTYPED_NAMESPACE = "appps";
 /** Annotations by which the simulation recognizes objects in the cluster. */
 export const ADDON = "example.test/addon";
 export const STAMP = "example.test/stamp";
-/** An API group that is added and removed during a history. Charts test whether it is served. */
+/** An API group that the simulation adds and removes. The charts check whether it is served. */
 export const MONITORING = "monitoring.example.test";
-/** A secret that every chart has among its values. Keelson must mask it if the values file is encrypted. */
+/** A secret value that appears in the Helm values of every chart. Keelson must mask it if the values file is encrypted. */
 export const TOKEN = "correct-horse-battery";
 export const ROLLBACK_AFTER_MS = 8_000;
 
-/** An add-on as files below `addons/` and `overrides/`, and as ConfigMaps for `valuesFrom`. */
+/** The inputs of one add-on: its files below `addons/` and `overrides/`, and its ConfigMaps for `valuesFrom`. */
 export interface Delivery {
   readonly files: Record<string, string>;
   readonly configMaps: Record<string, string>;
@@ -135,7 +135,7 @@ function declaredValues(name: string, values: string): string {
   return `${JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { "values.yaml": values } })}\n`;
 }
 
-/** Builds the files of a chart package, and the `spec` of its descriptor. `layout` decides where the values are stored. */
+/** Builds the files of a chart package, and the `spec` of its keelson.yaml. `layout` decides where the values are stored. */
 function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (text: string) => string) {
   const { id } = addon;
   const folder = `addons/${layout.folder}`;
@@ -147,12 +147,12 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   const configMaps: Record<string, string> = {};
   let spec = `  chart: chart\n${layout.mistake === "mode" ? "  mode: EnsureExists\n" : ""}`;
   if (layout.values === "descriptor") spec += `${inline}\n`;
-  // Pad the line to a fixed length, because Keelson waits before it uses a file that has become shorter.
+  // Pad the line to a fixed length, so that the file never shrinks. Keelson waits before it uses a file that has shrunk.
   else if (layout.values === "override")
     files[`overrides/${id}-values.yaml`] = `${descriptorHead(id)}spec:\n${inline.padEnd(80)}\n`;
   else if (layout.values === "valuesFrom" || layout.values === "declared") {
-    // Derive the ConfigMap's name from the chart, so that changing both the chart and its values takes effect as one
-    // change.
+    // Put a hash of the chart into the ConfigMap's name. When both the chart and its values change, the old chart then
+    // never sees the new values, so Keelson applies one change instead of two.
     const name = `${id}-${createHash("sha256").update(JSON.stringify(chart)).digest("hex").slice(0, 8)}`;
     if (layout.values === "valuesFrom") configMaps[name] = values;
     else files[`addons/values-of-${id}.yaml`] = declaredValues(name, values);
@@ -215,7 +215,7 @@ export function tinyAddon(name: string, value: string): string {
   return `${head({ id: name, kind: "file", traits: [] }, "v1 ConfigMap", name, [`${ADDON}: other`])}data: {value: "${value}"}\n`;
 }
 
-/** An add-on of one Job, which its TTL removes. */
+/** The name of an add-on that consists of one Job. The Job is deleted when its TTL expires. */
 export const TASK = "task";
 
 export function taskFiles(run: number, asPackage: boolean): Delivery["files"] {

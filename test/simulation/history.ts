@@ -2,19 +2,22 @@ import { Random } from "../random.ts";
 import { type Addon, canHave, type Flaw, isPackage, KINDS, TRAITS } from "./source.ts";
 
 /**
- * One action in a history, the random sequence of actions that the simulation plays. A step is skipped if its preconditions
- * are not met, so any subset of a history is valid too.
+ * One action of the simulation. A {@link History} is a random sequence of such steps. A step is skipped if its
+ * preconditions are not met, so any subset of the sequence is valid too.
  */
 export interface Step {
   readonly do: string;
   readonly addon: string;
   /** Which variant of the action to run: one of {@link Choice.variants}. */
   readonly how?: string;
-  /** A number that selects among options that are only known when the step runs, such as earlier states. */
+  /**
+   * A number that selects among options that are only known when the step runs, such as which earlier state of the source
+   * to restore.
+   */
   readonly n?: number;
   /**
-   * If the step changes the source: a Keelson command to run as well. Its output is compared with what happens in the
-   * cluster.
+   * A Keelson command to run with this step, if the step changes the source. The command's output is compared with what
+   * happens in the cluster.
    */
   readonly probe?: "plan" | "wait";
 }
@@ -23,7 +26,7 @@ export interface History {
   /** The random seed for latencies, jitter and generated values. */
   readonly seed: number;
   readonly nodes: number;
-  /** `--revisions`. */
+  /** The value of Keelson's `--revisions` flag. */
   readonly revisions: number;
   /** Set if the overrides are stored in environments: see environments.ts. */
   readonly hasEnvironments?: true;

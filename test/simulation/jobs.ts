@@ -10,8 +10,8 @@ export interface Totals {
 }
 
 /**
- * Divides the histories among `jobs` child processes that run this same program. In a child process, this function plays
- * the histories that the parent sends, and then exits.
+ * Divides `histories` (the step sequences to simulate) among `jobs` child processes that run this same program. In a child
+ * process, this function simulates the sequences that the parent sends, and then exits.
  */
 export async function inJobs(
   jobs: number,

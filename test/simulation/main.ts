@@ -7,7 +7,7 @@ import { VirtualMachine } from "./machine/virtual-machine.ts";
 import { ALL_STEPS, play, STEPS } from "./play.ts";
 import { describeFailure, shrink } from "./shrink.ts";
 
-/** Each failed history is saved here, followed by its log. */
+/** The directory for failure logs. Each failed simulation writes one file: its input (the `History`) as JSON, then its log. */
 const LOGS = "test-logs/simulation";
 
 const { values } = parseArgs({
@@ -59,7 +59,7 @@ async function playAll(share: readonly History[]): Promise<Totals> {
       mkdirSync(LOGS, { recursive: true });
       writeFileSync(`${LOGS}/${history.seed}.log`, lines.join("\n"));
     }
-    // Shrinking takes long, so failures that look alike are shrunk once.
+    // Minimizing a failure is slow, so skip it if an earlier failure had the same check and the same kind of last step.
     const last = history.steps[failure.steps - 1];
     const likeness = `${failure.check} ${last?.do} ${last?.how ?? ""}`;
     if (seen.has(likeness) || values["no-shrink"] || hasLog)

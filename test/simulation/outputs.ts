@@ -1,5 +1,5 @@
-// Checks that the output of a command matches what happens in the cluster (the laws Prediction and Truth in
-// docs/reference/laws.md).
+// Checks that the output of a command matches what happens in the cluster. See the invariants "Prediction" and "Truth" in
+// docs/reference/laws.md.
 import type { HeldReport } from "../../src/controllers/addon/index.ts";
 import { describeEffect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
@@ -32,7 +32,7 @@ export async function checkWait(simulation: Simulation, world: World, addon: Add
   if (code === 0) requireReady(simulation, world, addon, `wait ${addon.id}`);
 }
 
-/** The part of `keelson plan -o json` that predicts effects. */
+/** The fields of `keelson plan -o json` that predict changes in the cluster. */
 interface Plan {
   readonly held: HeldReport;
   readonly steps: readonly {
@@ -61,13 +61,15 @@ export async function checkPlan(
   { steps, held, packages = [] }: Plan,
 ): Promise<void> {
   const { source, addons } = simulation;
-  // Skip the check if a release is flawed, because a plan predicts only changes that succeed.
+  // Skip the check if an add-on's new or running version is deliberately broken, because a plan predicts only changes that
+  // succeed.
   const flaws = addons.flatMap(({ id }) => [
     source.addons[id]!.release.flaw,
     releaseOf(world.cluster.effects.running(id) ?? "v0/good").flaw,
   ]);
   if (flaws.some((flaw) => flaw !== undefined && flaw !== "slow-hook")) return;
-  // Ignore the ConfigMaps of `valuesFrom`, whose names end with a hash: they are in a namespace that is not observed.
+  // Ignore the ConfigMaps of `valuesFrom` (their names end with a hash). The simulation does not record changes in their
+  // namespace.
   const isObserved = (line: string): boolean =>
     new RegExp(
       `^(ConfigMap|Secret|Deployment|Job|PersistentVolumeClaim)/(claim|settings|${addons.map(({ id }) => id).join("|")})\\b`,
@@ -86,8 +88,8 @@ export async function checkPlan(
           hooks.filter((hook) => hook.includes(" Job ")).map((hook) => `Job/${hook.split(" ").at(-1)} succeeded`),
         ),
     ].filter(isObserved);
-  // Find the planned add-ons that are not expected to be applied, because a dependency is removed, invalid, pinned or
-  // paused.
+  // True if the add-on, or any of its dependencies, is removed, invalid, pinned or paused. It then blocks the add-ons that
+  // depend on it, so their planned changes will not happen.
   const isKeptBack = (id: string): boolean => {
     const { after } = addons.find((each) => each.id === id)!;
     const { isRemoved, hasTypo } = source.addons[id]!;

@@ -19,7 +19,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...UPGRADE_STEPS,
 };
 
-/** All kinds of steps, including those that need a history with environments. */
+/** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */
 export const ALL_STEPS: Readonly<Record<string, StepKind>> = { ...STEPS, ...ENVIRONMENT_STEPS };
 
 export interface Failure {
@@ -30,12 +30,15 @@ export interface Failure {
 }
 
 /**
- * Extra waits before a failed check is reported. The laws set no time limit, so a difference counts only if it remains
- * after all of these waits.
+ * How long to wait before each retry of a failed check. The invariants under test have no time limit, so a failure is
+ * reported only if it remains after the last retry.
  */
 const PATIENCE_MS = [15_000, 35_000, 70_000];
 
-/** Simulates a history twice, with and without its disturbances. Returns the failure, or undefined if all laws hold. */
+/**
+ * Simulates a sequence of steps twice: with and without the disturbances (steps such as a failover, which must not change
+ * the result). Returns the failure, or undefined if all checks pass.
+ */
 export function play(options: SimulationOptions): Promise<Failure | undefined> {
   const { machine, history, log } = options;
   return machine.run(history.seed, async () => {

@@ -16,7 +16,8 @@ const ADDONS: readonly Addon[] = [CHART, { id: "dns", kind: "kustomize", traits:
 const INSTALLED: Source = { addons: { db: FIRST, dns: FIRST }, owners: { claim: "db", settings: "dns" } };
 
 /**
- * Installs a chart that uses every feature, upgrades it with a new API, and then breaks it. Returns the results to compare.
+ * Installs a chart that uses every feature. Then adds an API to the cluster, upgrades the chart, and finally breaks it.
+ * Returns the results to compare between machines.
  */
 function transcriptOn(machine: Machine): Promise<Record<string, unknown>> {
   return machine.run(1, async () => {

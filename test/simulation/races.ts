@@ -1,4 +1,5 @@
-// Simulates users who do not wait for Keelson, and act again within seconds of an upgrade. These steps happen in both runs.
+// Simulates users who do not wait for Keelson, and act again within seconds of an upgrade. These steps run in both
+// simulated clusters, the disturbed and the undisturbed one.
 import { describeEffect } from "./effects.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
@@ -7,12 +8,15 @@ import { edited } from "./source-steps.ts";
 import type { World } from "./world.ts";
 
 /**
- * Delays between the upgrade's first write and the second action. They vary, because the status and the revision are
- * written at different times.
+ * Delays between an upgrade's first write and the user action that races with it. They vary, because Keelson writes the
+ * status and the revision at different times.
  */
 const DELAYS_MS = [0, 120, 500, 1_100, 2_000, 4_000];
 
-/** Publishes an upgrade, and runs `act` in each run soon after its objects have changed there. */
+/**
+ * Upgrades the add-on in the source. In each simulated cluster, calls `act` soon after the add-on's objects have changed.
+ * Returns the source as it was before the upgrade.
+ */
 async function upgradeAnd(
   simulation: Simulation,
   addon: Addon,
@@ -20,8 +24,9 @@ async function upgradeAnd(
   act: (world: World, before: Source) => Promise<unknown>,
 ): Promise<Source> {
   const { source, machine } = simulation;
-  // Do not remove an object from plain files before a revert. If the object returns within --prune-settle, Keelson treats
-  // the removal as a stalled copy instead of a new version.
+  // In a `revert` race, the upgrade must not remove an object from an add-on that consists of plain manifests. If the
+  // revert restored the object within --prune-settle, Keelson would treat the removal as a stalled file copy, not as a new
+  // version.
   const removes = n % 2 === 1 && (how !== "revert" || isPackage(addon));
   const next = changed(source, addon.id, { release: edited(simulation, addon, removes ? "objects" : "version") });
   simulation.sources.push(next);
@@ -118,8 +123,8 @@ async function race(simulation: Simulation, addon: Addon, step: Step): Promise<v
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
   if (beliefs.isHeld(addon.id)) return;
-  // Skip a revert while a prune is held. Keelson then waits for plain files to settle before it stores a revision, so a
-  // quickly reverted upgrade might never be stored.
+  // Skip the `revert` race while a prune is held. In that state, Keelson stores a revision only after the plain manifests
+  // have stopped changing, so a quickly reverted upgrade might never be stored.
   if (step.how === "revert" && (await simulation.calm.status())?.held.objects.length) return;
   await RACES[step.how!]!(simulation, addon, step);
   beliefs.lineage.delete(addon.id);

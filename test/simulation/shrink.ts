@@ -6,7 +6,10 @@ export interface Failed {
   readonly failure: Failure;
 }
 
-/** Minimizes a failing history: removes steps, add-ons and add-on traits for as long as the same check still fails. */
+/**
+ * Minimizes the input of a failed simulation: removes steps, add-ons and add-on features (`traits`) for as long as the same
+ * check still fails.
+ */
 export async function shrink(first: Failed, play: (history: History) => Promise<Failure | undefined>): Promise<Failed> {
   const cut = ({ history, failure }: Failed): Failed => ({
     history: { ...history, steps: history.steps.slice(0, failure.steps) },

@@ -7,7 +7,7 @@ import type { Machine } from "./machine/machine.ts";
 import { type Addon, FIRST, type Source } from "./source.ts";
 import { type Ran, World } from "./world.ts";
 
-/** Thrown if a law of docs/reference/laws.md is broken. `check` has the form `Law/name`. */
+/** Thrown if one of the invariants in docs/reference/laws.md is violated. `check` has the form `Invariant/name`. */
 export class Violation extends Error {
   readonly check: string;
 
@@ -20,8 +20,8 @@ export class Violation extends Error {
 /** A kind of action that the simulation can take, such as an edit or a failover. */
 export interface StepKind extends Choice {
   /**
-   * Set if the step is a disturbance, which happens only in the disturbed run. Names the law by which the disturbance must
-   * make no difference. All other steps happen in both runs.
+   * If set, the step is a disturbance: it runs in only one of the two simulated clusters, and must not change the result.
+   * The value names the invariant that requires this (see docs/reference/laws.md). All other steps run in both clusters.
    */
   readonly law?: "Undo" | "Independence" | "Layout" | "Writer";
   readonly play: (simulation: Simulation, addon: Addon, step: Step) => Promise<unknown>;
@@ -30,22 +30,25 @@ export interface StepKind extends Choice {
 export interface SimulationOptions {
   readonly machine: Machine;
   readonly history: History;
-  /** Whether to leave a check out. */
+  /** Returns true if failures of the named check should be ignored. */
   readonly skips: (check: string) => boolean;
   readonly log: (line: string) => void;
 }
 
 /**
- * How long to wait for further effects. Longer than Keelson takes to react to a new API, a lagging node or an unhealthy
- * upgrade.
+ * How long to wait for further changes in the cluster. This is longer than Keelson takes to react to a new API, a lagging
+ * node or an unhealthy upgrade.
  */
 const QUIET_MS = ROLLBACK_AFTER_MS + 5_000;
 
-/** Plays one history (a sequence of steps) in two runs on the same clock: one undisturbed, and one with disturbances. */
+/**
+ * Runs one sequence of steps (a `History`) in two clusters that share a clock. Only one of them gets the disturbances:
+ * steps such as a failover, which must not change the result.
+ */
 export class Simulation {
   readonly machine: Machine;
   readonly addons: readonly Addon[];
-  /** The undisturbed run. */
+  /** The cluster that gets no injected disturbances, such as failovers. */
   readonly calm: World;
   readonly disturbed: World;
   readonly worlds: readonly World[];
@@ -55,7 +58,10 @@ export class Simulation {
   readonly deletions: Deletions = new Deletions(this);
   /** The add-ons on which the current step may have an effect. */
   readonly touched: Set<string> = new Set();
-  /** If set, this function delivers the next source change to the disturbed run, in place of the normal file copy. */
+  /**
+   * If set, this function replaces the normal file copy when the next source change is delivered to the `disturbed`
+   * cluster.
+   */
   delivery: (() => Promise<void>) | undefined;
   readonly #options: SimulationOptions;
   readonly #marks: Map<World, number> = new Map();
@@ -86,7 +92,7 @@ export class Simulation {
     return this.sources.at(-1)!;
   }
 
-  /** @throws Violation */
+  /** Asserts a condition: throws a {@link Violation} if it is false, unless the options skip this check. */
   require(isTrue: boolean, check: string, message: string): void {
     if (!isTrue && !this.#options.skips(check)) throw new Violation(check, message);
   }
@@ -100,25 +106,25 @@ export class Simulation {
     for (const world of this.worlds) this.#marks.set(world, world.cluster.effects.all.length);
   }
 
-  /** The effects of the current step. */
+  /** The changes recorded in the cluster of `world` since the current step began. */
   effectsIn(world: World): readonly Effect[] {
     return world.cluster.effects.all.slice(this.#marks.get(world));
   }
 
   /**
-   * Excludes all effects so far from the comparison of the two runs. Call it after a race, because the runs may have
-   * reached the same state in different ways.
+   * Excludes all changes recorded so far from the comparison of the two clusters. Call it after a race, because the
+   * clusters may have reached the same state in different ways.
    */
   compareFromHere(): void {
     for (const world of this.worlds) this.#compared.set(world, world.cluster.effects.all.length);
   }
 
-  /** The effects that both runs must share. */
+  /** The changes recorded in `world` since the last {@link compareFromHere}. They must be the same in both clusters. */
   comparedIn(world: World): readonly Effect[] {
     return world.cluster.effects.all.slice(this.#compared.get(world));
   }
 
-  /** The stamp annotation that identifies the add-on's running version in the undisturbed run. */
+  /** The version of the add-on that is running in the `calm` cluster, read from its stamp annotation. */
   running({ id }: Addon): string | undefined {
     return this.calm.cluster.effects.running(id);
   }
@@ -129,13 +135,16 @@ export class Simulation {
     for (const { id, after } of this.addons) if (this.touched.has(after ?? "")) this.touched.add(id);
   }
 
-  /** Writes the source's files to the nodes of one run. */
+  /** Writes the source's files to the nodes of one cluster. */
   async publish(world: World, source: Source = this.source): Promise<void> {
     await world.storeValues(world.commit(this.addons, source));
     world.deliver();
   }
 
-  /** Runs a command in both runs, and requires the same result. `ADDON` stands for the add-on's name. */
+  /**
+   * Runs a Keelson command in both clusters, and asserts that the exit codes match. The argument `ADDON` is replaced with
+   * the add-on's name.
+   */
   async command(args: readonly string[], addon?: Addon): Promise<Ran> {
     const [calm, disturbed] = (await this.both((world) =>
       world.keelson(args.map((arg) => (arg === "ADDON" && addon !== undefined ? world.nameOf(addon) : arg))),

@@ -1,4 +1,5 @@
-// Users' changes to the source. These steps happen in both runs.
+// Steps that simulate a user changing the source. They run in both simulated clusters, the disturbed and the undisturbed
+// one.
 import { wasUninstalled } from "./deletions.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import { FLAWS, fitsFlaw, type Step } from "./history.ts";
@@ -17,7 +18,7 @@ import {
   stampOf,
 } from "./source.ts";
 
-/** Makes `next` the source of both runs. */
+/** Changes the source to `next` in both simulated clusters. */
 export async function change(
   simulation: Simulation,
   next: Source,
@@ -35,8 +36,8 @@ export async function change(
   }
   simulation.sources.push(next);
   simulation.delivery = undefined;
-  // Choose the run in which to plan. Use the undisturbed run if the disturbed run has `valuesFrom`, because those values
-  // are stored in the cluster and take effect before a plan can be made.
+  // Run `keelson plan` in the `disturbed` cluster, unless an add-on there uses `valuesFrom`. Such values are stored in the
+  // cluster, so they take effect before a plan can be made.
   const planned = addons.some((each) => disturbed.layoutOf(each).values === "valuesFrom") ? calm : disturbed;
   if (probe === "plan") planned.commit(addons, next);
   const plan = probe === "plan" ? await planIn(planned) : undefined;
@@ -51,7 +52,10 @@ export async function change(
   await checkPlan(simulation, planned, plan);
 }
 
-/** Creates a new release of an add-on. `how` names a flaw, or the part of the release that changes. */
+/**
+ * Creates a new release of an add-on. `how` names either a defect to inject (one of `FLAWS`) or the part of the release to
+ * change.
+ */
 export function edited(simulation: Simulation, { id }: Addon, how: string): Release {
   const { release } = simulation.source.addons[id]!;
   const fresh = simulation.sources.length + 1;
@@ -69,8 +73,8 @@ const edit: StepKind["play"] = (simulation, addon, step) =>
   );
 
 /**
- * Publishes a broken release. If the release's image is missing, and the add-on was healthy and has automatic rollback,
- * checks that it is rolled back.
+ * Changes the add-on to a broken release. Then checks that Keelson rolls it back, if the defect is a missing image and the
+ * add-on was healthy and has automatic rollback.
  */
 const breakRelease: StepKind["play"] = async (simulation, addon, step) => {
   const { source, beliefs } = simulation;
@@ -115,8 +119,8 @@ async function editHookAndRollBack(simulation: Simulation, addon: Addon): Promis
 }
 
 /**
- * Removes or restores an add-on. An uninstall keeps the passwords together with the volume, so they must be unchanged if
- * the same version is restored.
+ * Removes or restores an add-on. An uninstall keeps the add-on's volume and its generated passwords, so the passwords must
+ * be unchanged if the same version is restored.
  */
 const removeOrRestore: StepKind["play"] = async (simulation, addon, step) => {
   const { id } = addon;
@@ -136,7 +140,7 @@ const removeOrRestore: StepKind["play"] = async (simulation, addon, step) => {
 
 /**
  * Reverts the source to the add-on's running version, and ends any pin or pause. Checks that this does not change the
- * add-on (the law Undo).
+ * add-on (the invariant "Undo" in docs/reference/laws.md).
  */
 async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, beliefs, calm } = simulation;
@@ -150,8 +154,8 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   // Skip the undo if an object has moved between add-ons since this version was applied. Also skip it if the running
   // version is broken, because Keelson is then still trying to apply it.
   if (stampOf(source, id, release) !== stamp || (release.flaw !== undefined && release.flaw !== "slow-hook")) return;
-  // Sometimes leave the newer override in the source. That still counts as an undo, because overrides of objects are not
-  // part of a chart's input (its files and values).
+  // Sometimes leave the newer override (the replica count) in the source. The step is still an undo, because a chart's
+  // version depends only on its files and values, not on overrides of its objects.
   const keepsOverride = simulation.sources.length % 2 === 0 && beliefs.pinned.has(id) && addon.kind === "chart";
   const { replicas } = keepsOverride ? source.addons[id]! : calm.cluster.effects.live(`Deployment/${id}`)!.spec;
   await change(simulation, changed(source, id, { release, replicas, isRemoved: false, hasTypo: false }), addon);
@@ -163,9 +167,9 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   simulation.touch(id);
   await simulation.settle();
   for (const world of simulation.worlds) {
-    // Some effects are allowed: a prune that was waiting may continue, and drift may be reverted.
+    // Check that the undo had no effect on the add-on. Allow a waiting prune to continue, and drift to be reverted.
     const own = simulation.effectsIn(world);
-    // A post hook that was interrupted may also run.
+    // Also allow a post hook to run if it was interrupted earlier.
     const isPost = (effect: Effect): boolean => effect.key === `Job/${id}-post` && effect.stamp === stamp;
     const { all } = world.cluster.effects;
     const owesHook = !all.some((each) => isPost(each) && each.what === "succeeded" && !own.includes(each));
@@ -198,12 +202,12 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
     fits: (addon) => has(addon, "pre-hooks") && !has(addon, "generated") && addon.after === undefined,
     play: editHookAndRollBack,
   },
-  // Makes enough edits for older renders to expire.
+  // Edits a chart so many times that Keelson deletes the oldest rendered output that it has stored for the chart.
   "many-edits": {
     weight: 1,
     fits: ({ kind }) => kind === "chart",
     play: async (simulation, addon, step) => {
-      // Skip a flawed release, because timing decides whether it is rolled back between two edits.
+      // Skip a deliberately broken release, because timing decides whether it is rolled back between two edits.
       if (simulation.source.addons[addon.id]!.release.flaw) return;
       for (let count = 0; count < 5; count += 1) {
         await edit(simulation, addon, { ...step, how: "values" });

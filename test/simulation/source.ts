@@ -15,7 +15,10 @@ export const TRAITS = [
 ] as const;
 export type Trait = (typeof TRAITS)[number];
 
-/** The fixed properties of an add-on. All traits except `auto-rollback` apply only to charts. */
+/**
+ * The properties of an add-on that never change. `traits` are optional features. All of them except `auto-rollback` apply
+ * only to charts.
+ */
 export interface Addon {
   readonly id: string;
   readonly kind: (typeof KINDS)[number];
@@ -24,7 +27,10 @@ export interface Addon {
   readonly after?: string;
 }
 
-/** The defect of a release. `invalid`: the API server rejects its Deployment. `slow-hook` eventually succeeds. */
+/**
+ * A defect that is injected into a release. With `invalid`, the API server rejects the Deployment. With `slow-hook`, a hook
+ * is slow but eventually succeeds.
+ */
 export type Flaw =
   | "image"
   | "invalid"
@@ -38,7 +44,7 @@ export type Flaw =
 /** One version of an add-on in the source. docs/reference/laws.md calls this the add-on's input. */
 export interface Release {
   readonly version: number;
-  /** A text that edits can change. In a chart it is a Helm value, whereas the other fields change the chart's files. */
+  /** Arbitrary text that a step can edit. In a chart, this is a Helm value. The other fields change the chart's files. */
   readonly note: string;
   /** Whether the release has an extra ConfigMap. */
   readonly extra: boolean;
@@ -63,19 +69,22 @@ export interface Source {
   readonly owners: Readonly<Record<Movable, string>>;
 }
 
-/** Where a chart's values can be. `declared` is `valuesFrom` with a ConfigMap that the source also declares as an add-on. */
+/**
+ * The places where a chart's values can be stored. `declared` is like `valuesFrom`, but the ConfigMap is itself an add-on
+ * in the source.
+ */
 export const VALUE_PLACES = ["descriptor", "file", "encrypted", "valuesFrom", "declared", "override"] as const;
 
-/** How an add-on is arranged in files. The law Layout says that this must not affect the cluster. */
+/** How an add-on is arranged in files. This must not affect the cluster (the invariant "Layout" in docs/reference/laws.md). */
 export interface Layout {
   readonly folder: string;
   readonly file: string;
   readonly values: (typeof VALUE_PLACES)[number];
   readonly comment: string;
   /**
-   * A deliberate mistake. `name`, `namespace`: wrong in a chart's descriptor. `mode`: the descriptor has `mode:
-   * EnsureExists`. `override`: the add-on's override does not parse. `label`: the mode label of a plain ConfigMap is
-   * mistyped.
+   * A deliberate mistake. With `name` or `namespace`, that field is wrong in a chart's keelson.yaml. With `mode`,
+   * keelson.yaml sets the mode EnsureExists. With `override`, the add-on's override does not parse. With `label`, the mode
+   * label of a plain ConfigMap is mistyped.
    */
   readonly mistake?: "name" | "namespace" | "mode" | "override" | "label" | undefined;
   /** If true, the chart has one more pre-upgrade hook. Unlike the other layout fields, this changes the chart's content. */
@@ -91,7 +100,7 @@ export const isPackage = ({ kind }: Addon): boolean => kind !== "file" && kind !
 export const has = (addon: Addon, trait: Trait): boolean =>
   addon.traits.includes(trait) && (addon.kind === "chart" || trait === "auto-rollback");
 
-/** Whether this flaw is possible for the add-on. For example, only a chart with hooks can have a failing hook. */
+/** Whether this defect is possible for the add-on. For example, only a chart with hooks can have a failing hook. */
 export function canHave(addon: Addon, flaw: Flaw | undefined): boolean {
   if (flaw === undefined || flaw === "image" || flaw === "invalid") return true;
   if (flaw === "render" || flaw === "slow-render") return addon.kind === "chart";

@@ -7,8 +7,8 @@ import { type Addon, changed } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 
 /**
- * Runs the previous Keelson release on the disturbed run's leader for a while. Unless `how` is "idle", that leader also
- * upgrades an add-on.
+ * Runs the previous Keelson release for a while on the leader of the `disturbed` cluster. Unless `how` is "idle", that
+ * leader also upgrades an add-on.
  */
 async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }: Step): Promise<void> {
   const { disturbed: world, machine, source } = simulation;
@@ -25,7 +25,8 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   }
   await world.stop(leader);
   world.start(leader);
-  // The previous release deletes revisions only after it has stored one.
+  // Record that earlier versions of any add-on may have been deleted. This does not apply to "idle", because the previous
+  // Keelson release deletes old revisions only when it stores a new one.
   if (how !== "idle") for (const { id } of simulation.addons) simulation.beliefs.expired.add(id);
 }
 

@@ -6,7 +6,7 @@ import type { Machine, Program } from "./machine/machine.ts";
 import { type Addon, isPackage, type Layout, type Source } from "./source.ts";
 
 const BASE_OVERRIDE = "{apiVersion: v1, kind: ConfigMap, metadata: {name: base}, data: {local: value}}\n";
-/** This many write requests in this time mean that a daemon is in a loop. */
+/** A daemon counts as stuck in a loop if it sends `writes` write requests within `withinMs`. */
 const LOOP = { writes: 30, withinMs: 2_000 } as const;
 
 /** The output of a command. */
@@ -35,8 +35,8 @@ export interface WorldOptions {
 }
 
 /**
- * One of the simulation's two runs: a cluster, its control-plane nodes with their daemons, and the administrator's Git
- * checkout.
+ * One of the two setups that the simulation compares: a cluster, its control-plane nodes with their Keelson daemons, and
+ * the administrator's Git checkout.
  */
 export class World {
   readonly name: string;
@@ -45,11 +45,11 @@ export class World {
   readonly checkout: Node = { name: "checkout", files: {}, isDown: false };
   readonly layouts: Map<string, Layout> = new Map();
   /**
-   * By add-on id, the name under which the status lists the add-on. Set for removed add-ons, and for all add-ons while the
-   * set is pinned. It may be a former name that a rollback has restored.
+   * Maps an add-on's id to its name in the status. That may be an earlier name, restored by a rollback. Normally only
+   * removed add-ons have an entry. While the whole set of add-ons is pinned to a revision, all of them do.
    */
   readonly removedAs: Map<string, string> = new Map();
-  /** The files of add-ons that only this run has. The keys are arbitrary. */
+  /** The files of extra add-ons that exist in this cluster but not in the one it is compared with. The keys are arbitrary. */
   readonly neighbours: Map<string, Delivery["files"]> = new Map();
   /** Daemons that exited without being stopped. */
   readonly crashes: string[] = [];
@@ -87,7 +87,7 @@ export class World {
     await this.cluster.close();
   }
 
-  /** Whether the daemons write more often than retries and periodic updates explain. */
+  /** Whether the daemons are writing too often for retries and periodic updates to be the cause. */
   get isBusy(): boolean {
     return (this.#writes.at(-LOOP.writes) ?? -Infinity) > this.#options.machine.now() - LOOP.withinMs;
   }
@@ -100,7 +100,7 @@ export class World {
     return this.layouts.get(id) ?? { folder: id, file: "main.yaml", values: "descriptor", comment: "managed in Git" };
   }
 
-  /** The add-on's name in commands. Plain files are named by their path. */
+  /** The name that Keelson commands use for the add-on. An add-on that consists of plain manifests is named by its path. */
   nameOf(addon: Addon): string {
     return this.removedAs.get(addon.id) ?? (isPackage(addon) ? addon.id : this.layoutOf(addon).folder);
   }
@@ -109,7 +109,7 @@ export class World {
     return `${this.#options.machine.root}/${this.name}/${node.name}/${folder}`;
   }
 
-  /** Writes a source to the checkout. Returns the ConfigMaps that its `valuesFrom` names. */
+  /** Writes the files of `source` to the Git checkout. Returns the ConfigMaps that its charts reference in `valuesFrom`. */
   commit(addons: readonly Addon[], source: Source): Delivery["configMaps"] {
     const encrypt = (text: string): string => {
       if (!this.#encrypted.has(text)) this.#encrypted.set(text, this.#options.machine.encrypt(text));
@@ -126,7 +126,7 @@ export class World {
     return Object.assign({}, ...deliveries.map(({ configMaps }) => configMaps));
   }
 
-  /** Stores the values for `valuesFrom` that have changed. */
+  /** Applies each `valuesFrom` ConfigMap to the cluster if its content has changed. */
   async storeValues(configMaps: Delivery["configMaps"]): Promise<void> {
     for (const [name, text] of Object.entries(configMaps)) {
       if (this.#configMaps.get(name) === text) continue;
@@ -136,7 +136,7 @@ export class World {
     }
   }
 
-  /** Stores all values again, after their namespace was lost. */
+  /** Recreates all `valuesFrom` ConfigMaps after their namespace was lost. */
   async restoreValues(): Promise<void> {
     const all = Object.fromEntries(this.#configMaps);
     this.#configMaps.clear();
@@ -163,7 +163,7 @@ export class World {
     node.files = files;
   }
 
-  /** Gives a node the Lease of kube-controller-manager, which Keelson follows. */
+  /** Makes a node the leader by giving it kube-controller-manager's Lease. Keelson's leader is the holder of that Lease. */
   async elect(node: Node): Promise<void> {
     this.leader = node;
     this.#options.log(`${node.name} leads`);
@@ -245,7 +245,8 @@ export class World {
       KEELSON_OVERRIDES: this.directoryOf(node, "overrides"),
       KEELSON_STATE_DIR: this.directoryOf(node, "state"),
       ADMISSION_CONTROLS_PATH: this.directoryOf(node, "admission-controls"),
-      // Use one source name for all nodes, because real nodes all have the same path.
+      // Give all nodes the same source name. It defaults to the directory's path, which is the same on all real nodes but
+      // differs between simulated ones.
       KEELSON_SOURCE: "addons",
       KEELSON_REVISIONS: String(this.#options.revisions),
       ...this.variablesOf(node),

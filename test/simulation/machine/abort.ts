@@ -28,7 +28,7 @@ class Signal {
 
 const ABORTED = new DOMException("This operation was aborted", "AbortError");
 
-/** As in the standard, all dependent signals are marked before the first listener runs. */
+/** Aborts a signal and its dependents. As in the DOM standard, all are marked aborted before any listener runs. */
 function abort(signal: Signal, reason: unknown = ABORTED): void {
   const mark = (each: Signal): Signal[] => {
     if (each.aborted) return [];

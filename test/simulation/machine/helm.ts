@@ -77,8 +77,8 @@ export async function helm(args: readonly string[], cwd: string, around: Surroun
 }
 
 /**
- * Renders a template. Templates run synchronously, so this fetches the objects that `lookup` asked for and renders again,
- * until none is missing.
+ * Renders a template. Templates run synchronously, so `lookup` cannot wait for a request. Instead, this function fetches
+ * the requested objects afterwards and renders again, until all of them have been fetched.
  */
 async function execute(
   template: Template,

@@ -14,7 +14,7 @@ export interface Route {
 
 /** An empty cluster. */
 export interface Plane {
-  /** `onWrite` is called after each write request on this route. */
+  /** Opens a connection to the cluster for one process. `onWrite` is called after each write request on it. */
   route(onWrite?: () => void): Route;
   close(): Promise<void>;
 }
@@ -22,13 +22,13 @@ export interface Plane {
 /** The environment in which the simulation runs Keelson: time, files, programs and clusters. It can be virtual or real. */
 export interface Machine {
   readonly program: Program;
-  /** Undefined if this machine cannot run the previous release. */
+  /** The previous release of Keelson. Undefined if this machine cannot run it. */
   readonly previous?: Program | undefined;
   /** An empty folder. */
   readonly root: string;
   /** Environment variables for every process. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Runs one history, starting from a clean state. */
+  /** Runs one simulation, starting from a clean state. */
   run<T>(seed: number, work: () => Promise<T>): Promise<T>;
   now(): number;
   sleep(ms: number): Promise<void>;
@@ -40,15 +40,15 @@ export interface Machine {
   startPlane(): Promise<Plane>;
 }
 
-/** The entry of the bundle, relative to the root of the source. */
+/** The entry point of the bundle that {@link loadProgram} builds, relative to the root of Keelson's source tree. */
 export const ENTRY = "test/simulation/machine/program.ts";
 
 /** What `import.meta.url` is in the bundle. */
 export const PROGRAM_URL = "file:///keelson/program.js";
 
 /**
- * Bundles the source and runs it with replacements for Node's modules and globals. The product's code runs unmodified,
- * and the test runner keeps the real modules.
+ * Bundles Keelson's source code and runs it with replacements for Node's modules and globals. Keelson's code runs
+ * unmodified, and the test runner keeps the real modules.
  */
 export function loadProgram(
   modules: Readonly<Record<string, unknown>> = {},

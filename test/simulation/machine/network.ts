@@ -121,7 +121,7 @@ export class VirtualNetwork {
     for (const [connection, at] of this.#connections) if (at === port) connection.destroy();
   }
 
-  /** One GET. */
+  /** Sends a GET request, and returns the response's status and body. */
   get(url: string): Promise<{ readonly status: number; readonly body: string }> {
     const { host, pathname } = new URL(url);
     return new Promise((resolve, reject) => {

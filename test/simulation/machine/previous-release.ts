@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSy
 import { dirname, join } from "node:path";
 import { ENTRY, loadProgram, type Program } from "./machine.ts";
 
-/** The commit of the previous Keelson release, which may become the leader at any time during an upgrade. */
+/** The commit of the previous Keelson release. During an upgrade, a node that runs it may become the leader at any time. */
 const COMMIT = "1492bd9";
 const CACHE = "node_modules/.cache";
 

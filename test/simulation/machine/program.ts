@@ -1,4 +1,5 @@
-// The entry of the bundle that a machine loads: Keelson's command line, its API client and the embedded API server.
+// The entry point of the bundle that the simulation loads: Keelson's command line, its API client and the embedded API
+// server.
 import { systemClock } from "../../../src/async/index.ts";
 import { BACKEND } from "../../../src/cli/backend.ts";
 import { COMMANDS } from "../../../src/cli/command-list.ts";
@@ -10,7 +11,7 @@ import { createLogger } from "../../../src/log/index.ts";
 
 export { startApiServer } from "../../../src/apiserver/index.ts";
 
-/** One process. */
+/** The arguments, environment and output handlers of one Keelson process. */
 export interface Launch {
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;

@@ -31,7 +31,7 @@ function pipe(): EventEmitter {
   return Object.assign(stream, { destroy: () => {}, setEncoding: () => stream });
 }
 
-/** `node:child_process` with Helm, kustomize and sops in memory. */
+/** A replacement for `node:child_process` that runs in-memory fakes of Helm, kustomize and sops. */
 export function childProcessModule(around: Surroundings): Record<string, unknown> {
   return {
     spawn: (command: string, args: readonly string[], { cwd }: { cwd: string }) => {

@@ -66,8 +66,8 @@ export class RealMachine implements Machine {
   }
 
   /**
-   * Starts a cluster. The first call uses the embedded API server and later calls a real control plane, so that comparing
-   * the two runs also compares the two servers.
+   * Starts a cluster. The first call uses the embedded API server, and later calls use a real control plane. Comparing the
+   * simulation's two runs therefore also compares the two servers.
    */
   async startPlane(): Promise<Plane> {
     if (++this.#planes === 1) {

@@ -44,7 +44,7 @@ function cached(work: (input: Buffer, options: object) => Buffer): typeof work {
     Buffer.from(outputOf(`${JSON.stringify(options)}\n${Buffer.from(input).toString("latin1")}`));
 }
 
-/** A machine in memory, on which a seed determines everything. */
+/** An in-memory machine. Its behavior is fully determined by a random seed. */
 export class VirtualMachine implements Machine {
   readonly root = "/machine";
   readonly environment: Readonly<Record<string, string>> = { TMPDIR: "/tmp", USER: "admin" };
@@ -154,8 +154,8 @@ export class VirtualMachine implements Machine {
       events: { ...real("node:events"), setMaxListeners },
       zlib: { ...zlib, gzipSync, gunzipSync, gzip: later(gzipSync), gunzip: later(gunzipSync) },
       crypto: { ...real("node:crypto"), randomBytes, randomUUID: () => [4, 2, 2, 2, 6].map(hex).join("-") },
-      // Replace `vm` with a direct call. Keelson uses `vm` to limit a parser's CPU time, which costs a thread for each
-      // file.
+      // Replace `vm` with a direct call, for speed. Keelson uses `vm` to limit a parser's CPU time, and the real module
+      // starts a thread for each file to enforce that limit.
       vm: {
         createContext: () => {},
         Script: class {
