@@ -10,7 +10,7 @@ export interface Round {
   readonly megabytes: readonly number[];
 }
 
-/** The results of a soak test. */
+/** Formats the results of a soak test as a report section. */
 export function soakSection(rounds: readonly Round[], programs: readonly string[]): Section {
   const half = Math.ceil(rounds.length / 2);
   const slowest = Math.max(...rounds.map(({ seconds }) => seconds));

@@ -18,7 +18,7 @@ import { type Round, soakSection } from "./section.ts";
 const MINUTES = Number(process.env.KEELSON_SOAK_MINUTES ?? "30");
 const MINUTE_MS = 60_000;
 const CHURN_MS = 1_000;
-/** The longest that a fault lasts after the programs have noticed it. */
+/** The maximum duration of a fault, counted from when the programs under test notice it. */
 const LONGEST_MS = 15_000;
 /** The number of objects that the test never changes. Keelson must never recreate them, so their uids must stay the same. */
 const STILL = 50;
@@ -56,7 +56,7 @@ describeWithControlPlane(
         async () => {
           for (const { declared } of subjects) await declared.change();
           // Cause drift only in the add-ons. The SR-IOV operator has so few objects that each would be deleted repeatedly,
-          // which counts as a conflict with another controller.
+          // and Keelson would treat that as a conflict with another controller.
           await addons.declared.disturb();
           return performance.now() > end;
         },
@@ -65,7 +65,8 @@ describeWithControlPlane(
     }
 
     /**
-     * Injects a fault. Returns the seconds from its end until all is in sync, and the last difference that remained.
+     * Injects a fault. Returns the time from the end of the fault until everything is in sync, and the last drift seen
+     * before then.
      */
     async function suffer({ begin }: Disruption, lastsMs: number): Promise<{ seconds: number; last: string }> {
       const end = await begin({ plane: plane(), admin, subjects });
@@ -127,7 +128,7 @@ describeWithControlPlane(
   { controllerManager: false },
 );
 
-/** Returns all faults in random order, repeatedly. */
+/** Returns a function that picks the next fault at random. No fault repeats until all have been picked. */
 function chooser(disruptions: readonly Disruption[], random: () => number): () => Disruption {
   let left: Disruption[] = [];
   return () => {
