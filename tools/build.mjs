@@ -3,8 +3,8 @@
 //   program.cjs       every command
 //   operator.cjs      only `run` and `sriov-webhook`
 //   daemon.cjs        only `run`, without the SR-IOV controllers
-//   APART, below      code that the three bundles above load on demand
-//   library.js        what other programs import
+//   other .cjs files  code that the three bundles above load on demand (see APART below)
+//   library.js        the library that other programs import
 //   ui/               the dashboard
 //   third-party.json  the bundled npm packages and their licences
 // The .cjs files are CommonJS because V8 can cache its compiled code between runs.
@@ -43,7 +43,7 @@ const apart = {
   },
 };
 
-/** The esbuild options for a CLI bundle. `replaced` maps module paths to replacement text, to leave their code out. */
+/** The esbuild options for a CLI bundle. `replaced` maps a module's path to stub code that is bundled instead of it. */
 function commandLine(replaced = {}) {
   const replace = {
     name: "replace",
@@ -61,8 +61,8 @@ const common = {
   bundle: true,
   platform: "node",
   target: "node20.11",
-  // Minified code parses faster at each start. With --enable-source-maps, Node reads the source map, and stack traces
-  // name the files and functions of src/.
+  // Minify, because minified code parses faster at each start. Stack traces can still name the files and functions of src/:
+  // with --enable-source-maps, Node reads the source map.
   minifyWhitespace: true,
   minifySyntax: true,
   minifyIdentifiers: true,

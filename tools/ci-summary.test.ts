@@ -14,7 +14,7 @@ const FLAKY = `
     expect([leftovers++, isRetry]).toEqual([0, true]);
   });`;
 
-/** Runs a test file in a real vitest project, and then the summary. */
+/** Runs a test file in a real vitest project, then runs the CI summary script on the results. */
 function summarise(project: string, tests: string) {
   const cwd = mkdtempSync(join(tmpdir(), "keelson-summary-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));

@@ -1,6 +1,6 @@
 // Fuzzes the manifest loader with mutated texts: `node tools/fuzz-reader.mjs [INPUTS] [SEED]`, or `make fuzz`. No input
-// may throw or take longer than a second. An input with a new outcome becomes a seed, which steers the search towards
-// new code. Needs `npm run build`.
+// may throw or take longer than a second. An input with a new outcome is kept as a base for further mutations, which
+// steers the search towards new code. Needs `npm run build`.
 import { readdirSync, readFileSync } from "node:fs";
 import { loadText } from "../dist/library.js";
 
@@ -71,7 +71,10 @@ function mutate(text) {
   return mutated.slice(0, MAX_LENGTH);
 }
 
-/** An input's outcome, without the details that differ for every input. */
+/**
+ * Summarizes the result of loading an input. Omits the details that differ for every input, so that similar results are
+ * equal.
+ */
 function outcomeOf({ objects, problems }) {
   const faults = problems.map(({ code, message }) => code + message.slice(0, 60).replaceAll(/["'`].*|[0-9]+/g, ""));
   const remarks = objects.flatMap(({ warnings }) => warnings.map(({ message }) => message.slice(0, 20)));
@@ -87,7 +90,7 @@ function isSlow(input) {
   });
 }
 
-// Nearly every input is invalid, and capturing stack traces would take a quarter of the time.
+// Disable stack traces. Nearly every input is invalid, and capturing the traces would take a quarter of the time.
 Error.stackTraceLimit = 0;
 const seeds = firstSeeds();
 const seen = new Set();

@@ -28,7 +28,7 @@ export function buildGoProgram(name: string): string {
     mkdirSync(folder, { recursive: true });
     const partial = `${binary}.${process.pid}`;
     runGo(module, "build", "-trimpath", "-o", partial, ".");
-    // Rename the binary only when it is complete, because a concurrent test run may look for it.
+    // Move the binary into place only when it is complete, so that a concurrent test run never finds a partial file.
     renameSync(partial, binary);
   }
   return binary;

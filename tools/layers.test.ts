@@ -34,8 +34,8 @@ const constant = "export const a = 1;\n";
 const uses = (path: string): string => `import { a } from "${path}";\nexport const b = a;\n`;
 
 /**
- * Each case is a test name, a file, its content, and the rule that it breaks. Each has its own file, so that one run
- * checks all.
+ * Each case is a test name, a file, its content, and the rule that it breaks. Every case uses a different file, so that one
+ * dependency-cruiser run can check them all.
  */
 const cases: readonly (readonly [claim: string, file: string, content: string, rule: string | undefined])[] = [
   ["let a folder import a lower one", "kube/lower.ts", uses("../object/index.ts"), undefined],
@@ -109,7 +109,8 @@ describe("the layer rules", () => {
   it.each(cases)("%s", (_, file, __, rule) => {
     const broken = violations.filter(({ from }) => from === `src/${file}`).map((violation) => violation.rule.name);
 
-    // Bypassing another folder's index may break a layer rule too, so only check that the expected rule fires.
+    // For an invalid import, check only that the expected rule is among the broken ones. An import that bypasses another
+    // folder's index.ts may break a layer rule too.
     if (rule === undefined) expect(broken).toEqual([]);
     else expect(broken).toContain(rule);
   });

@@ -26,11 +26,11 @@ const WORDS = [
   ['left the directory(?!")', "was removed from the source"],
   ["troubles", "problems, errors or disruptions"],
   ["(?:is|are|was|were) told(?! to)", "reported or notified"],
-  // Allow the word before a closing quote, because examples use it as the name of a field manager.
+  // Allow "somebody" before a closing quote, because examples use it as the name of a field manager.
   ['somebody(?!")', "the actor: a user, another client, another field manager"],
 ];
 
-/** Git's own files, and what .gitignore lists. */
+/** Paths to skip: Git's own files, and the paths that .gitignore lists. */
 const NOT_SOURCE = /(?:^|\/)(?:node_modules|dist|coverage)$|^(?:\.git|test-logs|build)$|\.log$/;
 
 /** Data, generated files, and this check with its test. */

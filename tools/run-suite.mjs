@@ -6,7 +6,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, relative } from "node:path";
 import { parseCLI, startVitest } from "vitest/node";
 
-/** Any failure in these projects is final. */
+/** The vitest projects whose failed files are not run again. */
 const NEVER_RETRIED = new Set(["unit", "templates", "model", "simulation", "soak"]);
 
 function writeTimes(path, files) {

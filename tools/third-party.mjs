@@ -8,7 +8,7 @@ const OF_PAGES = ["preact", "@preact/signals", "@preact/signals-core"];
 const PACKAGE = /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//;
 
 /**
- * JSON, sorted by name: [{ name, version, license, texts }].
+ * Returns the bundled packages as JSON, sorted by name: [{ name, version, license, texts }].
  *
  * @param {string} root the checkout
  * @param {readonly string[]} inputs paths of bundled files, relative to the root

@@ -151,8 +151,8 @@ function typeOf(schema) {
 }
 
 /**
- * Encodes a field's flags: `p` pointer, `e` omitempty, `z` omitzero, `!` required, then the protobuf number. They are
- * guessed if the Go struct is unknown.
+ * Encodes a field's flags: `p` pointer, `e` omitempty, `z` omitzero, `!` required, then the protobuf number. If the Go
+ * struct is unknown, the field is assumed to be a pointer with omitempty.
  */
 function flagsOf(name, required, struct) {
   const tag = struct?.get(name) ?? { pointer: true, omitEmpty: true, omitZero: false, number: "" };

@@ -64,7 +64,7 @@ try {
   process.exit(1);
 }
 
-/** Imports a TypeScript module and what it imports, on every Node that the project supports. */
+/** Imports a TypeScript module by bundling it first, which works on every Node.js version that the project supports. */
 async function importTypeScript(path) {
   const { build } = await import("esbuild").catch(() => {
     process.stderr.write("the development dependencies are not installed: run npm ci\n");

@@ -1,6 +1,6 @@
 // Builds single-file executables: node tools/executable/build.mjs FOLDER ARCH...
-// Writes FOLDER/keelson-linux-ARCH for amd64 and arm64: the images' Node.js with the program embedded as a single
-// executable application. Builds of the same commit are byte-identical.
+// Writes FOLDER/keelson-linux-ARCH for amd64 and arm64. Each file is the Node.js binary that the container images use, with
+// Keelson embedded as a single executable application. Builds of the same commit are byte-identical.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -10,7 +10,10 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { withNote } from "./elf.mjs";
 
-/** Node.js looks for an ELF note with this name in its own binary, if the fuse is set. */
+/**
+ * `NOTE` is the name of the ELF note that contains the embedded program. `FUSE` is a marker string in the Node.js binary.
+ * Node.js looks for the note only if the `0` after that marker has been changed to `1`.
+ */
 const NOTE = "NODE_SEA_BLOB";
 const FUSE = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2:";
 
@@ -55,11 +58,11 @@ async function makeBlob(work) {
   const paths = carried();
   writeFileSync(join(work, "index.json"), JSON.stringify(indexOf(paths)));
   const configuration = {
-    // A relative path, because it is stored in the blob.
+    // Use a relative path: it is stored in the blob, so the build folder would otherwise end up in the executable.
     main: "executable.cjs",
     output: join(work, "blob"),
     disableExperimentalSEAWarning: true,
-    // Use a small young generation, as the images do, to keep the daemon's memory use low.
+    // Keep the young generation of V8's heap small, as the container images do, to reduce the daemon's memory use.
     execArgv: ["--max-semi-space-size=1"],
     assets: {
       "index.json": join(work, "index.json"),

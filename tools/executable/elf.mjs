@@ -85,7 +85,7 @@ export function withNote(program, name, content) {
   Buffer.concat([...table.map(encodeHeader), note]).copy(result, offset);
   result.writeBigUInt64LE(BigInt(offset), 32);
   result.writeUInt16LE(table.length, 56);
-  // No section headers.
+  // Clear the ELF header's fields that describe section headers, because the result has none.
   result.writeBigUInt64LE(0n, 40);
   result.fill(0, 58, 64);
   return result;

@@ -15,7 +15,10 @@ export interface OracleAnswer {
   readonly error?: string;
 }
 
-/** A running oracle. Responses come in the order of the requests. */
+/**
+ * A running gotemplate-oracle process, which renders templates with Go's text/template. Responses come in the order of the
+ * requests.
+ */
 export class Oracle {
   private readonly process: ChildProcessWithoutNullStreams;
   private readonly waiting: { resolve: (answer: OracleAnswer) => void; reject: (error: Error) => void }[] = [];

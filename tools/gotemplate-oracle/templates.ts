@@ -47,7 +47,7 @@ export const DATA: Readonly<Record<string, unknown>> = {
 /** Templates that are invalid, or look invalid. */
 export const ODDITIES: readonly string[] = lines("oddities.txt");
 
-/** Calls of each of sprig's functions, right and wrong. */
+/** Templates with valid and invalid calls of each sprig function. */
 export const FUNCTION_LINES: readonly string[] = lines("functions.txt");
 
 /** Reads a file with one template per line. ⏎ stands for a line break within a template. */
@@ -65,8 +65,8 @@ interface Style {
 }
 
 /**
- * The grammar for one style. Each rule is built once: fast-check spends its time in building arbitraries,
- * not in drawing from them.
+ * The grammar for one style of template: mostly valid, or with deliberate mistakes (`isSloppy`). Each rule is cached,
+ * because fast-check is much slower at building an arbitrary (a value generator) than at drawing values from it.
  */
 class Grammar {
   private readonly style: Style;
@@ -76,7 +76,7 @@ class Grammar {
     this.style = style;
   }
 
-  /** Text and actions, with control structures nested up to a depth. */
+  /** Generates text and actions, with control structures nested at most `nesting` levels deep. */
   block(nesting: number): Text {
     return this.rule(`block ${nesting}`, () => {
       const pieces: fc.WeightedArbitrary<string>[] = [
@@ -118,7 +118,8 @@ class Grammar {
   private operand(kind: Kind, depth: number): Text {
     return this.rule(`operand ${kind} ${depth}`, () => {
       const made = this.style.functions === "sprig" ? (MADE[kind] ?? []) : [];
-      // In careful templates, rewrite `.field` to `$.field`, because `range` and `with` change the value of dot.
+      // If the template is meant to be valid, rewrite `.field` to `$.field`, because `range` and `with` change the value of
+      // dot.
       const rooted = RIGHT[kind].map((word) => (this.style.isSloppy ? word : word.replace(/^\.(?=\w)/, "$.")));
       const right = fc.constantFrom(...rooted, ...made);
       const wrong = fc.constantFrom(...WRONG[kind], ...Object.keys(DATA).map((name) => `.${name}`));
@@ -160,12 +161,18 @@ class Grammar {
     });
   }
 
-  /** Generates an argument for one word of a call specification. If the word is not a {@link Kind}, it is used literally. */
+  /**
+   * Generates one argument from a word of a call specification such as `index list 0`. A word that names a {@link Kind}
+   * becomes an operand of that kind. Any other word is used literally.
+   */
   private argument(kind: string, depth: number): Text {
     return isKind(kind) ? this.operand(kind, depth) : fc.constant(kind);
   }
 
-  /** A value piped through one or two functions. In a sloppy template, their types need not match. */
+  /**
+   * Generates a value piped through one or two functions. If `isSloppy` is set, the value may have the wrong type for a
+   * function.
+   */
   private pipeline(depth: number, kind: Kind = "any"): Text {
     return this.rule(`pipeline ${kind} ${depth}`, () => {
       const plain = fc.oneof(
@@ -254,7 +261,10 @@ function withWrongCount(args: readonly string[], luck: number): readonly string[
 export const PRELUDE: string =
   '{{$x := 1}}{{$y := "why"}}{{define "one"}}<{{.}}{{$}}>{{end}}{{define "two"}}[{{.}}]{{end}}';
 
-/** Generates requests with builtin or sprig functions, careful or sloppy. One in ten sloppy templates has damaged text. */
+/**
+ * Generates render requests with builtin or sprig functions, with or without deliberate mistakes. One in ten of the
+ * templates with mistakes also has a missing character or an extra token.
+ */
 export function requests(): fc.Arbitrary<OracleRequest> {
   return fc.oneof(
     { weight: 1, arbitrary: requestsOf({ functions: "builtin", isSloppy: false }) },

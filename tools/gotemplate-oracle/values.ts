@@ -48,7 +48,8 @@ export function valueRequests(): fc.Arbitrary<OracleRequest> {
     fc.array(fc.oneof(awkward, fc.lorem({ maxCount: 12 })), { maxLength: 4 }).map((parts) => parts.join(" ")),
     fc.array(fc.oneof(awkward, fc.lorem({ maxCount: 3 })), { maxLength: 4 }).map((parts) => parts.join("\n")),
   );
-  // Remove U+FFFD: the library behind the word functions treats it as invalid text and moves it within the string.
+  // Remove U+FFFD. The Go library behind sprig's word functions treats this character as invalid text, and moves it within
+  // the string.
   const text = drawnText.map((drawn) => drawn.replaceAll("\ufffd", ""));
   // Avoid keys such as `1e`. For keys that mix digits and letters, go-yaml's order is not transitive (7 < 12 < 1e < 7), so
   // its output is random.

@@ -1,4 +1,7 @@
-/** The words of generated templates. Each list is a string whose words are separated by two spaces or a line break. */
+/**
+ * The building blocks of generated templates. Each list is written as one string, with two spaces or a line break between
+ * entries.
+ */
 
 /** The intended type of an argument. */
 export type Kind =
@@ -78,13 +81,13 @@ export const RIGHT: Readonly<Record<Kind, readonly string[]>> = {
   key: words(`
     "a"  "c"  "k"  "name"  "zz"  "n"
   `),
-  /** Fresh maps that a template may modify. Modifying the data could make it contain itself. */
+  /** New maps that a template may modify. Templates must not modify their input data, which could then contain itself. */
   fresh: words(`
     (dict)  (dict "k" "v" "n" nil)  (dict "a" 0 "b" (list) "c" (dict "d" "" "x" 1))  (dict "name" (list 1))  (deepCopy .map)
   `),
 };
 
-/** Additional values that sloppy templates use. */
+/** Additional values for templates that contain deliberate mistakes. */
 export const WRONG: Readonly<Record<Kind, readonly string[]>> = {
   any: words(`
     nil  .nope  .name.foo  .nope.nope  .nul.x  $y.z  $x.y.z  1e400  9223372036854775808  print
@@ -155,7 +158,7 @@ export const BUILTIN_CALLS: readonly string[] = words(`
   urlquery text  html any any  html any
 `);
 
-/** Like {@link BUILTIN_CALLS}, for sprig's functions and the manifest functions. */
+/** Like {@link BUILTIN_CALLS}, for sprig's functions and for `toYaml`, `include`, `getOr` and `isSet`. */
 export const SPRIG_CALLS: readonly string[] = words(`
   trim text  upper text  lower text  title text  untitle text  substr count count text  repeat count text
   trimAll text text  trimSuffix text text  trimPrefix text text  nospace text  initials text  swapcase text

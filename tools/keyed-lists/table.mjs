@@ -1,5 +1,6 @@
 /**
- * Makes the table of keyed lists from OpenAPI v3 documents of an API server.
+ * Builds the table of keyed lists from an API server's OpenAPI v3 documents. A keyed list identifies its items by key
+ * fields, as `containers` does by `name`.
  *
  * `kinds` maps `apiVersion/kind` to a type; `types` maps a type to those of its fields that lead to a keyed list:
  *   "T"               an object of type T
@@ -95,7 +96,7 @@ function reachable(kinds, types) {
   return seen;
 }
 
-/** Short names, in a stable order: `io.k8s.api.apps.v1.Deployment` is `apps.v1.Deployment`. */
+/** Sorts the entries and shortens the type names: `io.k8s.api.apps.v1.Deployment` becomes `apps.v1.Deployment`. */
 function renamed(kinds, types) {
   const short = (name) =>
     name.replace(

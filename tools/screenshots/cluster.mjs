@@ -1,6 +1,7 @@
-// A failing cluster for the dashboard screenshots: a sandbox and a daemon, with an image that cannot be pulled, a
-// crashing container, an immutable field, a field manager conflict, and a broken file that holds a prune. Pods never
-// run in a sandbox, so this file creates them, and a proxy serves their logs.
+// A failing cluster for the dashboard screenshots. It consists of `keelson sandbox` (a built-in API server) and a Keelson
+// daemon. It has an image that cannot be pulled, a crashing container, a change to an immutable field, a field manager
+// conflict, and a broken file that blocks a prune. The sandbox runs no Pods, so this file creates the Pod objects, and a
+// proxy serves their logs.
 import { spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";

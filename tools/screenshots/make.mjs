@@ -64,7 +64,8 @@ try {
     ["action", "object?key=Deployment.apps%2Fkube-system%2Fcoredns", 1280, openPause],
     ["overview-narrow", "", 360],
   ];
-  // Take both color schemes of a page before the next page, because the failed hook is retried after a minute.
+  // Take a page's light and dark screenshots one after the other, so that both show the same state. The state changes after
+  // a minute, when the failed hook is retried.
   for (const [page, path, width, prepare] of pages)
     for (const colorScheme of ["light", "dark"]) {
       const at = `${cluster.origin}/#/${path}`;

@@ -69,12 +69,12 @@ export const INSTALLED = Object.assign(
   ...["node-problem-detector", "prometheus", "reloader", "snapshot-controller", "velero"].map((name) => release(name)),
 );
 
-/** An upgrade that is rolled back, one whose hook fails, and one that does not render. */
+/** The files of three upgrades: one is rolled back, one has a failing hook, and one does not render. */
 export const UPGRADED = Object.assign(
   traefik("37.0.0", CANARY),
   keycloak("25.0.1"),
   chart("external-dns", "1.18.0", { more: '{{ required "provider.name is required" .Values.provider }}' }),
 );
 
-/** An installation that waits for the failed hook. */
+/** A new package. Its installation waits, because it depends on keycloak, whose hook has failed. */
 export const ADDED = release("grafana", "keycloak");
