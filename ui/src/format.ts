@@ -66,7 +66,7 @@ export function withoutTime(reason: string): string {
   return reason.replace(new RegExp(` at ${ISO_TIME.source}`, "g"), "");
 }
 
-/** `1 object`, `1,204 objects`. */
+/** Formats a number with its noun: `1 object`, `1,204 objects`. */
 export function count(number: number, one: string, many: string = `${one}s`): string {
   return `${number.toLocaleString("en")} ${number === 1 ? one : many}`;
 }

@@ -192,7 +192,7 @@ export class Store {
     this.rows.value = { kind: "ready", value: rows };
   }
 
-  /** Adds the entry to the overview immediately, because the next overview arrives a little later. */
+  /** Adds a timeline entry to the overview at once, without waiting for the daemon to send the next overview. */
   #onEntry(entry: TimelineEntry): void {
     const before = this.overview.value;
     if (before.kind !== "ready") return;
@@ -241,7 +241,6 @@ class MissingStore extends Error {
   override readonly name = "MissingStore";
 }
 
-/** The store, for components. */
 export function useStore(): Store {
   const store = useContext(StoreContext);
   if (store === undefined) throw new MissingStore("no store around this component");

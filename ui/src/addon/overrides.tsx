@@ -7,7 +7,7 @@ import { Path } from "../parts/path.tsx";
 import { Place } from "../parts/place.tsx";
 import { hrefOf } from "../router.ts";
 
-/** The changes that this cluster's overrides make to an add-on's descriptor and objects. */
+/** The changes that this cluster's overrides make to an add-on's keelson.yaml and to its objects. */
 export function AddonOverrides({ addon }: { readonly addon: AddonDetail }): JSX.Element | null {
   const { descriptorOverrides, overridden } = addon;
   if (descriptorOverrides.length + overridden.length === 0) return null;

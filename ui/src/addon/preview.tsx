@@ -50,7 +50,7 @@ export function ChartValues({ addon: { values, leftOut } }: { readonly addon: Ad
   );
 }
 
-/** The differences between the pending version and the active one. */
+/** The differences between an add-on's active version and a version that is rendered but not applied yet. */
 export function PendingChanges({
   addon: { pending = [], leftOut },
 }: {

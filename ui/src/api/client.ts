@@ -114,7 +114,8 @@ export class Api {
     const headers = {
       ...this.#headers("application/json"),
       "Content-Type": "application/json",
-      // CSRF protection: a form cannot send this header, and another origin would need a preflight.
+      // CSRF protection: an HTML form cannot send this header, and a script from another origin would need a CORS
+      // preflight.
       "X-Keelson-Action": "1",
     };
     return this.#ask(`${BASE}${path}`, { method: "POST", headers, body: JSON.stringify(body) });

@@ -15,7 +15,10 @@ export function afterFailure<T>(before: Loaded<T>, error: unknown): Loaded<T> {
   return { kind: "failed", reason: "failed", message: error instanceof Error ? error.message : String(error) };
 }
 
-/** Fetches data for `subject`, and refetches it whenever `version` changes. */
+/**
+ * Calls `load`, and calls it again whenever `subject` or `version` changes. `subject` identifies the data: if it changes,
+ * the old value is discarded at once.
+ */
 export function useLoaded<T>(
   subject: string,
   load: () => Promise<T>,

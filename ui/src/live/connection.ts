@@ -64,7 +64,10 @@ export class Connection {
     this.#wake();
   }
 
-  /** Makes one connection attempt. Returns undefined if the stream delivered data before it ended. */
+  /**
+   * Makes one connection attempt. Returns undefined if the stream delivered data and then ended normally, or else the
+   * error.
+   */
   async #once(signal: AbortSignal): Promise<Error | undefined> {
     const attempt = new AbortController();
     const stop = (): void => attempt.abort();

@@ -8,7 +8,7 @@ export interface Filter {
   /** A kind with its group, such as `Deployment.apps`. */
   readonly kind: string;
   readonly namespace: string;
-  /** An object state, or one of the special filter values `trouble` and `not-ready`. */
+  /** An object state, `trouble` for any state in {@link PROBLEM_STATES}, or `not-ready` for unready objects. */
   readonly state: string;
   /** An add-on, a file, or a folder (`dns/`). */
   readonly file: string;
@@ -77,7 +77,7 @@ function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** The sorted values of a filter, each with its number of rows. */
+/** The options of a filter: each distinct value that `choice` returns, with its number of rows, sorted. */
 export function choicesOf(
   rows: Iterable<ObjectRowView>,
   choice: (row: ObjectRowView) => string,

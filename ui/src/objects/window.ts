@@ -10,7 +10,7 @@ export interface ListWindow {
   readonly height: number;
 }
 
-/** The measurements from which a window is computed. */
+/** The measurements that determine which rows are rendered. */
 export interface ListGeometry {
   readonly rows: number;
   readonly rowHeight: number;

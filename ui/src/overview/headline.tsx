@@ -7,7 +7,7 @@ import { PHASES, Status, type Tone } from "../parts/status.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 
-/** The set's state in large type, with its sync and health counts. */
+/** The overall state of all add-ons in large type, with the numbers of in-sync and healthy objects. */
 export function Headline({ overview }: { readonly overview: Overview }): JSX.Element {
   const { now } = useStore();
   const { counts, phase, isReachable } = overview;
@@ -83,8 +83,8 @@ const DECLARED: readonly Part[] = [
 const HEALTHY: readonly Part[] = [["notReady", "warn", "not ready", "not-ready"]];
 
 /**
- * Shows "In sync" or "Healthy", with object counts. `isTrue` can be false even if `number` includes every object, for
- * example while an add-on's new version is failing or waiting.
+ * Shows whether the add-ons as a whole are "In sync" or "Healthy" (`isTrue`), and how many objects are (`number`). `isTrue`
+ * can be false even if `number` includes every object, for example while an add-on's new version is failing or waiting.
  */
 function Fact(props: {
   readonly label: string;

@@ -6,7 +6,7 @@ import { RemovalReasons } from "../parts/removal-reasons.tsx";
 import { useStore } from "../store.ts";
 import { isHeld } from "./held.ts";
 
-/** The prunes and changes that wait for a confirmation. Each panel is confirmed separately. */
+/** Panels for the prunes and changes that need a user's confirmation. Each panel has its own confirm button. */
 export function HeldPrunes({ held }: { readonly held: HeldList }): JSX.Element {
   const { digest, foreignDigest, objects, confirmable, changes = [] } = held;
   const own = objects.filter(({ foreign }) => !foreign);

@@ -96,7 +96,7 @@ const SOURCES: Readonly<Record<SourceView["kind"], string>> = {
   file: "Manifest file",
 };
 
-/** For each stage, why the version in the source is not active. */
+/** Maps an add-on's `stage` to a text that explains why the version in the source is not active yet. */
 const PENDING: Readonly<Record<string, string>> = {
   "control-error": "waits for a valid control entry",
   pinned: "waits for a resume",

@@ -12,7 +12,7 @@ import { Ago } from "../parts/time.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 
-/** The revision history: when and why the set changed, with rollback. */
+/** The revision history page. Shows when and why the add-ons changed, and offers a rollback. */
 export function HistoryPage(): JSX.Element {
   const addon = useAddon();
   const { state, again } = useRevisions();
@@ -57,7 +57,7 @@ function useRevisions(): ReturnType<typeof useLoaded<Revisions>> {
   return useLoaded(`history ${addon}`, () => store.api.revisions(addon), versionOf(store.overview.value));
 }
 
-/** The add-on that the history is limited to; "" for the whole set. */
+/** The add-on that the history is limited to; "" for all add-ons. */
 function useAddon(): string {
   const { page, params } = useStore().route.value;
   return params.get(page === "addon" ? "name" : "addon") ?? "";
@@ -91,8 +91,8 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
   const asked = Number(store.route.value.params.get("revision") ?? newest.revision);
   const chosen = revisions.find(({ revision }) => revision === asked) ?? newest;
   const active = newest.revision;
-  // If the active revision is selected, the button rolls back to the server's default target. Otherwise it rolls back to
-  // the selected revision.
+  // Choose the rollback button's target: the selected revision. If that is the active one, use the default rollback target
+  // that the daemon reports.
   const back = chosen === newest ? history.previous : chosen.revision;
   const before = revisions[revisions.indexOf(chosen) + 1];
   return (

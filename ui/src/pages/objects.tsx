@@ -18,7 +18,7 @@ const STATE_CHOICES: readonly (readonly [string, string])[] = [
   ...Object.entries(STATES).map(([state, { label }]) => [state, label] as const),
 ];
 
-/** Every object of the set. */
+/** The page that lists the objects of all add-ons. */
 export function ObjectsPage(): JSX.Element {
   const store = useStore();
   useEffect(() => store.wantRows(), []);

@@ -12,7 +12,7 @@ import { Timeline } from "../parts/timeline.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 
-/** The state of the set at a glance. */
+/** The page that summarizes the state of all add-ons. */
 export function OverviewPage(): JSX.Element {
   const { overview } = useStore();
   return (

@@ -6,7 +6,7 @@ import { useStore } from "../store.ts";
 import { Icon } from "./icon.tsx";
 import { Ago } from "./time.tsx";
 
-/** A banner for each active pin. It explains why a changed file has no effect. */
+/** A banner for each pin to a revision. It explains to the user why changing a file has no effect. */
 export function HoldBanners({ hold, pins = [] }: Pick<Overview, "hold" | "pins">): JSX.Element {
   return (
     <>

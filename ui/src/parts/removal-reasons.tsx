@@ -11,8 +11,9 @@ const TONES: Readonly<Record<RemovalReasonView["outcomes"][number]["outcome"], T
 };
 
 /**
- * Lists why removed objects are not deleted. Each reason appears once, with its objects below it. Set `isConfirming` in a
- * confirmation dialog, to label the objects that will be deleted and to omit links.
+ * Lists the reasons why objects that were removed from the source have not been deleted. Each reason appears once, with its
+ * objects below it. Set `isConfirming` in a confirmation dialog, to label the objects that will be deleted and to omit
+ * links.
  */
 export function RemovalReasons({
   reasons,
