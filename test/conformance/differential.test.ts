@@ -11,6 +11,8 @@ import type { Target } from "./target.ts";
 const COUNT = Number(process.env.KEELSON_DIFFERENTIAL_SEQUENCES ?? 2000);
 /** The seed of the first sequence. Later sequences count up from it. A failing sequence prints its seed. */
 const FIRST_SEED = Number(process.env.KEELSON_DIFFERENTIAL_SEED ?? 1);
+/** Seeds that have found a bug, and run in addition. 194729053: a no-op patch of a terminating PersistentVolumeClaim. */
+const REGRESSIONS = [194_729_053];
 const WORKERS = 8;
 const MAX_DEVIATIONS = 15;
 const DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -44,7 +46,9 @@ describeWithControlPlane(
       async () => {
         const unexplained: string[] = [];
         const accepted = new Map<string, number>();
-        const seeds = Array.from({ length: COUNT }, (_, index) => FIRST_SEED + index);
+        const seeds = [
+          ...new Set([...REGRESSIONS, ...Array.from({ length: COUNT }, (_, index) => FIRST_SEED + index)]),
+        ];
         let steps = 0;
         const work = async (): Promise<void> => {
           for (let seed = seeds.shift(); seed !== undefined; seed = seeds.shift()) {

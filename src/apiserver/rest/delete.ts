@@ -75,7 +75,9 @@ export function deleteObject(cluster: ServedCluster, request: WriteRequest, opti
     return RETURNS_OBJECT.has(api.table) ? api.codec.fromStored(stored) : successStatus(api, stored);
   }
   if (marked === stored) return api.codec.fromStored(stored);
-  return api.codec.fromStored(dryRun ? marked : cluster.store.put(api.table, key, marked));
+  // Like the real server, store the object as it is read, with its defaults. Otherwise the next no-op update would add them.
+  const read = api.codec.fromStored(marked);
+  return dryRun ? read : api.codec.fromStored(cluster.store.put(api.table, key, api.codec.toStored(read)));
 }
 
 function checkPreconditions(api: Api, stored: JsonObject, options: DeleteOptions): void {
