@@ -112,6 +112,40 @@ export const VALIDATION_CASES: readonly Case[] = [
     },
   },
   {
+    claim: "lets a Pod's tolerations grow and change their seconds, but rejects their removal",
+    async run(bench) {
+      const toleration = (key: string, tolerationSeconds = 5): Json => ({
+        key,
+        operator: "Exists",
+        effect: "NoExecute",
+        tolerationSeconds,
+      });
+      const spec = { containers: [{ name: "c", image: "i" }], tolerations: [toleration("a")] };
+      await bench.call({
+        method: "POST",
+        path: bench.core("serviceaccounts"),
+        body: { metadata: { name: "default" } },
+      });
+      await bench.call({ method: "POST", path: bench.core("pods"), body: { metadata: { name: "p" }, spec } });
+      const patch = (op: string, at: string, value?: Json) =>
+        bench.call({
+          method: "PATCH",
+          path: bench.core("pods", "p"),
+          body: [{ op, path: `/spec/tolerations/${at}`, value }],
+          contentType: "application/json-patch+json",
+        });
+
+      const allowed = [await patch("add", "-", toleration("b")), await patch("replace", "0", toleration("a", 9))];
+      const removed = await patch("remove", "0");
+
+      expect(allowed.map(({ status }) => status)).toEqual([200, 200]);
+      expect(removed.status).toBe(422);
+      expect(removed.body.message).toContain(
+        "spec.tolerations: Forbidden: existing toleration can not be modified except its tolerationSeconds",
+      );
+    },
+  },
+  {
     claim: "rejects a cluster IP that another Service has",
     async run(bench) {
       const service = (name: string): Json => ({

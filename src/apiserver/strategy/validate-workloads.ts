@@ -201,13 +201,20 @@ export function validatePod(object: JsonObject, errors: FieldErrors): void {
 
 const POD_MUTABLE_CONTAINER = new Set(["image"]);
 
-/** Rejects changes to a Pod's spec, except to its images, `activeDeadlineSeconds`, scheduling gates and tolerations. */
+/** Rejects changes to a Pod's spec, except to its images, `activeDeadlineSeconds`, scheduling gates and new tolerations. */
 export function validatePodUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
+  const tolerations = fixedTolerations(object);
+  if (!fixedTolerations(old).every((before) => tolerations.some((each) => equalValues(each, before))))
+    errors.forbidden("spec.tolerations", "existing toleration can not be modified except its tolerationSeconds");
   if (equalValues(fixedPodSpec(object), fixedPodSpec(old))) return;
   errors.forbidden(
     "spec",
     "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)",
   );
+}
+
+function fixedTolerations(pod: JsonObject): readonly JsonObject[] {
+  return objectsAt(objectAt(pod, "spec"), "tolerations").map(({ tolerationSeconds: _, ...rest }) => rest);
 }
 
 function fixedPodSpec(object: JsonObject): JsonObject {
