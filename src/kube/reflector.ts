@@ -35,7 +35,7 @@ const BOOKMARK_SILENCE_MS = 150_000;
 const END_SLACK_MS = 30_000;
 /** Maximum gap between a WatchList's initial events. A server with an up-to-date watch cache sends them at once. */
 const LISTING_SILENCE_MS = 15_000;
-/** Added to the expected end of a stream or back-off to get the heartbeat deadline. */
+/** The heartbeat deadline is this long after a watch stream or a back-off is expected to end. */
 const HEARTBEAT_SLACK_MS = 2 * 60_000;
 /** Heartbeat deadline for a list. Long enough for a paged list in which every request is retried until it times out. */
 const LIST_WITHIN_MS = 15 * 60_000;

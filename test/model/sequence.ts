@@ -114,9 +114,9 @@ export class Sequence {
   }
 
   /**
-   * Corrupts one file on the node that {@link addNode} added, and returns a function that fixes the file. Another file
-   * there must still declare an object that has since been changed or removed on the first node. Otherwise nothing would
-   * show that the added node has the older files. If no file qualifies, nothing is corrupted.
+   * Corrupts one file on the node that {@link addNode} added, and returns a function that restores it. Chooses the file so
+   * that an intact file still declares an outdated object (one that was since changed or removed on the first node).
+   * Keelson needs that object to detect that the added node's files are older. Does nothing if no file can be chosen.
    */
   breakFile(seed: number): () => void {
     const random = new Random(seed);

@@ -19,7 +19,7 @@ export interface Finding {
   readonly until?: string | undefined;
   /** What the user can do instead of confirming the deletion. */
   readonly remedy?: string | undefined;
-  /** Confirming the deletion can destroy more data than the object itself. */
+  /** True if deleting the object can also destroy other data. */
   readonly isWarning?: boolean | undefined;
   /** The key of another object that blocks this deletion. If that object is deleted too, it no longer blocks it. */
   readonly about?: string | undefined;

@@ -23,8 +23,8 @@ export class OwnerTree {
   }
 
   /**
-   * The entries that own the field at `path`, an atomic parent of it, or something inside it. A parent counts as atomic
-   * if no manager owns anything below it.
+   * The managedFields entries that own the field at `path`, one of its subfields, or an atomic parent. A parent is treated
+   * as atomic if no manager owns any of its subfields.
    */
   of(path: FieldPath): readonly ManagedFieldsEntry[] {
     let node = this.#root;

@@ -282,8 +282,8 @@ export class OverrideStage {
   }
 
   /**
-   * Loads the overrides stored in the cluster, unless their digest matches the current files. Skipping the load saves an
-   * API request in every run in which the environment's overrides are unchanged.
+   * Loads the overrides stored in the cluster, unless their digest matches the override files on disk. This saves one API
+   * request per run while those files are unchanged.
    */
   async #loadIfNeeded(
     given: readonly Layer[],

@@ -320,8 +320,8 @@ export class RevisionRecorder {
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
-    // Also include live objects that may belong to a package whose render or hooks have not finished. That covers objects
-    // that may have just moved into the package.
+    // Also include live objects that may belong to a package whose render or hooks have not finished, such as an object
+    // whose manifest was just moved into the package.
     const unknown = waiting.filter(({ findings }) => findings?.some(({ rule }) => rule === "package-not-rendered"));
     // Delay the revision only for prunes that wait for `--prune-settle`. A prune that waits for a rollout may wait forever,
     // and rolling back that rollout needs this revision.

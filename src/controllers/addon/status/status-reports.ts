@@ -301,7 +301,7 @@ export interface StatusReport {
   /** The last change of any object, including removed ones. */
   readonly lastChange?: ChangeNote;
   readonly lastDrift?: ChangeNote;
-  /** The last reverted drift of up to 20 objects, newest first. */
+  /** The objects whose drift was reverted most recently: one entry per object, at most 20, newest first. */
   readonly reverted?: readonly RevertedDrift[];
   /** The last 20 changes, oldest first. `keelson audit` shows them when it runs on a machine without the audit journal. */
   readonly recent?: readonly ChangeNote[];

@@ -14,7 +14,7 @@ export interface Objects {
   readonly defaultNamespace: string;
 }
 
-/** An object whose manifest has moved into or out of a rolled-back add-on in the source. */
+/** An object whose manifest was moved into or out of an add-on's files while that add-on is rolled back. */
 export interface Move {
   /**
    * The rolled-back add-on that the object is assigned to. Undefined if the object moved into a rolled-back add-on, but was
