@@ -12,6 +12,8 @@ interface Commit {
   readonly unapplied: readonly Version[];
   /** The commit removes an object of the package `a`. */
   readonly removes?: true;
+  /** The objects that the source declares after this commit. If undefined, `Changes` is not told. */
+  readonly declares?: readonly (typeof old)[];
 }
 
 /**
@@ -24,8 +26,10 @@ function awaited(commits: readonly Commit[], stored = (state?: ChangesState) => 
   const manifest = { ...old.manifest, package: { name: "a", namespace: "default", mode: "Reconcile" } } as const;
   inventory.advance(desiredSet([{ ...old, manifest }]), 0);
   let before: readonly Version[] = [];
-  for (const { unapplied, removes } of commits) {
+  for (const { unapplied, removes, declares } of commits) {
     changes.begin(stored(changes.state(inventory.keys(), before)));
+    if (declares)
+      changes.takeInputs({ ...desiredSet(declares), policies: { of: () => ({}), isSuspended: false, pending: [] } });
     if (removes) inventory.advance(desiredSet([]), 0, (of) => changes.ofRemoval(of));
     before = unapplied;
   }
@@ -34,6 +38,8 @@ function awaited(commits: readonly Commit[], stored = (state?: ChangesState) => 
 
 describe("a removal waits", () => {
   const [b1, b2] = [version("b", "1"), version("b", "2")];
+  const [first, second] = [desired({ name: "first" }), desired({ name: "second" })];
+  const [inB, inC] = [version("b", "1", first.key), version("c", "1", second.key)];
   const removal = (...unapplied: Version[]): Commit => ({ removes: true, unapplied });
 
   it.each<[string, readonly Commit[], readonly string[]]>([
@@ -46,6 +52,16 @@ describe("a removal waits", () => {
     [
       "for the objects of a package that renders later",
       [removal(b1), { unapplied: [version("b", "3", "Pod/b/b")] }],
+      ["b"],
+    ],
+    [
+      "for a failing object that is renamed together with its add-on",
+      [removal(inB), { unapplied: [inC], declares: [second] }, { unapplied: [inC], declares: [second] }],
+      ["c"],
+    ],
+    [
+      "not for a later failure beside an object that still fails",
+      [removal(inB), { unapplied: [inB, inC], declares: [first, second] }],
       ["b"],
     ],
     ["no longer once that change was applied", [removal(b1), { unapplied: [] }, { unapplied: [b2] }], []],

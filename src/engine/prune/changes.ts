@@ -1,6 +1,6 @@
 import type { Digest } from "../../object/index.ts";
 import { compareText } from "../../object/index.ts";
-import type { RemovalPolicies } from "../removal-policy.ts";
+import type { DesiredSet } from "../desired.ts";
 import type { Inventory } from "./inventory.ts";
 
 /** The deletions and applies that are still pending from earlier source changes. Stored as JSON. */
@@ -24,6 +24,8 @@ export interface Version {
   readonly digest: Digest;
   readonly addon: string | undefined;
 }
+
+type Inputs = Pick<DesiredSet, "policies" | "objects" | "delayed">;
 
 /** A version that an earlier source change introduced and that is still not applied. */
 interface Earlier extends Omit<Version, "key"> {
@@ -54,8 +56,8 @@ export class Changes {
    * ends, the object counts as removed by those changes again.
    */
   #restored: Map<string, readonly number[]> = new Map();
-  #policies: RemovalPolicies | undefined;
-  /** The ids of earlier source changes whose prunes waited for a package version that the current change has replaced. */
+  #inputs: Inputs | undefined;
+  /** The ids of earlier source changes whose prunes waited for a version that the current change has replaced. */
   #replaced: readonly number[] = [];
   /** See {@link includeHidden}. */
   #hidden: readonly number[] = [];
@@ -85,7 +87,7 @@ export class Changes {
     const numbers = [...removing, ...unapplied.map(([, , change]) => change), ...[...byAddon.values()].flat()];
     this.#current = numbers.reduce((a, b) => Math.max(a, b), 0) + 1;
     this.#hidden = [];
-    this.takeInputs(this.#policies);
+    this.takeInputs(this.#inputs);
   }
 
   /**
@@ -102,14 +104,16 @@ export class Changes {
   }
 
   /**
-   * Finds the packages that were edited again before their previous version was applied. The prunes that waited for that
-   * previous version then also wait for everything in the current change. For example, one change moves an object into a
-   * package, and the next moves it on to another add-on. The object must not be pruned before that add-on is applied.
+   * Finds the earlier versions that the source replaced before they were applied: a package that was edited again, or an
+   * object that is no longer declared. The prunes that waited for such a version then also wait for everything in the
+   * current change. For example, one change moves an object into a package, and the next moves it on to another add-on. The
+   * object must not be pruned before that add-on is applied.
    */
-  takeInputs(policies: RemovalPolicies | undefined): void {
-    this.#policies = policies;
+  takeInputs(desired: Inputs | undefined): void {
+    this.#inputs = desired;
+    const { policies, objects, delayed } = desired ?? {};
     const isReplaced = ([key, { addon, digest }]: readonly [string, Earlier]): boolean =>
-      key === packageKey(addon ?? "") && policies?.of(addon).input !== digest;
+      key === packageKey(addon ?? "") ? policies?.of(addon).input !== digest : !objects?.has(key) && !delayed?.has(key);
     const replaced = policies === undefined || policies.isSuspended ? [] : [...this.#earlier].filter(isReplaced);
     this.#replaced = replaced.flatMap(([, { joined }]) => joined);
   }
@@ -174,7 +178,7 @@ export class Changes {
   #earlierOf({ key, digest, addon = "" }: Version): Earlier | undefined {
     const [known, ofPackage] = [this.#earlier.get(key), this.#earlier.get(packageKey(addon))];
     if (known?.digest === digest) return known;
-    return ofPackage && this.#policies?.of(addon).input === ofPackage.digest ? ofPackage : undefined;
+    return ofPackage && this.#inputs?.policies?.of(addon).input === ofPackage.digest ? ofPackage : undefined;
   }
 
   /** The versions from earlier changes that were still unapplied when the current change began. */

@@ -54,7 +54,7 @@ export class PruneMemory {
     if (this.#changeBegan !== undefined && this.#changeBegan !== source?.changeBegan)
       changes.begin(changes.state(removed, this.#unapplied()));
     this.#changeBegan = source?.changeBegan;
-    changes.takeInputs(desired.policies);
+    changes.takeInputs(desired);
     const errors = [...desired.broken].sort().join("\n");
     if (errors !== this.#errors) changes.includeHidden();
     this.#errors = errors;
