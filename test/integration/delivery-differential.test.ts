@@ -84,6 +84,26 @@ describe.skipIf(!hasPrograms("crane", "flux", "cosign", "cosign2"))("beside cran
     }
   }
 
+  it.each([403, "reset"] as const)(
+    "logs in to a registry that hides a repository behind 404, and answers HEAD with %s",
+    async (head) => {
+      const drawn = drawHabits(new Random(1));
+      const login = {
+        scheme: "bearer",
+        refusal: 404,
+        scope: "own",
+        tokenField: "token",
+        login: "auth",
+        key: "HOST",
+        decoy: "none",
+      } as const;
+
+      const [, snapshot] = await compare({ ...drawn, ...login, head }, "team/simple");
+
+      expect(names(snapshot), snapshot.failure?.message).toEqual(["a"]);
+    },
+  );
+
   it(`reads what they read from ${COUNT} registries (seed ${TEST_SEED})`, { timeout: 20_000 * COUNT }, async () => {
     const random = new Random(TEST_SEED);
     const repositories = ["team/bundle", "team/bundle", "team/simple", "team/simple", "team/foreign"] as const;

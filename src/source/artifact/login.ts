@@ -35,8 +35,8 @@ export class Login {
   #secrets: readonly string[] = [];
   /**
    * Whether a 404 should trigger a login, because some registries respond to anonymous requests with 404 instead of 401.
-   * True at the start of each poll of the registry. Becomes false once a request gets a response that is not a temporary
-   * error.
+   * True at the start of each poll of the registry. Becomes false once a request gets a response other than a temporary
+   * error, 401 or 403.
    */
   #mayBeHidden = true;
 
@@ -54,7 +54,7 @@ export class Login {
   /** Sends a request, and logs in if needed. Returns a 401 or 403 only if all credentials were rejected. */
   async send(request: Request, signal: AbortSignal): Promise<Reply> {
     const reply = await this.#sendOrLogIn(request, signal);
-    if (!isTransient(reply)) this.#mayBeHidden = false;
+    if (!isTransient(reply) && !isRefusal(reply)) this.#mayBeHidden = false;
     return reply;
   }
 
