@@ -151,9 +151,13 @@ export class Changes {
     return changes.length > 0 ? changes : (this.#restored.get(key) ?? [this.#current]);
   }
 
-  /** The id of the source change that introduced this version. */
-  thatBrought(version: Version): number {
-    return this.#earlierOf(version)?.change ?? this.#current;
+  /**
+   * The id of the source change in which this version first was unapplied. For the objects of a package that is rendered
+   * during a later change, that is the later change. The objects that the render removes get the same id.
+   */
+  thatBrought({ key, digest }: Version): number {
+    const known = this.#earlier.get(key);
+    return known?.digest === digest ? known.change : this.#current;
   }
 
   /**
