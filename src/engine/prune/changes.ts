@@ -93,10 +93,11 @@ export class Changes {
   /**
    * Makes the prunes of objects that an error may have hidden also wait until the current source change is applied. An
    * object can appear to be missing because of an error, such as an unreadable file, and be really removed only later. Call
-   * this when the source's errors may have changed.
+   * this when the source's errors may have changed. `live` has the keys of the undesired objects in the cluster. The
+   * inventory does not list those that disappeared from the source while Keelson was not running.
    */
-  includeHidden(): void {
-    const hidden = this.#inventory.keys().filter((key) => this.#inventory.of(key).isRemoved !== true);
+  includeHidden(live: readonly string[] = []): void {
+    const hidden = [...this.#inventory.keys(), ...live].filter((key) => this.#inventory.of(key).isRemoved !== true);
     this.#hidden = union(
       this.#hidden,
       hidden.flatMap((key) => this.thatRemoved(key)),

@@ -5,6 +5,7 @@ import type { EngineState } from "../engine-types.ts";
 import type { Kept, Removal } from "../step.ts";
 import { Confirmations } from "./confirmations.ts";
 import type { Finding } from "./finding.ts";
+import { LASTING } from "./removal-source.ts";
 import { isPrunable, leavingIn, type Situation, unappliedIn } from "./situation.ts";
 import type { Unapplied } from "./unapplied.ts";
 
@@ -32,6 +33,8 @@ export class PruneMemory {
   #changeBegan: number | undefined;
   /** The keys of the source's errors in the last desired set; undefined before the first. */
   #errors: string | undefined;
+  /** The keys of the objects that may be missing by accident, for example because their file is empty. */
+  readonly #doubted: Set<string> = new Set();
   /** The manifests that were not applied yet when Keelson began to ignore the source. See `RemovalPolicies.isSuspended`. */
   #suspended: readonly Pending[] = [];
 
@@ -56,7 +59,10 @@ export class PruneMemory {
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired);
     const errors = [...desired.broken].sort().join("\n");
-    if (errors !== this.#errors) changes.includeHidden();
+    // An empty file hides objects without being an error, so also check whether an object has stopped being hidden.
+    const unhidden = [...this.#doubted].filter((key) => !this.#isDoubted(key));
+    for (const key of unhidden) this.#doubted.delete(key);
+    if (errors !== this.#errors || unhidden.length > 0) changes.includeHidden(removed);
     this.#errors = errors;
     this.#suspended = desired.policies?.isSuspended === true ? this.#unapplied() : [];
     // If there is a `source`, hide its errors from the inventory. The source already tracks which missing objects each
@@ -74,6 +80,8 @@ export class PruneMemory {
    * confirmation, because only the leader's results are reported to the user.
    */
   noteKept(kept: readonly Kept[], isExecuting: boolean): void {
+    for (const { live, isHidden } of kept)
+      if (isHidden === true && this.#isDoubted(live.key)) this.#doubted.add(live.key);
     for (const { live, findings = [] } of kept.filter(({ isHidden }) => isHidden !== true)) {
       const isPromised = isExecuting && findings.some(promisesConfirmation);
       this.#situation.inventory.note(live.key, { isRemoved: true, ...(isPromised && { needsConfirmation: true }) });
@@ -113,6 +121,10 @@ export class PruneMemory {
       ...(passedOver.length > 0 && { passedOver }),
       ...(changes && { changes }),
     };
+  }
+
+  #isDoubted(key: string): boolean {
+    return this.#situation.source?.doubtOf(parseRefKey(key), LASTING) !== undefined;
   }
 
   /**
