@@ -21,7 +21,9 @@ import {
 import { Random } from "../random.ts";
 import { playAll } from "./play-all.ts";
 
-const COUNT = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 20);
+const COUNT = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 5);
+/** Seeds that once deleted an object while its replacement failed. They run in addition to the random ones. */
+const REGRESSIONS = [194_728_505, 7_000_012, 7_000_015, 7_000_022];
 const STEPS = 12;
 const SETTLE_MS = 300;
 const PATIENT = { timeoutMs: 60_000, intervalMs: 200 };
@@ -196,8 +198,9 @@ describeWithControlPlane("random life cycles of add-ons", (plane) => {
   }
 
   it("deletes what was removed, and nothing that is rejected, unreadable, moved or outside the prune list", {
-    timeout: 600_000,
+    timeout: 60_000 * (COUNT + REGRESSIONS.length),
   }, async () => {
-    await playAll(COUNT, 3, play);
+    await Promise.all(REGRESSIONS.map(play));
+    await playAll(COUNT, 6, play);
   });
 });

@@ -70,6 +70,28 @@ describe("a removal waits", () => {
     expect(awaited(commits, (state) => state && JSON.parse(JSON.stringify(state)))).toEqual(expected);
   });
 
+  it("for an object of its own package, if that package is rendered during a later change", () => {
+    const [inventory, failing] = [new Inventory(), version("a", "2", first.key)];
+    const changes = new Changes(inventory);
+    const policies = { of: () => ({ input: "1" }), isSuspended: false, pending: [] };
+    changes.takeInputs({ ...desiredSet([old]), policies });
+    inventory.advance(desiredSet([old]), 0);
+    changes.begin(changes.state([], [version("a", "1")]));
+
+    inventory.advance(desiredSet([first]), 0, () => changes.ofRemoval("a"));
+
+    expect(sameChangeAs({ key: old.key, addon: "a" }, changes)(failing)).toBe(true);
+  });
+
+  it("for the change that fixes an error, if the error hid the object while Keelson was not running", () => {
+    const changes = new Changes(new Inventory());
+    changes.begin(changes.state([old.key], []));
+
+    changes.includeHidden([old.key]);
+
+    expect(sameChangeAs({ key: old.key, addon: "a" }, changes)(b1)).toBe(true);
+  });
+
   it("for a later failure that an earlier release has stored, as it did there", () => {
     const asEarlier = (state?: ChangesState) => state && { removed: state.removed, unapplied: state.unapplied };
 
