@@ -208,6 +208,7 @@ export class AddonLoop {
     await Promise.all([
       revisions && unrecorded.begin(term, engine.desired, lag.lag !== undefined),
       applySet?.begin(engine, term.signal),
+      this.parts.noteDirectory(term.signal),
     ]);
   }
 

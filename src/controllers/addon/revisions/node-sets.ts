@@ -111,6 +111,8 @@ export class NodeSets {
   #noted: NotedDirectory | undefined;
   /** The shortened digests of all past directories that this process knows of, oldest first. */
   #known: readonly string[] = [];
+  /** The digest that this node had recorded before this process started, if the directory has changed since. */
+  #former: string | undefined;
   /** Serialises the writes, so that the last one wins. */
   #turn: Promise<void> = Promise.resolve();
 
@@ -127,6 +129,7 @@ export class NodeSets {
     const { digests, resolve } = this.#ports;
     const { digest } = digests.of(desired ?? (await resolve(addons.input, signal)), packageInputs);
     await this.#note({ digest, filesSequence }, signal);
+    await this.#outdateFormer(signal);
   }
 
   /** Records this node's directory digest, and reports whether it lags behind the cluster now. */
@@ -161,6 +164,17 @@ export class NodeSets {
       if (lag === undefined || !(await this.#isGone(lag.node, signal))) return lag;
       noted.delete(lag.node);
     }
+  }
+
+  /**
+   * On the leader, records as outdated the directory that this node had before this process started. No revision may have
+   * that directory, for example if it only added a chart that never rendered, and other nodes may still have it.
+   */
+  async #outdateFormer(signal: AbortSignal): Promise<void> {
+    const [former, { client, names, isLeading }] = [this.#former, this.#ports];
+    if (former === undefined || !isLeading() || this.#known.includes(shortened(former))) return;
+    await addKnown({ client, names, signal }, await readOwn(client, names.nodesConfigMap, signal), [former]);
+    this.#former = undefined;
   }
 
   /**
@@ -239,6 +253,7 @@ export class NodeSets {
     // If the directory is empty, keep the node's previous entry. Losing its files is not a revert, so this node must still
     // count as ahead of nodes with older directories.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
+    if (before === undefined && own?.data[node] !== entry) this.#former = own?.data[node];
     if (own?.data[node] !== entry || own.annotations[releaseMark(node)] !== entry) {
       // On the leader, record the previous directory digest as outdated, even if it was never stored as a revision. Skip
       // this if the files are unchanged. The digest then differs only because it now includes the objects that a file error
