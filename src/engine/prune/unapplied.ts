@@ -71,10 +71,13 @@ export function sameChangeAs(
   changes: Changes,
 ): (version: Version) => boolean {
   const removing = changes.thatRemoved(key);
-  return (version) =>
-    addon === undefined || (version.addon ?? addon) === addon
-      ? changes.thatBrought(version) >= (removing[0] ?? 0)
-      : changes.joinedBy(version).some((change) => removing.includes(change));
+  return (version) => {
+    const isOwn = addon === undefined || (version.addon ?? addon) === addon;
+    if (isOwn && changes.thatBrought(version) >= (removing[0] ?? 0)) return true;
+    // A package's upgrade can remove objects during a later change, for example after a resume.
+    const mayBeEarlier = !isOwn || version.key === packageKey(addon ?? "");
+    return mayBeEarlier && changes.joinedBy(version).some((change) => removing.includes(change));
+  };
 }
 
 function versionOf({ key, ref, digest, origin, manifest }: DesiredObject, why: string) {
