@@ -13,11 +13,8 @@ export class Beliefs {
    */
   readonly misplaced: Set<string> = new Set();
   isSetPinned = false;
-  /**
-   * Add-ons whose earlier versions may have been deleted while the previous Keelson release was running. That release keeps
-   * only as many revisions as `--revisions` specifies.
-   */
-  readonly expired: Set<string> = new Set();
+  /** True once the previous release may have deleted earlier versions of any add-on: it keeps only `--revisions` revisions. */
+  mayLackVersions = false;
   /**
    * Add-ons whose objects were deleted when all add-ons were rolled back together. This does not count as an uninstall, so
    * restoring such an add-on is an upgrade.

@@ -44,7 +44,7 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   if (simulation.beliefs.misplaced.has(addon.id) && rollbackTarget(simulation, addon) === undefined) return;
   // Skip a pinned add-on that was once uninstalled: the revisions that contained its earlier versions may have expired.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
-  const mayBeExpired = simulation.beliefs.isPinned(addon.id) || simulation.beliefs.expired.has(addon.id);
+  const mayBeExpired = simulation.beliefs.isPinned(addon.id) || simulation.beliefs.mayLackVersions;
   if (mayBeExpired || has(addon, "capabilities")) {
     // Skip the rollback if a dry run finds no usable target. Only the last five versions are kept, and an old version may
     // need an API that is gone.

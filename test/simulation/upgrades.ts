@@ -27,7 +27,7 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   world.start(leader);
   // Record that earlier versions of any add-on may have been deleted. This does not apply to "idle", because the previous
   // Keelson release deletes old revisions only when it stores a new one.
-  if (how !== "idle") for (const { id } of simulation.addons) simulation.beliefs.expired.add(id);
+  if (how !== "idle") simulation.beliefs.mayLackVersions = true;
 }
 
 export const UPGRADE_STEPS: Readonly<Record<string, StepKind>> = {
