@@ -1,4 +1,11 @@
-import { type DesiredSet, Inventory, type LastingDoubt, type Origin, packageRef } from "../../../engine/index.ts";
+import {
+  type DesiredSet,
+  Inventory,
+  LASTING,
+  type LastingDoubt,
+  type Origin,
+  packageRef,
+} from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { type ObjectRef, refKey } from "../../../object/index.ts";
 import type { SourceState } from "../state/saved-state.ts";
@@ -47,8 +54,12 @@ export class SourceMemory {
     this.#noteLeft(desired.objects);
     // Update the list of add-ons whose objects are older than their files. If this node's source is outdated
     // (`#isSuspended`), keep the stored entries, because its own files do not show which packages are behind.
-    const behind = [...restoredIn(desired), ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
-    this.#behind = new Map(behind.map((addon) => [addon, this.#behind.get(addon) ?? this.#beforeChange]));
+    const restored = restoredIn(desired);
+    const behind = [...restored, ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
+    const hidden = this.#hiddenSince(desired, restored);
+    const setOf = (addon: string): number =>
+      Math.min(this.#behind.get(addon) ?? this.#beforeChange, hidden.get(addon) ?? Infinity);
+    this.#behind = new Map(behind.map((addon) => [addon, setOf(addon)]));
     for (const [name, file] of this.#last?.facts.packages ?? [])
       if (!facts.packages?.has(name))
         this.#inventory.setOrigin(refKey(packageRef(name)), { files: [file], set: this.#set });
@@ -185,6 +196,23 @@ export class SourceMemory {
   #lastDeclared(key: string): LastDeclared {
     const { files, set = this.#known } = this.#inventory.of(key);
     return { files, set };
+  }
+
+  /**
+   * Finds the objects that an error was hiding, and that a rollback now restores. Returns, for each of the `restored`
+   * add-ons, the earliest desired set that last declared such an object. The inventory forgets an object once it is desired
+   * again, but the error must still protect it when the rollback ends.
+   */
+  #hiddenSince({ objects, isHeld }: DesiredSet, restored: readonly string[]): ReadonlyMap<string, number> {
+    const earliest = new Map<string, number>();
+    for (const key of restored.length === 0 ? [] : this.#inventory.keys()) {
+      const manifest = objects.get(key)?.manifest;
+      if (manifest === undefined || this.#inventory.of(key).isRemoved === true) continue;
+      const [addon, last] = [isHeld ? "" : addonOf(manifest), this.#lastDeclared(key)];
+      if (restored.includes(addon) && this.#doubts?.doubtOf(last, LASTING) !== undefined)
+        earliest.set(addon, Math.min(last.set, earliest.get(addon) ?? Infinity));
+    }
+    return earliest;
   }
 
   #noteLeft(objects: DesiredSet["objects"]): void {
