@@ -71,16 +71,17 @@ function lagging({ versions }: SetParts): readonly ProblemReport[] {
 }
 
 function unfinishedPackages({ packages, versions }: SetParts, awaitsReadiness: boolean): readonly ProblemReport[] {
+  // A paused package can be fully rendered while an earlier revision still runs, for example after `keelson resume`.
   const progressing = packages.views
     .filter(
       ({ name, state, waitsFor }) =>
-        (state === "progressing" || state === "rendering") &&
+        (state === "progressing" || state === "rendering" || versions.decisions.of(name).stage === "paused") &&
         waitsFor !== "dependency" &&
         waitsFor !== "rejected" &&
         versions.isFollowing(name) &&
         (awaitsReadiness || !packages.isPaused(name)),
     )
-    .map(({ folder, message = "waiting for its render" }) => ({
+    .map(({ name, folder, message = versions.decisions.of(name).reason ?? "waiting for its render" }) => ({
       file: `${folder}/${DESCRIPTOR_FILE}`,
       line: 0,
       message: `still ${message}: run keelson apply again`,
