@@ -188,6 +188,14 @@ export class Objects {
     for (const { key } of jobs) this.reconsider(key);
   }
 
+  /**
+   * Takes the keys of the manifests that the previous leader had not applied. If such an object is missing, it is new and
+   * has not drifted, even if this process saw an earlier object of that name while it was a follower.
+   */
+  rememberUnapplied(keys: readonly string[]): void {
+    for (const row of keys.flatMap((key) => this.#rows.get(key) ?? [])) this.#change(row, { wasThere: false });
+  }
+
   /** Loads the hashes (`LiveRecord.fingerprint`) of the objects that another process found in sync. */
   rememberVerified(fingerprints: readonly string[] = []): void {
     this.#verified = new Set(fingerprints);

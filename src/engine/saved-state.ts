@@ -17,6 +17,7 @@ interface StatefulParts {
 export function restoreState(state: EngineState, { judge, objects, kinds }: StatefulParts): void {
   judge.remember(state);
   objects.remember(state.finished ?? []);
+  objects.rememberUnapplied(state.changes?.unapplied.map(([key]) => key) ?? []);
   objects.rememberVerified(state.verified);
   kinds.add(state.kinds);
 }
