@@ -4,7 +4,10 @@ import type { Digest } from "../object/index.ts";
 export interface RemovalPolicy {
   /** The add-on is still in the source. Default: not known. */
   readonly isPresent?: boolean | undefined;
-  /** For a package that is in the source: the digest of its inputs, as in `PendingVersion.digest`. */
+  /**
+   * The digest of the add-on's inputs, as in `PendingVersion.digest`. Set for a package that is in the source, and for each
+   * add-on in `RemovalPolicies.pinned`.
+   */
   readonly input?: Digest | undefined;
   /**
    * A user has reviewed the add-on's desired objects. Errors in the source then do not block pruning the objects that it no
@@ -79,6 +82,8 @@ export interface RemovalPolicies {
    */
   of(addon: string | undefined): RemovalPolicy;
   readonly pending: readonly PendingVersion[];
+  /** The add-ons that run a stored revision instead of their files. Default: none. */
+  readonly pinned?: readonly string[];
   /**
    * Keelson ignores the source, because the set is pinned to a revision or because the leader's files are older than
    * another node's. `pending` is then empty even if the source has new versions.

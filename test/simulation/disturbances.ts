@@ -36,14 +36,6 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
     };
     const source = changed(simulation.source, addon.id, { release });
     neighbours.set("chart", deliveryOf(addon, source, disturbed.layoutOf(addon), String).files);
-    // If an add-on is pinned, publish a harmless change, so that this upgrade is not the newest change. When the add-on is
-    // resumed, Keelson treats the add-on's deletions as part of the newest change. They must not depend on whether this
-    // upgrade succeeds.
-    if (simulation.addons.some(({ id }) => simulation.beliefs.isPinned(id))) {
-      await simulation.publish(disturbed);
-      await machine.sleep(3_000);
-      return neighbour(simulation, "busy", 0);
-    }
   }
   await simulation.publish(disturbed);
 }

@@ -47,6 +47,7 @@ const NOTHING: ChangesState = { removed: [], unapplied: [] };
  */
 export class Changes {
   readonly #inventory: Inventory;
+  readonly #addonOf: (key: string) => string | undefined;
   #current = 0;
   #begun: ChangesState | undefined;
   #earlier: ReadonlyMap<string, Earlier> = new Map();
@@ -62,8 +63,10 @@ export class Changes {
   /** See {@link includeHidden}. */
   #hidden: readonly number[] = [];
 
-  constructor(inventory: Inventory) {
+  /** `addonOf` returns the add-on that last declared a removed object, if that is known. */
+  constructor(inventory: Inventory, addonOf: (key: string) => string | undefined = () => undefined) {
     this.#inventory = inventory;
+    this.#addonOf = addonOf;
   }
 
   /** Starts a new change. `state` is the pending work of earlier changes, which may have been stored by another process. */
@@ -120,13 +123,15 @@ export class Changes {
   }
 
   /**
-   * The source change ids to record for an object that is being removed now. They include earlier changes to its package
-   * that are not applied yet. The reason is that the object disappears from the package's rendered manifests only once
-   * those changes are applied.
+   * The source change ids to record for an object that is being removed now. They include the earlier changes to its add-on
+   * that had to wait, for a render or for the end of a pin. The object leaves the desired set only when they are applied.
    */
-  ofRemoval(ofPackage?: string, key = ""): readonly number[] {
-    const earlier = this.#earlier.get(packageKey(ofPackage ?? ""))?.joined ?? [];
-    return union([this.#current, ...earlier], this.#restored.get(key) ?? []);
+  ofRemoval(addon?: string, key = ""): readonly number[] {
+    return union([this.#current, ...this.#waitingIn(addon)], this.#restored.get(key) ?? []);
+  }
+
+  #waitingIn(addon = ""): readonly number[] {
+    return this.#earlier.get(packageKey(addon))?.joined ?? [];
   }
 
   /** The objects that a rollback has brought back. */
@@ -149,7 +154,8 @@ export class Changes {
   /** The ids of the source changes that removed an object, newest first. */
   thatRemoved(key: string): readonly number[] {
     const { changes } = this.#inventory.of(key);
-    return changes.length > 0 ? changes : (this.#restored.get(key) ?? [this.#current]);
+    if (changes.length > 0) return changes;
+    return union(this.#restored.get(key) ?? [this.#current], this.#waitingIn(this.#addonOf(key)));
   }
 
   /**
@@ -212,7 +218,7 @@ export class Changes {
   }
 }
 
-/** The key under which a package as a whole is stored. */
+/** The key under which a package or a pinned add-on is stored as a whole. */
 export function packageKey(name: string): string {
   return `package ${name}`;
 }

@@ -1,4 +1,4 @@
-import { addonOfFile } from "../../manifest/index.ts";
+import { addonOf, addonOfFile } from "../../manifest/index.ts";
 import { type ObjectRef, refKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
@@ -15,7 +15,7 @@ export interface InventoryEntry {
   readonly sinceMs: number;
   /**
    * Sequence numbers of source changes. The first is the change that removed the object. The rest are earlier changes that
-   * the object's package had not applied by then. Empty if the current change removed the object.
+   * the object's add-on had not applied by then. Empty if the current change removed the object.
    */
   readonly changes: readonly number[];
   /** Source problems that already existed when the object was last declared, and so cannot be the reason it is missing. */
@@ -133,12 +133,12 @@ export class Inventory {
 
   /**
    * Updates the inventory from a new snapshot of the source. `now` is a monotonic time. `changesOf` returns the
-   * `InventoryEntry.changes` of a newly removed object, given its package name (undefined for a plain file) and its key.
+   * `InventoryEntry.changes` of a newly removed object, given its add-on and its key.
    */
   advance(
     desired: DesiredSet,
     now: number,
-    changesOf: (of: string | undefined, key: string) => readonly number[] = () => [],
+    changesOf: (addon: string, key: string) => readonly number[] = () => [],
   ): void {
     const previous = this.#desired;
     if (previous === undefined) this.#startedMs = now;
@@ -146,7 +146,7 @@ export class Inventory {
       const known = this.#entries.get(key);
       if (desired.objects.has(key) || known?.sinceMs !== undefined) continue;
       const since = { sinceMs: now, sinceEmpty: false, isLeftOver: false, knownBroken: this.#broken };
-      this.#update(key, { files: [origin.file], ...known, ...since, changes: changesOf(manifest.package?.name, key) });
+      this.#update(key, { files: [origin.file], ...known, ...since, changes: changesOf(addonOf(manifest), key) });
     }
     for (const key of this.#entries.keys()) if (desired.objects.has(key)) this.#entries.delete(key);
     if (desired.isEmpty) {

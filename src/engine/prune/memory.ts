@@ -3,8 +3,10 @@ import { parseRefKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { EngineState } from "../engine-types.ts";
 import type { Kept, Removal } from "../step.ts";
+import { packageKey } from "./changes.ts";
 import { Confirmations } from "./confirmations.ts";
 import type { Finding } from "./finding.ts";
+import { packageRef } from "./inventory.ts";
 import { LASTING } from "./removal-source.ts";
 import { isPrunable, leavingIn, type Situation, unappliedIn } from "./situation.ts";
 import type { Unapplied } from "./unapplied.ts";
@@ -54,8 +56,7 @@ export class PruneMemory {
     for (const row of this.confirmations.size > 0 ? objects.all : [])
       if (row.desired !== undefined && row.live !== undefined) this.confirmations.delete(row.live.uid);
     const removed = [...objects.candidates].map(({ key }) => key);
-    if (this.#changeBegan !== undefined && this.#changeBegan !== source?.changeBegan)
-      changes.begin(changes.state(removed, this.#unapplied()));
+    if (this.#beginsChange(desired)) changes.begin(changes.state(removed, this.#unapplied()));
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired);
     const errors = [...desired.broken].sort().join("\n");
@@ -123,6 +124,19 @@ export class PruneMemory {
     };
   }
 
+  /**
+   * Whether a desired set begins a new change. An edit does, and so does the start or end of a pin, whose deletions must not
+   * wait for an unrelated edit that happens to be the newest. While files are still being edited, the change stays open.
+   */
+  #beginsChange({ policies }: DesiredSet): boolean {
+    const { source, objects, clock } = this.#situation;
+    if (source === undefined || this.#changeBegan === undefined) return false;
+    if (this.#changeBegan !== source.changeBegan) return true;
+    const [before = [], now = []] = [objects.desired.policies?.pinned, policies?.pinned];
+    const changed = [...before, ...now].find((addon) => before.includes(addon) !== now.includes(addon));
+    return changed !== undefined && source.settlesAt(packageRef(changed)) <= clock.monotonic();
+  }
+
   #isDoubted(key: string): boolean {
     return this.#situation.source?.doubtOf(parseRefKey(key), LASTING) !== undefined;
   }
@@ -134,12 +148,25 @@ export class PruneMemory {
   #unapplied(): readonly Pending[] {
     const { objects, changes } = this.#situation;
     const found = unappliedIn(this.#situation);
-    if (objects.desired.policies?.isSuspended !== true) return found;
+    if (objects.desired.policies?.isSuspended !== true) return [...found, ...behindPins(objects.desired, found)];
     const earlier = [...changes.earlier].map(
       ([key, { digest, addon }]): Pending => ({ key, digest, addon, state: "failed" }),
     );
     return [...new Map([...found, ...earlier, ...this.#suspended].map((each) => [each.key, each])).values()];
   }
+}
+
+/**
+ * The versions that wait for the end of a pin, unless they are in `known`. They delay no prune. They are stored so that the
+ * deletions of a resume count as part of the changes that edited the add-on while it was pinned.
+ */
+function behindPins({ policies }: DesiredSet, known: readonly Pending[]): readonly Pending[] {
+  return (policies?.pinned ?? []).flatMap((addon): readonly Pending[] => {
+    const [key, digest] = [packageKey(addon), policies?.of(addon).input];
+    return digest === undefined || known.some((each) => each.key === key)
+      ? []
+      : [{ key, digest, addon, state: "waiting" }];
+  });
 }
 
 function isFromRevision({ objects, policies }: DesiredSet, key: string): boolean {

@@ -68,7 +68,9 @@ export class RemovalJudge {
 
   constructor(ports: RemovalJudgePorts, state?: EngineState) {
     const { clock, requests, inventory = new Inventory(), isInitialSearch = false } = ports;
-    this.#ports = { ...ports, inventory, changes: new Changes(inventory) };
+    const addonOf = (key: string): string | undefined =>
+      ports.objects.get(key)?.live?.package ?? inventory.addonOf(key);
+    this.#ports = { ...ports, inventory, changes: new Changes(inventory, addonOf) };
     this.#memory = new PruneMemory(this.#ports, state, isInitialSearch);
     this.#recall = new Recall(this.#ports, () => {
       this.#forget();

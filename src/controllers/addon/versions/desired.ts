@@ -8,7 +8,8 @@ import type {
   RemovalPolicy,
   RemovalWait,
 } from "../../../engine/index.ts";
-import { digestOf } from "../../../object/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
+import { type Digest, digestOf } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
@@ -37,7 +38,8 @@ export function desiredInput(
   guards: RemovalGuards,
 ): DesiredInput {
   const { input } = directory.addons;
-  const [byName, pinnedAs] = [policiesOf(directory.packages, decisions, guards), pinnedNames(moves, objects.source)];
+  const pinnedAs = pinnedNames(moves, objects.source);
+  const byName = policiesOf(directory.packages, decisions, guards, pinnedInputs(decisions, objects.source, pinnedAs));
   const policies: RemovalPolicies = { ...byName, of: (addon) => byName.of(pinnedAs.get(addon ?? "") ?? addon) };
   const releases = releasesOf({ directory, decisions });
   const { stage } = decisions.of();
@@ -72,7 +74,28 @@ function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredI
   );
 }
 
-function policiesOf(packages: readonly PackageView[], decisions: Decisions, guards: RemovalGuards): RemovalPolicies {
+/**
+ * For each add-on that runs a stored revision, a digest of the objects that the source declares for it. `pinnedAs` maps a
+ * renamed add-on to its name in the revision.
+ */
+function pinnedInputs(
+  decisions: Decisions,
+  source: Objects["source"],
+  pinnedAs: ReadonlyMap<string, string | undefined>,
+): ReadonlyMap<string, Digest> {
+  const pinned = [...decisions.all].filter(([addon, { version }]) => addon !== "" && version.kind === "revision");
+  const digests = new Map(pinned.map(([addon]): [string, string[]] => [addon, []]));
+  for (const { manifest } of digests.size === 0 ? [] : source)
+    digests.get(pinnedAs.get(addonOf(manifest)) ?? addonOf(manifest))?.push(manifest.digest);
+  return new Map([...digests].map(([addon, own]) => [addon, digestOf(own.sort())]));
+}
+
+function policiesOf(
+  packages: readonly PackageView[],
+  decisions: Decisions,
+  guards: RemovalGuards,
+  pinned: ReadonlyMap<string, Digest>,
+): RemovalPolicies {
   const isFollowing = !["pinned", "lagging"].includes(decisions.of().stage);
   const nameless = packages.find(({ name }) => name.endsWith("/"));
   const of = (addon: string): RemovalPolicy => {
@@ -84,7 +107,7 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
     const hold = isPackage && (view === undefined || version.kind === "source") ? guards.holdOf(addon) : undefined;
     const always = {
       isPresent: view !== undefined,
-      input: view?.input,
+      input: view?.input ?? pinned.get(addon),
       hold,
       passwords: isPackage ? guards.passwordsOf?.(addon) : undefined,
     };
@@ -112,6 +135,7 @@ function policiesOf(packages: readonly PackageView[], decisions: Decisions, guar
     of: (addon) => (addon === undefined ? ofAny() : of(addon)),
     isSuspended: !isFollowing,
     pending: isFollowing ? packages.flatMap((view) => pendingOf(view, decisions.of(view.name))) : [],
+    pinned: isFollowing ? [...pinned.keys()] : [],
   };
 }
 
