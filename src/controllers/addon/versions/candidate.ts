@@ -4,7 +4,7 @@ import type { PackageView } from "../candidates/package-view.ts";
 import { type AddonSnapshot, hasInvalidFiles } from "../candidates/pipeline.ts";
 import type { Moves } from "./coverage.ts";
 import type { AddonRecord, Candidate } from "./decide.ts";
-import { digestsOf } from "./digests.ts";
+import { digestsOf, isVersioned } from "./digests.ts";
 
 const WAITS = { rejected: "waiting", dependency: "waiting", pause: "paused", orphaning: "orphaning" } as const;
 
@@ -31,14 +31,17 @@ export function candidateOf(
       isPaused: progress.isPaused,
     };
   if (pin === undefined && rejected.length === 0) return progress;
-  const declaring = [...moves].flatMap(([{ manifest }, move]) => (move.addon === addon ? addonOf(manifest) : []));
+  const moved = [...moves].flatMap(([each, move]) => (move.addon === addon ? each : []));
+  // An error in another add-on matters only if a part of this add-on's version has moved there. A shared Namespace is no
+  // such part: it moves to whichever package comes first.
+  const declaring = moved.filter(isVersioned).map(({ manifest }) => addonOf(manifest));
   if ([...new Set([addon, ...declaring])].some((name) => hasInvalidFiles(name, directory))) return progress;
   const pinned = pin?.version.revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) ?? [];
   if (pinned.some(({ manifest }) => directory.snapshot.blank.has(manifest.origin.file))) return progress;
   // Return no digests for a removed add-on: it has no new version. It counts as removed, not renamed, if at most half of
   // its objects have moved to other add-ons.
   const isDeclared = directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
-  if (!isDeclared && 2 * declaring.length <= pinned.length) return progress;
+  if (!isDeclared && 2 * moved.length <= pinned.length) return progress;
   const digests = digestsOf(addon, directory, moves);
   // Also compute the digest as if no object had moved between add-ons (`declared`). Pinning an add-on to a revision can
   // itself make an object count as moved, which changes the `input` digest. That change alone would look like a new version

@@ -26,8 +26,16 @@ export function versionDigest(members: readonly VersionMember[]): Digest {
 }
 
 function upgradedIn(members: readonly VersionMember[]): Digest[] {
-  const upgraded = members.filter(({ kind, mode }) => mode === "Reconcile" && kind !== "CustomResourceDefinition");
-  return upgraded.map(({ digest }) => digest);
+  return members.filter(isUpgraded).map(({ digest }) => digest);
+}
+
+function isUpgraded({ kind, mode }: VersionMember): boolean {
+  return mode === "Reconcile" && kind !== "CustomResourceDefinition";
+}
+
+/** Whether an object counts towards its add-on's {@link versionDigest}. */
+export function isVersioned(object: Declared): boolean {
+  return isUpgraded(memberOf(object));
 }
 
 function memberOf({ manifest: { kind, digest }, mode }: Declared): VersionMember {
