@@ -1,7 +1,7 @@
 import type { DesiredSet } from "../../../engine/index.ts";
 import type { RevisionObject, RevisionSource } from "../../../history/index.ts";
 import { setDigest } from "../../../history/index.ts";
-import { digestOf } from "../../../object/index.ts";
+import { type Digest, digestOf } from "../../../object/index.ts";
 
 /** The objects of a desired set, as a revision stores them. */
 export function objectsOf({ objects }: Pick<DesiredSet, "objects">): readonly RevisionObject[] {
@@ -33,17 +33,26 @@ export function sourceOf(
   return { digest: digestOf([setDigest(plain), inputs]), packages: inputs };
 }
 
+interface Entry {
+  readonly desired: DesiredSet;
+  readonly source: RevisionSource;
+  readonly files: Digest;
+}
+
 /**
  * Caches {@link sourceOf} for the last desired set. That function iterates over all objects, and several components need
  * its result after each change.
  */
 export class SetDigests {
-  #last: { readonly desired: DesiredSet; readonly source: RevisionSource } | undefined;
+  #last: Entry | undefined;
 
   of(desired: DesiredSet, inputs: RevisionSource["packages"]): RevisionSource {
-    if (this.#last?.desired !== desired)
-      this.#last = { desired, source: sourceOf(desired, objectsOf(desired), inputs) };
-    return this.#last.source;
+    return this.#entryOf(desired, inputs).source;
+  }
+
+  /** The digest of `desired` alone, also after a call of {@link standsFor}. */
+  ofFiles(desired: DesiredSet, inputs: RevisionSource["packages"]): Digest {
+    return this.#entryOf(desired, inputs).files;
   }
 
   /**
@@ -51,6 +60,13 @@ export class SetDigests {
    * objects that are missing because of errors in the source.
    */
   standsFor(desired: DesiredSet, objects: readonly RevisionObject[], inputs: RevisionSource["packages"]): void {
-    this.#last = { desired, source: sourceOf(desired, objects, inputs) };
+    this.#last = { ...this.#entryOf(desired, inputs), source: sourceOf(desired, objects, inputs) };
+  }
+
+  #entryOf(desired: DesiredSet, inputs: RevisionSource["packages"]): Entry {
+    if (this.#last?.desired === desired) return this.#last;
+    const source = sourceOf(desired, objectsOf(desired), inputs);
+    this.#last = { desired, source, files: source.digest };
+    return this.#last;
   }
 }
