@@ -44,12 +44,14 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   if (simulation.beliefs.misplaced.has(addon.id) && rollbackTarget(simulation, addon) === undefined) return;
   // Skip a pinned add-on that was once uninstalled: the revisions that contained its earlier versions may have expired.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
-  const mayBeExpired = simulation.beliefs.isPinned(addon.id) || simulation.beliefs.mayLackVersions;
+  // The versions of a removed add-on expire with the set's revisions.
+  const { beliefs, source } = simulation;
+  const mayBeExpired = beliefs.isPinned(addon.id) || beliefs.mayLackVersions || source.addons[addon.id]!.isRemoved;
   if (mayBeExpired || has(addon, "capabilities")) {
     // Skip the rollback if a dry run finds no usable target. Only the last five versions are kept, and an old version may
     // need an API that is gone.
     const previews = await simulation.both((world) => world.keelson(["rollback", world.nameOf(addon), "--dry-run"]));
-    const isExpired = mayBeExpired && previews.some(({ err }) => /expired|no earlier/.test(err));
+    const isExpired = mayBeExpired && previews.some(({ err }) => /expired|no earlier|history has no add-on/.test(err));
     if (isExpired || previews.every(({ err }) => err.includes("no longer serves"))) return;
   }
   const target = rollbackTarget(simulation, addon);
@@ -140,8 +142,9 @@ async function followAdvice(simulation: Simulation, addon: Addon, pick: number):
     const { args } = own ?? chosen;
     const { code, err } = await world.keelson(args);
     // Accept some non-zero exit codes: `plan` uses them to report changes and errors, and `prune` exits with 1 until
-    // confirmed.
-    const works = code === 0 || (verb === "plan" && code !== 2) || (verb === "prune" && code === 1);
+    // confirmed. `rollback` refuses a version that needs an API which is gone.
+    const isRefused = verb === "rollback" && err.includes("no longer serves");
+    const works = code === 0 || (verb === "plan" && code !== 2) || (verb === "prune" && code === 1) || isRefused;
     simulation.require(
       works,
       "Truth/advice",
@@ -183,6 +186,8 @@ async function drift(simulation: Simulation, addon: Addon, how: string): Promise
     beliefs.paused.has(addon.id)
   )
     return;
+  // A rollback of the whole set may have removed the object, whose deletion is held. It is then not reconciled.
+  if ((await simulation.calm.status())?.held.objects.some(({ object }) => object.name === name)) return;
   const path = pathOf("ConfigMap", name);
   await simulation.both(({ cluster }) =>
     how === "delete" ? cluster.delete(path) : cluster.patch(path, { data: { token: "by hand" } }),

@@ -77,6 +77,8 @@ async function lend(simulation: Simulation, addon: Addon): Promise<void> {
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   const isRunning = simulation.running(addon)?.includes("/extra/") === true;
   if (!release.extra || !isRunning || isRemoved || hasTypo || beliefs.isHeld(addon.id)) return;
+  // An unhealthy version that a user has resumed becomes a new version if it loses an object, and is rolled back.
+  if (release.flaw !== undefined && has(addon, "auto-rollback")) return;
   await withLayout(simulation, addon, { lendsExtra: true }, () => machine.sleep(9_000));
 }
 

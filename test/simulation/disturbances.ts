@@ -9,6 +9,8 @@ import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, type Flaw, isPackage, isSameSource, type Layout, VALUE_PLACES } from "./source.ts";
 import type { Node, World } from "./world.ts";
 
+const LAG_ENDS_MS = 21_000;
+
 async function neighbour(simulation: Simulation, how: string, n: number): Promise<void> {
   const { disturbed, machine } = simulation;
   const { neighbours } = disturbed;
@@ -157,6 +159,9 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     if (waits.length === 0) await machine.sleep(7_000);
     else if (code === 0) for (const each of addons) requireReady(simulation, world, each, "apply --wait");
     for (const node of up) world.start(node);
+    // `keelson apply` refuses a revert while the stopped daemons' entries name the newer files. The leader applies it once
+    // two checks have found no node with those files.
+    if (isRevert) await machine.sleep(LAG_ENDS_MS);
   };
 }
 

@@ -31,9 +31,10 @@ export interface Failure {
 
 /**
  * How long to wait before each retry of a failed check. The invariants under test have no time limit, so a failure is
- * reported only if it remains after the last retry.
+ * reported only if it remains after the last retry. The total exceeds the five minutes after which a prune that waits for a
+ * dependency can be confirmed. A restarted daemon does not wait for that time again.
  */
-const PATIENCE_MS = [15_000, 35_000, 70_000];
+const PATIENCE_MS = [15_000, 35_000, 70_000, 200_000];
 
 /**
  * Simulates a sequence of steps twice: with and without the disturbances (steps such as a failover, which must not change
