@@ -301,11 +301,13 @@ export class AddonController {
     await this.#applyAdmissionControls({ client: term.client, signal });
     const stored = await this.#read(this.#names.statusConfigMap, signal);
     const state = decodeState(stored?.data[STATE_KEY]);
-    if (state !== undefined) engine.remember(state);
     rollback.restore(state?.healthy);
     loop.parts.stuckPods.restore(state?.statefulSets);
-    if (state?.source !== undefined) evidence.remember(state.source);
     await loop.restore(stored, parseControl(await this.#read(this.#names.controlConfigMap, signal)));
+    // Adopt the record of removed objects only after the renders are reloaded. A follower's renders may be outdated, and
+    // their objects would then count as removed just now, after any error that explains their absence.
+    if (state !== undefined) engine.remember(state);
+    if (state?.source !== undefined) evidence.remember(state.source);
     if (this.#options.isRemote === true) await evidence.scanNow(signal);
     await lag.check();
     await versions.declare();
