@@ -110,9 +110,13 @@ export class PruneMemory {
     const missing = inventory.state(keys, isComplete);
     const removed = missing.missing.map(({ key }) => key);
     const isOpen = removed[0] !== undefined && (source?.settlesAt(parseRefKey(removed[0])) ?? 0) > clock.monotonic();
-    // To avoid writing the state, omit manifests that are about to be applied. Include them if a deletion is waiting.
+    // To avoid writing the state, omit manifests that are about to be applied. Include them if a deletion is waiting. If
+    // anything else is stored, include packages too: their renders may remove objects, which must wait for this change.
     const isAwaited = removals.some(({ kind }) => kind === "waiting");
-    const stored = unapplied.filter(({ state }) => isAwaited || state !== "soon");
+    const hasOthers = unapplied.some(({ state }) => state !== "soon");
+    const stored = unapplied.filter(
+      ({ state, key, addon = "" }) => isAwaited || state !== "soon" || (hasOthers && key === packageKey(addon)),
+    );
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
     const passedOver = [...inventory.unseen, ...removals.flatMap(passedOverUid)].sort();
     const uids = new Set(ours.map(({ uid }) => uid));
