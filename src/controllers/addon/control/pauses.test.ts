@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
 import type { PausedUntil } from "../../../engine/index.ts";
 import { silentLogger } from "../../../log/index.ts";
+import { digestOf, refKey } from "../../../object/index.ts";
 import { desiredSet } from "../samples.case.ts";
 import type { Pause, PauseTarget } from "../state/control.ts";
 import { Pauses, pausedUntil } from "./pauses.ts";
@@ -73,5 +74,13 @@ describe("pausedUntil", () => {
     expect(until(ref, "a.yaml")).toBe(long.until);
     expect(until({ ...ref, name: "b" }, "a.yaml")).toBe(long.until);
     expect(until({ ...ref, name: "b" }, "b.yaml")).toBeUndefined();
+  });
+
+  it("covers a paused file's object under another file name only once the object is removed", () => {
+    const paused = { ...fixture().pause(FILE, 1_000), objects: [refKey(ref)] };
+    const until = pausedUntil([paused])!;
+
+    expect(until(ref, "b.yaml", { addon: "b.yaml", digest: undefined })).toBe(paused.until);
+    expect(until(ref, "b.yaml", { addon: "b.yaml", digest: digestOf("manifest") })).toBeUndefined();
   });
 });

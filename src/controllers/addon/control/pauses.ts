@@ -110,7 +110,8 @@ export class Pauses {
 
 /**
  * Builds a lookup of the time until which an object is paused. If the object, its file and its add-on have separate pauses,
- * the latest end applies. Undefined if nothing is paused. Pure.
+ * the latest end applies. A removed object is also paused if a paused file or folder declared it when the pause began,
+ * because that file or folder may have been renamed before the removal. Undefined if nothing is paused. Pure.
  *
  * @param others further reasons not to write
  */
@@ -120,8 +121,11 @@ export function pausedUntil(
 ): PausedUntil | undefined {
   if (pauses.length === 0 && others.every((other) => other === undefined)) return undefined;
   const ends = new Map(pauses.map(({ target, until }) => [targetKey(target), until]));
+  for (const { objects = [], until } of pauses)
+    for (const key of objects) ends.set(`removed ${key}`, Math.max(until, ends.get(`removed ${key}`) ?? 0));
   return (ref, file, of) => {
     const keys = [`object ${refKey(ref)}`, `file ${file}`, `addon ${of?.addon}`];
+    if (of?.digest === undefined) keys.push(`removed ${refKey(ref)}`);
     const found = [...keys.map((key) => ends.get(key)), ...others.map((other) => other?.(ref, file, of))].filter(
       (end) => end !== undefined,
     );
