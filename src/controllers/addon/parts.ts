@@ -275,6 +275,7 @@ export class SetParts {
       settleMs: prune.settleMs,
       versionOf: (name) => ({
         ...this.records.rollbackOf(name),
+        overrides: this.pipeline.current?.overridesDigest,
         isFollowing: prune.isPartial !== true && this.versions.isFollowing(name),
       }),
       overridden: (objects) => this.pipeline.overridden(objects),

@@ -65,6 +65,8 @@ export interface AddonSnapshot {
    * invalid files or a failed hook, the input of its active version is used instead.
    */
   readonly packageInputs: Readonly<Record<string, Digest>>;
+  /** The digest of the overrides of objects; undefined if there are none. */
+  readonly overridesDigest?: Digest | undefined;
   /** Alternative digests for `packageInputs`, which other Keelson releases may have stored. */
   readonly packageAliases?: Readonly<Record<string, readonly Digest[]>> | undefined;
 }
@@ -274,6 +276,7 @@ export class Pipeline {
       staleOverrides: overridden?.stale ?? new Set(),
       heldOverrides: overridden?.held,
       overrideRoots: overridden?.roots,
+      overridesDigest: overridden?.digest,
       packageInputs: Object.fromEntries(packages.map((each) => [each.name, sourceDigest(each, overridden?.digest)])),
       packageAliases: Object.fromEntries(
         packages.map(({ name, aliases = [] }) => [
@@ -292,7 +295,8 @@ function sourceDigest({ state, input, rendered, filesInput }: PackageView, overr
   return withOverrides(filesInput ?? (state === "failed" ? (rendered ?? input) : input), overrides);
 }
 
-function withOverrides(files: Digest, overrides: Digest | undefined): Digest {
+/** The digest of a package in a revision's `source`. */
+export function withOverrides(files: Digest, overrides: Digest | undefined): Digest {
   return overrides === undefined ? files : digestOf([files, overrides]);
 }
 

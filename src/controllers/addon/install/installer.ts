@@ -10,6 +10,7 @@ import { advanceHooks, forget, type HookPorts } from "./hook-steps.ts";
 import { continuingNext, continuingWith, withHistory } from "./kept-versions.ts";
 import {
   folderStep,
+  hasInput,
   hasLostNamespace,
   isBackingOff,
   isRefreshed,
@@ -255,15 +256,14 @@ export class Installer {
       if (active?.input === found.input) return continuingWith(record, active, randomUUID());
     }
     if (found.descriptor.spec.chart === undefined) return undefined;
-    const earlier = running
-      ? returnedTo(record, situation)
-      : record.earlier?.findLast(({ input }) => input === found.input);
-    const kept = earlier && synced(await store.open(earlier, term.signal), found);
-    if (running === undefined)
-      return kept && active && (await stillRuns(kept, active, context))
-        ? continuingWith(record, kept, randomUUID())
-        : undefined;
-    const render = kept ?? (await (await programs()).fromRevision(running, found, context));
+    // A revision names the render that it runs, unless an earlier Keelson release stored it. Otherwise the live objects tell.
+    const isNamed = running?.renders?.[record.name] !== undefined;
+    const earlier = isNamed ? returnedTo(record, situation) : record.earlier?.findLast((e) => e.input === found.input);
+    const stored = earlier && synced(await store.open(earlier, term.signal), found);
+    const kept = stored && (isNamed || (active && (await stillRuns(stored, active, context)))) ? stored : undefined;
+    if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
+    const isReturn = kept === undefined && hasInput(running, found, situation.overrides);
+    const render = isReturn ? await (await programs()).fromRevision(running, found, context) : kept;
     // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
     // restored the package's objects, but not what those hooks had set up.
     return render && (record.isInstalled ? continuingWith : withRender)(record, render, randomUUID());

@@ -1,6 +1,7 @@
 import type { Capabilities, EarlierRender, HookRun, PackageRecord, Revision } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import type { FoundPackage } from "../../../source/index.ts";
+import { withOverrides } from "../candidates/pipeline.ts";
 import type { PackageRequests } from "../state/control.ts";
 import { inputKey } from "../versions/digests.ts";
 import { isOutdated } from "./capabilities.ts";
@@ -37,6 +38,8 @@ export interface Situation {
    * resume`.
    */
   readonly barred: readonly Digest[];
+  /** The digest of the active overrides of objects; undefined if there are none. */
+  readonly overrides?: Digest | undefined;
   readonly isPaused: boolean;
   /** True if the status ConfigMap lists the package with its current folder. */
   readonly isListed: boolean;
@@ -171,11 +174,12 @@ export function returnsToChosen(record: PackageRecord, situation: Situation): bo
 
 /**
  * Whether the chart in a revision was rendered from the same files as `found`. Revisions stored by earlier Keelson releases
- * have no `inputs`, so the digest in `source` is compared instead.
+ * have no `inputs`, so the digest in `source` is compared instead. That digest also covers the `overrides` of objects.
  */
-export function hasInput({ inputs, source }: Revision, found: AliasedPackage): boolean {
+export function hasInput({ inputs, source }: Revision, found: AliasedPackage, overrides: Digest | undefined): boolean {
   const key = inputs?.[found.name];
-  return key === undefined ? source?.packages[found.name] === found.input : key === inputKey(mergedOf(found));
+  if (key !== undefined) return key === inputKey(mergedOf(found));
+  return [found.input, withOverrides(found.input, overrides)].some((each) => each === source?.packages[found.name]);
 }
 
 /**

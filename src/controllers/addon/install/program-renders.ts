@@ -15,7 +15,6 @@ import {
 import type { Term } from "../../../runtime/index.ts";
 import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
-import { hasInput } from "./next-step.ts";
 import { byIdentity, identityOf } from "./package-view.ts";
 import { generatedSecrets, mayHavePasswords } from "./passwords.ts";
 import { type AliasedPackage, detailsOf } from "./record-sync.ts";
@@ -70,11 +69,10 @@ export class ProgramRenders {
   }
 
   /**
-   * Rebuilds the render of the running revision, if the files match that revision's input but the record no longer has its
+   * Rebuilds the render of the running revision, when the files match that revision's input but the record no longer has its
    * render. Renders the chart again, and copies the generated values from the revision.
    */
-  async fromRevision(revision: Revision, found: AliasedPackage, context: DryRunContext): Promise<Render | undefined> {
-    if (!hasInput(revision, found)) return undefined;
+  async fromRevision(revision: Revision, found: AliasedPackage, context: DryRunContext): Promise<Render> {
     const stored = revision.contents.flatMap(({ manifest }) =>
       manifest.package?.name === found.name && manifest.package.isChart ? [manifest] : [],
     );
