@@ -6,6 +6,9 @@ import { DirectorySource, type DirectorySourceOptions } from "./directory/direct
 import { nodeFileSystem } from "./directory/file-system.ts";
 import type { Source, SourceListener } from "./source.ts";
 
+/** The longest time for which files that keep changing delay the other changes. */
+const TOGETHER_WITHIN_MS = 10_000;
+
 /** Opens the add-on directory as a source. Its snapshots also include the files of the overrides directories. */
 export function withOverrides(
   addons: DirectorySourceOptions,
@@ -30,11 +33,17 @@ export function overrideDirectories({ overrides }: ManifestSnapshot): readonly M
   return overrides === undefined ? [] : [overrides, ...overrideDirectories(overrides)];
 }
 
-/** Combines an add-on source and an overrides source. Every snapshot contains the add-ons together with their overrides. */
+/**
+ * Combines an add-on source and an overrides source. Every snapshot contains the add-ons together with their overrides.
+ * While an override is being written or removed, the changes of both sources wait and are published together. Otherwise an
+ * add-on's change could be applied with an override that was removed along with it.
+ */
 class PairedSource implements Source {
   readonly #addons: Source;
   readonly #overrides: Source;
-  #last: { readonly addons: ManifestSnapshot; readonly paired: ManifestSnapshot } | undefined;
+  #last: Readonly<Record<"addons" | "overrides" | "paired", ManifestSnapshot>> | undefined;
+  /** The time of the change of an override since which files have been changing; undefined once all have settled. */
+  #changingSince: number | undefined;
 
   constructor(addons: Source, overrides: Source) {
     this.#addons = addons;
@@ -77,24 +86,28 @@ class PairedSource implements Source {
 
   #pair(addonsSeen: ManifestSnapshot, overridesSeen: ManifestSnapshot): ManifestSnapshot {
     const last = this.#last;
-    const [addons, overrides] = [newer(addonsSeen, last?.addons), newer(overridesSeen, last?.paired.overrides)];
-    if (addons === last?.addons && overrides === last.paired.overrides) return last.paired;
+    const [addons, overrides] = [newer(addonsSeen, last?.addons), newer(overridesSeen, last?.overrides)];
+    if (addons === last?.addons && overrides === last.overrides) return last.paired;
+    const absolute = (file: string): string => resolve(overrides.root, file);
     const change = overrides.lastChange;
     const isLater = change !== undefined && change.at > (addons.lastChange?.at ?? Number.NEGATIVE_INFINITY);
-    const paired = {
-      ...addons,
-      overrides,
-      sequence: addons.sequence + overrides.sequence,
-      // Report the more recent of the two directories' last changes, so that a prune waits until both have stopped
-      // changing.
-      lastChange: isLater ? { ...change, file: resolve(overrides.root, change.file) } : addons.lastChange,
-      oldestChange: (addons === last?.addons ? overrides : addons).oldestChange,
-      ignored: [
-        ...addons.ignored,
-        ...overrides.ignored.map((each) => ({ ...each, file: resolve(overrides.root, each.file) })),
-      ],
-    };
-    this.#last = { addons, paired };
+    // Report the more recent of the two directories' last changes, so that a prune waits until both have stopped changing.
+    const lastChange = isLater ? { ...change, file: absolute(change.file) } : addons.lastChange;
+    const unsettled = [...addons.unsettled, ...[...overrides.unsettled].map(absolute)];
+    if (overrides.unsettled.size > 0) this.#changingSince ??= change?.at;
+    if (unsettled.length === 0) this.#changingSince = undefined;
+    const isWaiting = (lastChange?.at ?? 0) - (this.#changingSince ?? Number.NEGATIVE_INFINITY) < TOGETHER_WITHIN_MS;
+    const content =
+      isWaiting && last !== undefined
+        ? { ...last.paired, unsettled: new Set([...last.paired.unsettled, ...unsettled]), oldestChange: undefined }
+        : {
+            ...addons,
+            overrides,
+            oldestChange: (addons === last?.addons ? overrides : addons).oldestChange,
+            ignored: [...addons.ignored, ...overrides.ignored.map((each) => ({ ...each, file: absolute(each.file) }))],
+          };
+    const paired = { ...content, lastChange, sequence: addons.sequence + overrides.sequence };
+    this.#last = { addons, overrides, paired };
     return paired;
   }
 }
