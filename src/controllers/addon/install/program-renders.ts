@@ -65,7 +65,9 @@ export class ProgramRenders {
       isInstalled &&
       active !== undefined &&
       differences([...active.objects, ...active.hooks], [...render.objects, ...render.hooks]).length === 0;
-    return isSame && owesHooks !== true ? { ...record, active: render } : withRender(record, render, randomUUID());
+    if (!isSame || owesHooks === true) return withRender(record, render, randomUUID());
+    // Keep the id, because a new one would run the package's Jobs again. It differs if values were masked in the meantime.
+    return { ...record, active: { ...render, id: active.id } };
   }
 
   /**
