@@ -82,9 +82,15 @@ export class LostState {
   async keepsControl(control: OwnConfigMap): Promise<boolean> {
     const term = this.#leading?.term;
     if (term === undefined || term.signal.aborted) return false;
-    const isGone = await isNamespaceGone(term, this.#loop.parts.names.controlConfigMap);
-    // If the status ConfigMap was deleted too, assume that the namespace was deleted even though it exists now. Any write
-    // by this leader may already have recreated the namespace.
+    const { controlConfigMap, statusConfigMap } = this.#loop.parts.names;
+    // If the status ConfigMap was deleted too, assume that the namespace was deleted even though it exists now: it may have
+    // been recreated already. Read that ConfigMap, because the watch may not have reported its deletion yet.
+    const isGone =
+      (await isNamespaceGone(term, controlConfigMap)) ||
+      (await readOwn(term.client, statusConfigMap, term.signal).then(
+        (status) => status === undefined,
+        () => false,
+      ));
     if (!isGone && this.#loss?.isStatusLost !== true) return false;
     this.onDeleted("status");
     if (this.#loss !== undefined) this.#loss.control = control;
