@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import {
   addonsOf,
   changesByAddon,
+  compareVersions,
   describeChange,
   leavingIn,
   type Members,
@@ -23,7 +24,7 @@ const kept = (...revisions: readonly string[]) => {
   const history = revisions.map((each, at) => ({
     revision: at + 1,
     unapplied: each.includes("paused") ? ["db/"] : [],
-    changes: changesByAddon(members(revisions[at - 1]), members(each)),
+    ...compareVersions(members(revisions[at - 1]), members(each)),
   }));
   return [...revisionsOfVersions(history, addonsOf(members(revisions.at(-1))))].sort((a, b) => a - b);
 };
@@ -78,6 +79,12 @@ describe("retention", () => {
 
     expect(kept("db/a=1", ...paused)).toEqual([1]);
     expect(kept("db/a=1", ...paused, "db/a=7", "db/a=8")).toEqual([1, 8, 9]);
+  });
+
+  it("counts neither a removal nor the return of the same version", () => {
+    const awayAndBack = Array.from({ length: 5 }, () => ["web/c=1", "db/a=2 web/c=1"]).flat();
+
+    expect(kept("db/a=1 web/c=1", "db/a=2 web/c=1", ...awayAndBack)).toEqual([1, 12]);
   });
 
   it("follows a rename", () => {

@@ -1,5 +1,6 @@
 // Pure functions that derive the history of each add-on by comparing revisions. A revision covers all add-ons, and no
 // separate history is stored per add-on.
+import { type Digest, digestOf } from "../object/index.ts";
 import type { RevisionSummary } from "./revision.ts";
 import { addonOfEntry, type IndexEntry } from "./revision-index.ts";
 
@@ -110,23 +111,45 @@ export function isNewVersion(change: AddonChange | undefined): change is AddonCh
   return change !== undefined && change.added + change.changed + change.removed.length > 0;
 }
 
+/** A revision, and how it differs from the previous one. */
+export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "unapplied"> {
+  readonly changes: AddonChanges;
+  /** For each changed add-on, a digest of its objects in this revision. A removed add-on has none. */
+  readonly contents: ReadonlyMap<string, Digest>;
+}
+
+/** Compares two revisions for {@link revisionsOfVersions}. */
+export function compareVersions(before: Members, after: Members): Pick<RevisionChanges, "changes" | "contents"> {
+  const changes = changesByAddon(before, after);
+  const digests = new Map([...changes.keys()].map((addon): [string, Digest[]] => [addon, []]));
+  for (const entry of after.values()) digests.get(addonOfEntry(entry))?.push(entry.digest);
+  const present = [...digests].filter(([, own]) => own.length > 0);
+  return { changes, contents: new Map(present.map(([addon, own]) => [addon, digestOf(own.sort())])) };
+}
+
+/** A version of an add-on. `since` is the revision in which it was applied, if it was. */
+interface AddonVersion {
+  readonly content: Digest | undefined;
+  since?: number;
+}
+
 /**
- * The numbers of the revisions in which the last `VERSIONS_PER_ADDON` versions of each add-on became active. Add-ons with
- * only one version are skipped.
+ * The numbers of the revisions in which the last `VERSIONS_PER_ADDON` versions of each add-on became active. Neither a
+ * removal nor a return to the version that ran last counts as a version. Add-ons that never changed are skipped.
  */
 export function revisionsOfVersions(
-  history: readonly (Pick<RevisionSummary, "revision" | "unapplied"> & { readonly changes: AddonChanges })[],
+  history: readonly RevisionChanges[],
   addons: Iterable<string>,
 ): ReadonlySet<number> {
-  const versions = new Map<string, { since: number | undefined }[]>();
+  const versions = new Map<string, AddonVersion[]>();
   /** For each add-on: its latest version, if that has not been applied yet. */
-  const waiting = new Map<string, { since: number | undefined }>();
-  for (const { revision, unapplied = [], changes } of history) {
+  const waiting = new Map<string, AddonVersion>();
+  for (const { revision, unapplied = [], changes, contents } of history) {
     for (const [addon, change] of changes) {
       const own = versions.get(change.formerName ?? addon) ?? [];
       versions.set(addon, own);
       if (!isNewVersion(change)) continue;
-      const version = { since: undefined };
+      const version = { content: contents.get(addon) };
       own.push(version);
       waiting.set(addon, version);
     }
@@ -134,7 +157,11 @@ export function revisionsOfVersions(
       if (!unapplied.includes(addon) && waiting.delete(addon)) version.since = revision;
   }
   const changed = [...addons].map((addon) => versions.get(addon) ?? []).filter(({ length }) => length > 1);
-  return new Set(changed.flatMap((own) => own.flatMap(({ since }) => since ?? []).slice(-VERSIONS_PER_ADDON)));
+  const ran = (own: readonly AddonVersion[]): readonly number[] =>
+    own
+      .filter(({ content, since }) => content !== undefined && since !== undefined)
+      .flatMap(({ content, since = 0 }, at, all) => (content === all[at + 1]?.content ? [] : since));
+  return new Set(changed.flatMap((own) => ran(own).slice(-VERSIONS_PER_ADDON)));
 }
 
 /**

@@ -379,7 +379,6 @@ export class SetParts {
     const { revisions, instance, intervalMs } = this.#options;
     if (!revisions?.limit) return undefined;
     const needed = (): readonly number[] => [...this.records.revisions, ...this.rollback.revisions];
-    const removed = (): readonly string[] => this.packages.removed;
     return new RevisionRecorder({
       ...this.#ports,
       ...this,
@@ -388,7 +387,7 @@ export class SetParts {
       intervalMs,
       limit: revisions.limit,
       enforced: () => this.versions.enforced,
-      retention: new Retention({ ...this.#ports, ...this, limit: revisions.limit, needed, removed }),
+      retention: new Retention({ ...this.#ports, ...this, limit: revisions.limit, needed }),
       note: (signal) => this.noteDirectory(signal),
       resolve: (input, signal) => this.#resolve(input, signal),
       onRevision: this.#context.onChange,

@@ -1,10 +1,11 @@
+import type { Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import {
-  type AddonChanges,
   addonsOf,
-  changesByAddon,
+  compareVersions,
   type Members,
   oldestListed,
+  type RevisionChanges,
   type RevisionStore,
   type RevisionSummary,
   revisionsOfVersions,
@@ -13,6 +14,8 @@ import type { KubeClient } from "../../../kube/index.ts";
 import type { SetNames } from "../state/identity.ts";
 import { readOwn } from "../state/own-config-map.ts";
 import { addKnown } from "./known-directories.ts";
+
+type Compared = ReturnType<typeof compareVersions>;
 
 /** The dependencies of {@link Retention}. */
 export interface RetentionPorts {
@@ -23,11 +26,8 @@ export interface RetentionPorts {
   readonly limit: number;
   /** The pinned, active and healthy revisions. */
   readonly needed: () => readonly number[];
-  /**
-   * The packages that were removed from the source, but whose state is still stored in the cluster. The revisions with
-   * their last versions are kept too.
-   */
-  readonly removed: () => readonly string[];
+  /** Tells which removed objects still exist. A removed add-on's last versions are kept while it has such an object. */
+  readonly engine: Pick<Engine, "object">;
 }
 
 /**
@@ -37,7 +37,7 @@ export interface RetentionPorts {
 export class Retention {
   readonly #ports: RetentionPorts;
   /** The changes between consecutive revisions, cached so that each revision's immutable object list is read only once. */
-  #changes: ReadonlyMap<string, AddonChanges> = new Map();
+  #changes: ReadonlyMap<string, Compared> = new Map();
 
   constructor(ports: RetentionPorts) {
     this.#ports = ports;
@@ -63,10 +63,8 @@ export class Retention {
   }
 
   async #ofVersions(all: readonly RevisionSummary[], signal: AbortSignal): Promise<ReadonlySet<number>> {
-    const [known, history] = [
-      new Map<string, AddonChanges>(),
-      [] as (RevisionSummary & { readonly changes: AddonChanges })[],
-    ];
+    const known = new Map<string, Compared>();
+    const history: RevisionChanges[] = [];
     let last: { readonly of: RevisionSummary; readonly members: Members } | undefined;
     const membersOf = async (of: RevisionSummary | undefined): Promise<Members> => {
       if (of === undefined) return new Map();
@@ -76,12 +74,17 @@ export class Retention {
     };
     for (const [at, each] of all.entries()) {
       const pair = `${all[at - 1]?.revision} ${each.revision} ${each.time}`;
-      const changes = this.#changes.get(pair) ?? changesByAddon(await membersOf(all[at - 1]), await membersOf(each));
+      const changes = this.#changes.get(pair) ?? compareVersions(await membersOf(all[at - 1]), await membersOf(each));
       known.set(pair, changes);
-      history.push({ ...each, changes });
+      history.push({ ...each, ...changes });
     }
     this.#changes = known;
-    return revisionsOfVersions(history, [...addonsOf(await membersOf(all.at(-1))), ...this.#ports.removed()]);
+    const isLeft = (key: string): boolean => {
+      const row = this.#ports.engine.object(key);
+      return row?.live !== undefined && row.desired === undefined;
+    };
+    const leaving = history.flatMap(({ changes }) => [...changes].filter(([, { removed }]) => removed.some(isLeft)));
+    return revisionsOfVersions(history, [...addonsOf(await membersOf(all.at(-1))), ...leaving.map(([addon]) => addon)]);
   }
 }
 
