@@ -124,7 +124,12 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const restored = [...(target?.members.keys() ?? [])].filter(
     (key) => !newest?.members.size || !isOfOther(key, newest),
   );
-  const undone = [...(newest?.members.keys() ?? [])].filter((key) => !stored.some((each) => isOfOther(key, each)));
+  // Undo only the objects that this add-on introduced, even if another add-on has declared them for a while since.
+  const introducing = (key: string): AddonInRevision | undefined =>
+    stored[stored.findLastIndex(({ all }) => !all.has(key)) + 1];
+  const undone = [...(newest?.members.keys() ?? [])].filter(
+    (key) => ![target, introducing(key)].some((each) => each !== undefined && isOfOther(key, each)),
+  );
   const aliases = [...new Set(stored.map(({ name }) => name))].filter((name) => name !== addon);
   return { addon, aliases, objects: [...new Set([...restored, ...undone])].sort() };
 }

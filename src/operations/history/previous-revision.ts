@@ -9,7 +9,7 @@ import { unappliedOfAddon } from "./addon-history.ts";
 import { type AddonInRevision, hasOtherInput, readLineage } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
-import { maySkipVersion, rollbackTarget } from "./rollback-target.ts";
+import { maySkipVersion, rollbackTarget, type TargetFacts } from "./rollback-target.ts";
 import { ifUnreadable } from "./stored-version.ts";
 
 const MAX_ATTEMPTS = 10;
@@ -40,30 +40,25 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
     storeOf(ports).list(ports.signal),
     controlOf(ports),
   ]);
-  const { addon, stored } = await readLineage(ports, all, { text });
-  const pin = pins.find((each) => stored.some(({ name }) => name === each.addon)) ?? setPin;
+  const { addon, stored: lineage } = await readLineage(ports, all, { text });
+  const pin = pins.find((each) => lineage.some(({ name }) => name === each.addon)) ?? setPin;
   if (pin?.rejected !== undefined) {
     const message = `${addon} was already rolled back to revision ${pin.revision}: fix its files, or name an older revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message);
   }
-  const versions = stored.filter(
-    ({ change, summary }) => change !== undefined && summary.revision <= (pin?.revision ?? summary.revision),
-  );
-  const [newest, changedIn = 0] = [all.at(-1)?.revision, versions.at(-1)?.summary.revision];
-  const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn }));
+  const latestIn = (stored: readonly AddonInRevision[]): number =>
+    stored.findLast(({ change, summary }) => change !== undefined && summary.revision <= (pin?.revision ?? Infinity))
+      ?.summary.revision ?? 0;
+  const newest = all.at(-1)?.revision;
+  const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn: latestIn(lineage) }));
   // Start over if a revision was stored in the meantime: the leader may have just stored the newer version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
-  // Skip the newest versions if rolling them back would undo nothing (see `isSameVersion`). Compare each with the revision
-  // just before it. Do not compare it with the revision that introduced the previous version: an earlier Keelson release
-  // may have written that revision, without the digests of the charts' render inputs.
-  const preceding = (): AddonInRevision | undefined => stored.find((_, at) => stored[at + 1] === versions.at(-1));
-  while (!hasNewer && versions.length > 1 && (await isSameVersion(ports, preceding(), versions.at(-1)))) versions.pop();
-  const latest = versions.at(-1)?.summary.revision ?? 0;
-  const target = rollbackTarget(stored, {
-    latest,
-    hasNewer,
-    isRejected: (name, version) => rejected?.get(name)?.versions?.includes(version) === true,
-  });
+  const isRejected: TargetFacts["isRejected"] = (name, version) =>
+    rejected?.get(name)?.versions?.includes(version) === true;
+  const targetIn = (stored: readonly AddonInRevision[]): number | undefined =>
+    rollbackTarget(stored, { latest: latestIn(stored), hasNewer, isRejected });
+  const stored = await withoutEmptyChanges(ports, lineage, targetIn);
+  const [latest, target] = [latestIn(stored), targetIn(stored)];
   if (target !== undefined && maySkipVersion(stored, target, latest)) {
     const message = `the previous version of ${addon} may have expired: name a revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message);
@@ -73,6 +68,23 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
     "Refused",
     `the history has no earlier version of ${addon} to return to: fix or restore its files`,
   );
+}
+
+/**
+ * Returns the add-on's history without the changes that leave nothing to undo (see {@link isSameVersion}). Finding them
+ * means loading revisions, so the search goes back only as far as the rollback's target.
+ */
+async function withoutEmptyChanges(
+  ports: HistoryPorts,
+  lineage: readonly AddonInRevision[],
+  targetIn: (stored: readonly AddonInRevision[]) => number | undefined,
+): Promise<readonly AddonInRevision[]> {
+  let stored = lineage;
+  for (const [at, each] of [...lineage.entries()].toReversed()) {
+    if (each.summary.revision <= (targetIn(stored) ?? 0)) break;
+    if (await isSameVersion(ports, lineage[at - 1], each)) stored = stored.with(at, { ...each, change: undefined });
+  }
+  return stored;
 }
 
 /**

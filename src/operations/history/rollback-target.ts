@@ -43,9 +43,9 @@ function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
   const returned = later.findIndex(
     ([index, { members }]) => canRestore(members) && outcomeOf(stored, index) !== "abandoned",
   );
-  const [before, after] = [stored[at], later[returned]?.[1]].map(
-    (each) => each && storedVersionOf(each.name, each.members),
-  );
+  // Take the version as it was last stored: an object that moved to another add-on may have left it in the meantime.
+  const last = stored[(later[0]?.[0] ?? 0) - 1];
+  const [before, after] = [last, later[returned]?.[1]].map((each) => each && storedVersionOf(each.name, each.members));
   return returned > 0 && before === after;
 }
 
@@ -55,7 +55,10 @@ function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
  */
 export function maySkipVersion(stored: readonly AddonInRevision[], target: number, latest: number): boolean {
   const since = stored.filter(({ summary }) => summary.revision >= target);
-  const ran = since.filter((each) => each.change !== undefined && isApplied(stored, stored.indexOf(each)));
+  const ran = since
+    .filter((each) => each.change !== undefined && each.members.size > 0 && isApplied(stored, stored.indexOf(each)))
+    .map(({ name, members }) => storedVersionOf(name, members))
+    .filter((version, at, all) => version !== all[at + 1]);
   const between = since.filter(({ summary }) => summary.revision <= latest);
   return ran.length > VERSIONS_PER_ADDON && between.length <= latest - target;
 }
