@@ -151,8 +151,7 @@ export class RevisionStore {
     for (let attempt = 1; ; attempt += 1) {
       const known = await this.#marks(signal);
       const last = known.at(-1)?.summary;
-      const isSame =
-        last?.digest === digest && !last.isImported && (draft.source === undefined || hasSameSource(draft, last));
+      const isSame = last?.digest === digest && !last.isImported && hasSameSource(draft, last);
       const isStuck = (addon: string): boolean => [...(draft.stuck?.values() ?? [])].includes(addon);
       if (
         isSame &&

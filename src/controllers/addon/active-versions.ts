@@ -156,7 +156,8 @@ export class ActiveVersions {
     const setPin = stage === "pinned" ? records.control.setPin : undefined;
     const cause = setPin === undefined ? this.#cause : describeRollback(setPin);
     const decided = { directory, decisions, moves, cause };
-    const input = { ...desiredInput(decided, objects, guards), cause: stage === "lagging" ? reason : cause };
+    const facts = { guards, isLagging: lag.lag !== undefined };
+    const input = { ...desiredInput(decided, objects, facts), cause: stage === "lagging" ? reason : cause };
     // If a package has no active rendered manifests, keep its previous objects in `#running`. This happens while manifests
     // restored from storage are being verified: the package is missing from the desired set, but its objects still exist in
     // the cluster.

@@ -388,7 +388,6 @@ export class SetParts {
       limit: revisions.limit,
       enforced: () => this.versions.enforced,
       retention: new Retention({ ...this.#ports, ...this, limit: revisions.limit, needed }),
-      note: (signal) => this.noteDirectory(signal),
       resolve: (input, signal) => this.#resolve(input, signal),
       onRevision: this.#context.onChange,
     });

@@ -28,9 +28,14 @@ export function knownIn(nodes: OwnConfigMap | undefined): readonly string[] {
   return nodes?.annotations[ANNOTATION]?.split(" ") ?? [];
 }
 
-/** Returns the nodes ConfigMap's annotation of past directory digests, with `directories` appended. */
-export function withKnown(nodes: OwnConfigMap | undefined, directories: readonly string[]): Record<string, string> {
-  return { [ANNOTATION]: appended(knownIn(nodes), directories).join(" ") };
+/** Returns the nodes ConfigMap's annotation of past directory digests, with `directories` appended and without `current`. */
+export function withKnown(
+  nodes: OwnConfigMap | undefined,
+  directories: readonly string[],
+  current = "",
+): Record<string, string> {
+  const past = knownIn(nodes).filter((digest) => digest !== shortened(current));
+  return { [ANNOTATION]: appended(past, directories).join(" ") };
 }
 
 /**

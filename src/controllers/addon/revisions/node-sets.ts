@@ -5,7 +5,7 @@ import { defineResource, type KubeClient } from "../../../kube/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { SetNames } from "../state/identity.ts";
-import { filesMark, releaseMark } from "../state/node-releases.ts";
+import { releaseMark } from "../state/node-releases.ts";
 import { readOwn, writeOwn } from "../state/own-config-map.ts";
 import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
 import { addKnown, appended, knownIn, shortened, withKnown } from "./known-directories.ts";
@@ -78,8 +78,8 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
 /** A directory's digest, and the sequence number of the file snapshot that it was computed from. */
 interface NotedDirectory {
   readonly digest: Digest;
-  /** The digest of the files alone. Unlike `digest`, it never includes the objects that an error in a file hides. */
-  readonly files: Digest;
+  /** True if the directory was found not to lag. */
+  readonly isActive: boolean;
   readonly filesSequence: number | undefined;
 }
 
@@ -122,16 +122,13 @@ export class NodeSets {
     this.#ports = ports;
   }
 
-  /** Records this node's directory digest. Pass the directory's objects as `desired` if they are already resolved. */
-  async note(
-    { addons, packageInputs, filesSequence }: AddonSnapshot,
-    desired: DesiredSet | undefined,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { digests, resolve } = this.#ports;
-    const objects = desired ?? (await resolve(addons.input, signal));
-    const [{ digest }, files] = [digests.of(objects, packageInputs), digests.ofFiles(objects, packageInputs)];
-    await this.#note({ digest, files, filesSequence }, signal);
+  /** Records the digest of a directory that does not lag. Pass its objects as `desired` if they are already resolved. */
+  async note(snapshot: AddonSnapshot, desired: DesiredSet | undefined, signal: AbortSignal): Promise<void> {
+    const digest = this.#ports.digests.ofFiles(
+      snapshot,
+      desired ?? (await this.#ports.resolve(snapshot.addons.input, signal)),
+    );
+    await this.#note({ digest, filesSequence: snapshot.filesSequence, isActive: true }, signal);
     await this.#outdateFormer(signal);
   }
 
@@ -147,16 +144,14 @@ export class NodeSets {
     const revisions = stored.map((each) => ({ ...each, digest: (each.source ?? each).digest }));
     this.#known = appended(knownIn(own), [...revisions.map(({ digest }) => digest), ...this.#known]);
     // Leave out the nodes that have the same directory as this one: they cannot be ahead of it.
-    const { digest: same } = this.#ports.digests.of(desired, snapshot.packageInputs);
-    const isSame = (name: string, digest: string): boolean =>
-      name === node || digest === same || own?.annotations[filesMark(name)] === `${digest} ${same}`;
-    const noted = new Map(Object.entries(own?.data ?? {}).filter(([name, digest]) => !isSame(name, digest)));
+    const same = this.#ports.digests.ofFiles(snapshot, desired);
+    const noted = new Map(Object.entries(own?.data ?? {}).filter(([name, digest]) => name !== node && digest !== same));
     const directory = await this.#standsFor(
       { ...snapshot, desired, own: same },
       noted.size === 0 ? [] : revisions,
       signal,
     );
-    await this.#note({ digest: directory, files: same, filesSequence: snapshot.filesSequence }, signal);
+    await this.#note({ digest: directory, filesSequence: snapshot.filesSequence, isActive: false }, signal);
     for (;;) {
       const lag = lagOf({
         node,
@@ -249,7 +244,7 @@ export class NodeSets {
     const [before, noted] = [this.#noted, changed ?? this.#noted];
     if (noted === undefined || this.#ports.isReadOnly) return;
     const directory = noted.digest;
-    if (before?.digest === changed?.digest && before?.files === changed?.files) {
+    if (before?.digest === changed?.digest) {
       this.#noted = noted;
       return;
     }
@@ -259,20 +254,18 @@ export class NodeSets {
     // count as ahead of nodes with older directories.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (before === undefined && own?.data[node] !== entry) this.#former = own?.data[node];
-    const files = noted.files === directory ? undefined : `${entry} ${noted.files}`;
-    const hasMarks = own?.annotations[releaseMark(node)] === entry && own.annotations[filesMark(node)] === files;
-    if (own?.data[node] !== entry || !hasMarks) {
+    if (own?.data[node] !== entry || own.annotations[releaseMark(node)] !== entry) {
       // On the leader, record the previous directory digest as outdated, even if it was never stored as a revision. Skip
-      // this if the files are unchanged. The digest then differs only because it now includes the objects that a file error
-      // had left out.
+      // this if the files are unchanged. The digest then differs only because a package's input got an alias.
       const isReplaced = this.#ports.isLeading() && before?.filesSequence !== noted.filesSequence;
       const replaced = isReplaced ? own?.data[node] : undefined;
+      // A directory that the leader returns to is no longer outdated.
+      const current = noted.isActive ? entry : undefined;
       const write = {
         data: { [node]: entry },
         annotations: {
           [releaseMark(node)]: entry,
-          [filesMark(node)]: files ?? null,
-          ...(replaced && replaced !== entry && withKnown(own, [replaced])),
+          ...(replaced && replaced !== entry && withKnown(own, [replaced], current)),
         },
         manager: `${names.manager}-nodes`,
         signal,

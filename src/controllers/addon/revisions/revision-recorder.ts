@@ -22,8 +22,6 @@ export interface RevisionRecorderPorts {
   readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "invalidFiles">;
   readonly engine: Pick<Engine, "desired" | "isBusy" | "status" | "object">;
   readonly digests: SetDigests;
-  /** Records this node's directory digest. */
-  readonly note?: ((signal: AbortSignal) => Promise<void>) | undefined;
   readonly clock: Clock;
   /** The longest delay between retries. */
   readonly intervalMs?: number | undefined;
@@ -258,23 +256,21 @@ export class RevisionRecorder {
     }: Pick<RevisionDraft, "objects"> & { readonly decided: Decided; readonly isFirst: boolean },
     signal: AbortSignal,
   ): Promise<void> {
-    const { digests, note } = this.#ports;
     const { packageInputs, packages } = decided.directory;
     const isWhole = isFirst && objects.length === desired.objects.size;
-    if (!isWhole) digests.standsFor(desired, objects, packageInputs);
-    const own = digests.of(desired, packageInputs);
+    // Include the objects that an error hides in the source's digest, so that an error alone creates no revision.
+    const own = isWhole ? this.#ports.digests.of(desired, packageInputs) : sourceOf(desired, objects, packageInputs);
     const digest = packages.length === 0 && desired.delayed === undefined ? own.digest : setDigest(objects);
     const source = await this.#sourceOf(own, decided, signal);
     const layout = layoutDigest(objects.map(({ key, manifest }) => [key, addonOf(manifest)]));
     const inputs = packages.map(({ name }) => activeRender(name, decided).input);
-    const recorded = [digest, source?.digest ?? digest, layout, ...inputs].join(" ");
+    const recorded = [digest, source.digest, layout, ...inputs].join(" ");
     if (recorded !== this.#recorded || this.#hasBeenApplied())
       await this.#record(
-        { desired, decided, digest, layout, objects, source: source?.digest === digest ? undefined : source },
+        { desired, decided, digest, layout, objects, source: source.digest === digest ? undefined : source },
         signal,
       );
     this.#recorded = recorded;
-    if (!isWhole) await note?.(signal);
   }
 
   /**
@@ -285,9 +281,13 @@ export class RevisionRecorder {
     own: RevisionSource,
     { directory, decisions }: Decided,
     signal: AbortSignal,
-  ): Promise<RevisionSource | undefined> {
+  ): Promise<RevisionSource> {
     const { version } = decisions.of();
-    if (version.kind === "revision") return version.revision.source;
+    if (version.kind === "revision") {
+      // No directory is applied, so the newest one stays the same. A node with the pinned revision's files still lags.
+      const newest = (await this.#ports.store.list(signal)).at(-1) ?? version.revision;
+      return { digest: (newest.source ?? newest).digest, packages: version.revision.source?.packages ?? {} };
+    }
     if (!decisions.some((each) => each.version.kind === "revision")) return own;
     const desired = await this.#ports.resolve(directory.addons.input, signal);
     return sourceOf(desired, objectsOf(desired), directory.packageInputs);

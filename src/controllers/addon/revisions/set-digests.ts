@@ -1,7 +1,13 @@
+import { isAbsolute } from "node:path";
 import type { DesiredSet } from "../../../engine/index.ts";
 import type { RevisionObject, RevisionSource } from "../../../history/index.ts";
 import { setDigest } from "../../../history/index.ts";
-import { type Digest, digestOf } from "../../../object/index.ts";
+import { type Digest, digestOf, equalJson } from "../../../object/index.ts";
+import { isEnvironmentPath, isInFolder } from "../../../source/index.ts";
+import type { AddonSnapshot } from "../candidates/pipeline.ts";
+
+/** The input digest of every invalid package in {@link SetDigests.ofFiles}. */
+const INVALID = digestOf("invalid");
 
 /** The objects of a desired set, as a revision stores them. */
 export function objectsOf({ objects }: Pick<DesiredSet, "objects">): readonly RevisionObject[] {
@@ -33,40 +39,32 @@ export function sourceOf(
   return { digest: digestOf([setDigest(plain), inputs]), packages: inputs };
 }
 
-interface Entry {
-  readonly desired: DesiredSet;
-  readonly source: RevisionSource;
-  readonly files: Digest;
-}
-
 /**
  * Caches {@link sourceOf} for the last desired set. That function iterates over all objects, and several components need
  * its result after each change.
  */
 export class SetDigests {
-  #last: Entry | undefined;
+  #last: { readonly desired: DesiredSet; readonly source: RevisionSource } | undefined;
 
   of(desired: DesiredSet, inputs: RevisionSource["packages"]): RevisionSource {
-    return this.#entryOf(desired, inputs).source;
-  }
-
-  /** The digest of `desired` alone, also after a call of {@link standsFor}. */
-  ofFiles(desired: DesiredSet, inputs: RevisionSource["packages"]): Digest {
-    return this.#entryOf(desired, inputs).files;
+    if (this.#last?.desired !== desired || !equalJson(this.#last.source.packages, inputs))
+      this.#last = { desired, source: sourceOf(desired, objectsOf(desired), inputs) };
+    return this.#last.source;
   }
 
   /**
-   * Computes the digest from `objects`, and caches it as the digest of `desired`. Unlike `desired`, `objects` includes the
-   * objects that are missing because of errors in the source.
+   * The digest that a node records for its directory. It is the same on all nodes that have the same files, and equals the
+   * digest of a revision's source only if the files have no error. A revision uses the last good state in place of an error,
+   * and a follower may not know that state.
    */
-  standsFor(desired: DesiredSet, objects: readonly RevisionObject[], inputs: RevisionSource["packages"]): void {
-    this.#last = { ...this.#entryOf(desired, inputs), source: sourceOf(desired, objects, inputs) };
-  }
-
-  #entryOf(desired: DesiredSet, inputs: RevisionSource["packages"]): Entry {
-    if (this.#last?.desired === desired) return this.#last;
-    const source = sourceOf(desired, objectsOf(desired), inputs);
-    this.#last = { desired, source, files: source.digest };
-    return this.#last;
+  ofFiles({ snapshot, packages, packageInputs }: AddonSnapshot, desired: DesiredSet): Digest {
+    const inputs = packages.map(({ name, folder, state, filesInput }) =>
+      state === "failed" && filesInput === undefined ? [`${folder}/`, INVALID] : [name, packageInputs[name]],
+    );
+    const { digest } = this.of(desired, Object.fromEntries(inputs));
+    const isPlain = (file: string): boolean =>
+      !isAbsolute(file) && !isEnvironmentPath(file) && packages.every(({ folder }) => !isInFolder(file, folder));
+    const faulty = new Set(snapshot.problems.flatMap(({ file, holds }) => (holds && isPlain(file) ? file : [])));
+    return faulty.size === 0 || desired.isEmpty ? digest : digestOf([digest, [...faulty].sort()]);
   }
 }

@@ -7,22 +7,9 @@ import { contentDigest } from "../../../manifest/index.ts";
 import type { SetNames } from "./identity.ts";
 import { readOwn } from "./own-config-map.ts";
 
-/** The key of the annotation that copies a node's digest. */
+/** The key of the annotation that copies a node's digest. It has a hash, because a node name may be too long for a key. */
 export function releaseMark(node: string): string {
-  return `keelson.dev/environments-${hashed(node)}`;
-}
-
-/**
- * The key of the annotation of a node whose digest includes objects that an error in its files hides. The value is that
- * digest, a space, and the digest of the files alone, by which another node can tell that it has the same files.
- */
-export function filesMark(node: string): string {
-  return `keelson.dev/files-${hashed(node)}`;
-}
-
-/** A node name may be too long for an annotation key. */
-function hashed(node: string): string {
-  return contentDigest(node).replace(/\W/g, "").slice(-16);
+  return `keelson.dev/environments-${contentDigest(node).replace(/\W/g, "").slice(-16)}`;
 }
 
 /** The nodes whose directory digest was last recorded by a Keelson release that does not support environments. */

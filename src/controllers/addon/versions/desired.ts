@@ -35,7 +35,7 @@ const PROGRESS = { rendering: "soon", progressing: "waiting", failed: "failed" }
 export function desiredInput(
   { directory, decisions, moves = new Map() }: Decided,
   objects: Objects,
-  guards: RemovalGuards,
+  { guards, isLagging }: { readonly guards: RemovalGuards; readonly isLagging: boolean },
 ): DesiredInput {
   const { input } = directory.addons;
   const pinnedAs = pinnedNames(moves, objects.source);
@@ -45,7 +45,8 @@ export function desiredInput(
   const { stage } = decisions.of();
   const declared = declaredOf(decisions, moves, objects);
   // If this node's files are older than those applied to the cluster, ignore the files and their errors.
-  if (stage === "lagging") return { ...NOTHING, policies, releases, declared };
+  if (stage === "lagging" || (stage === "pinned" && isLagging))
+    return { ...NOTHING, isHeld: stage === "pinned", policies, releases, declared };
   // Report the source's errors to the engine even while all add-ons are pinned to a revision. An error blocks pruning only
   // for objects that disappear after the engine first sees it. If the engine sees the errors now, they will not block the
   // prunes that follow a later `keelson resume`.
