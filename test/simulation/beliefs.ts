@@ -13,6 +13,8 @@ export class Beliefs {
    */
   readonly misplaced: Set<string> = new Set();
   isSetPinned = false;
+  /** True while the unrelated chart of the disturbed run has a version that cannot be applied. */
+  hasBrokenNeighbour = false;
   /** True once the previous release may have deleted earlier versions of any add-on: it keeps only `--revisions` revisions. */
   mayLackVersions = false;
   /**

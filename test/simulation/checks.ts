@@ -55,6 +55,9 @@ function comparableStatus(
   // forbids applies. Also treat `broken` as `failed`, because a kind that is no longer served can cause either state,
   // depending on when API discovery last ran.
   const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state.replace("broken", "failed");
+  // A new leader waits for a dependency before it renders, so it cannot report a render error that the previous one saw.
+  const failsToRender = addon.after !== undefined && source.addons[addon.id]!.release.flaw === "render";
+  if (failsToRender && (entry.stage === "waiting" || entry.stage === "failed")) return "not rendered";
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
   // Treat the stage `failed` as `paused` during a pause. A new leader does not render a paused chart, so it cannot report a
   // failure that the previous leader saw.

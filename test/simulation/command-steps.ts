@@ -44,9 +44,9 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   if (simulation.beliefs.misplaced.has(addon.id) && rollbackTarget(simulation, addon) === undefined) return;
   // Skip a pinned add-on that was once uninstalled: the revisions that contained its earlier versions may have expired.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
-  // The versions of a removed add-on expire with the set's revisions.
-  const { beliefs, source } = simulation;
-  const mayBeExpired = beliefs.isPinned(addon.id) || beliefs.mayLackVersions || source.addons[addon.id]!.isRemoved;
+  // The versions of an uninstalled add-on expire with the set's revisions.
+  const { beliefs, calm } = simulation;
+  const mayBeExpired = beliefs.isPinned(addon.id) || beliefs.mayLackVersions || wasUninstalled(calm, addon);
   if (mayBeExpired || has(addon, "capabilities")) {
     // Skip the rollback if a dry run finds no usable target. Only the last five versions are kept, and an old version may
     // need an API that is gone.
@@ -76,7 +76,8 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
 async function rollbackSet(simulation: Simulation, back: number): Promise<void> {
   const { beliefs, worlds, addons } = simulation;
   const revisions = beliefs.revisions.at(-2 - back);
-  if (revisions === undefined) return;
+  // A resume of the whole set is one change, so a neighbour that cannot be applied would delay its deletions.
+  if (revisions === undefined || beliefs.hasBrokenNeighbour) return;
   const revisionIn = (world: World): string => String(revisions[worlds.indexOf(world)]);
   const previews = await simulation.both((world) => world.keelson(["rollback", revisionIn(world), "--dry-run"]));
   if (previews.some(({ code }) => code !== 0)) return;
@@ -120,6 +121,10 @@ async function checkRetry(simulation: Simulation, addon: Addon, how: string): Pr
 
 /** Runs one of the commands that the status suggests, as printed. */
 async function followAdvice(simulation: Simulation, addon: Addon, pick: number): Promise<void> {
+  // While its files do not parse, Keelson cannot tell that a renamed folder belongs to a pinned add-on.
+  const { source, beliefs, disturbed } = simulation;
+  const isRolledBack = beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id);
+  if (source.addons[addon.id]!.hasTypo && isRolledBack && disturbed.nameOf(addon) !== addon.id) return;
   const advice = await simulation.both(async (world) => {
     const { out } = await world.keelson(["status", world.nameOf(addon)]);
     // If the status warns "Fix the source first", ignore its prune command: a real user would not confirm that deletion.

@@ -78,7 +78,7 @@ async function lend(simulation: Simulation, addon: Addon): Promise<void> {
   const isRunning = simulation.running(addon)?.includes("/extra/") === true;
   if (!release.extra || !isRunning || isRemoved || hasTypo || beliefs.isHeld(addon.id)) return;
   // An unhealthy version that a user has resumed becomes a new version if it loses an object, and is rolled back.
-  if (release.flaw !== undefined && has(addon, "auto-rollback")) return;
+  if (release.flaw !== undefined && has(addon, "auto-rollback") && !beliefs.isRejected(source, addon.id)) return;
   await withLayout(simulation, addon, { lendsExtra: true }, () => machine.sleep(9_000));
 }
 

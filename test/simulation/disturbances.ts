@@ -15,8 +15,15 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
   const { disturbed, machine } = simulation;
   const { neighbours } = disturbed;
   const fresh = Math.floor(machine.now());
-  if (how === "gone") neighbours.clear();
-  else if (how === "crowd") {
+  const { beliefs, source: current, addons } = simulation;
+  const isBroken = ["render", "slow-render", "pre-fails", "pre-hangs"].includes(how);
+  // An object that an unreadable file hides may have moved into any add-on that changes meanwhile. Its deletion rightly
+  // waits for a chart that cannot be applied.
+  if (isBroken && addons.some((each) => !isPackage(each) && current.addons[each.id]!.hasTypo)) return;
+  if (how === "gone") {
+    neighbours.clear();
+    beliefs.hasBrokenNeighbour = false;
+  } else if (how === "crowd") {
     // Use long names, so that fewer add-ons are needed to reach the size limit of the status.
     const file = (at: number) => [`addons/a${"-crowd".repeat(38)}-${at}.yaml`, tinyAddon(`crowd-${at}`, "1")];
     if (n === 0) neighbours.set(how, Object.fromEntries(Array.from({ length: 130 }, (_, at) => file(at))));
@@ -26,7 +33,7 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
       await simulation.publish(disturbed);
       await machine.sleep(3_000);
     }
-  } else if (!simulation.beliefs.isSetPinned) {
+  } else if (!beliefs.isSetPinned) {
     // Upgrade the unrelated chart only if the add-on set is not pinned. `keelson resume` applies all pending changes
     // together, so this upgrade would no longer be independent of the add-ons under test.
     const addon: Addon = { id: NEIGHBOUR, kind: "chart", traits: ["pre-hooks", "crds", "generated"] };
@@ -36,7 +43,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
       extra: n % 2 === 0,
       flaw: how === "upgrade" ? undefined : (how as Flaw),
     };
-    const source = changed(simulation.source, addon.id, { release });
+    const source = changed(current, addon.id, { release });
+    beliefs.hasBrokenNeighbour = isBroken;
     neighbours.set("chart", deliveryOf(addon, source, disturbed.layoutOf(addon), String).files);
   }
   await simulation.publish(disturbed);
@@ -154,14 +162,14 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     await simulation.publish(world);
     const saved = how === "saved-plan" ? await savePlan(world, machine) : [];
     const waits = n % 3 === 0 ? [] : ["--wait", "--timeout=30s"];
-    const { code } = await world.keelson(["apply", ...saved, "--yes", ...waits], world.leader);
+    const { code, err } = await world.keelson(["apply", ...saved, "--yes", ...waits], world.leader);
     // Without --wait, leave the daemons stopped for a while, so that nothing watches the cluster.
     if (waits.length === 0) await machine.sleep(7_000);
     else if (code === 0) for (const each of addons) requireReady(simulation, world, each, "apply --wait");
     for (const node of up) world.start(node);
     // `keelson apply` refuses a revert while the stopped daemons' entries name the newer files. The leader applies it once
     // two checks have found no node with those files.
-    if (isRevert) await machine.sleep(LAG_ENDS_MS);
+    if (isRevert && err.includes("upgrade this node")) await machine.sleep(LAG_ENDS_MS);
   };
 }
 
