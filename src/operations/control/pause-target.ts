@@ -1,9 +1,12 @@
-import type { PauseTarget } from "../../controllers/addon/index.ts";
+import { objectsOfTarget, type PauseTarget } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { parseObjectPattern, type Revision, RevisionStore } from "../../history/index.ts";
+import { parseObjectPattern, type Revision } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
+import { addonOf } from "../../manifest/index.ts";
 import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
-import type { HistoryPorts } from "../history/history-ports.ts";
+import { readLineage } from "../history/addon-lineage.ts";
+import { type HistoryPorts, storeOf } from "../history/history-ports.ts";
+import { ifUnreadable } from "../history/stored-version.ts";
 import { servedKind } from "../served-kind.ts";
 import { addonsOfRevision, findAddon, requireAddon } from "../status/addon-name.ts";
 import { addonsIn, listedName } from "../status/addon-status.ts";
@@ -98,6 +101,19 @@ async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRe
   return (await declaredIn(ports)).some((each) => refKey(each.ref) === refKey(ref));
 }
 
+/**
+ * The keys of the objects that a folder or file has in the newest revision. That revision may list it under a former name,
+ * if it was rolled back.
+ */
+export async function objectsToPause(ports: HistoryPorts, target: PauseTarget): Promise<readonly string[] | undefined> {
+  if (target.kind === "object") return undefined;
+  const [declared, text] = [await declaredIfReadable(ports), target.kind === "file" ? target.file : target.addon];
+  const isListed = declared.some(({ manifest }) => [addonOf(manifest), manifest.origin.file].includes(text));
+  if (isListed || declared.length === 0) return objectsOfTarget(target, declared);
+  const lineage = await readLineage(ports, await storeOf(ports).list(ports.signal), { text }).catch(ifUnreadable);
+  return lineage && objectsOfTarget(addonTarget(lineage.addon), declared);
+}
+
 /** The objects of the newest revision, or an empty list if it cannot be read. Pausing does not require access to revisions. */
 export function declaredIfReadable(ports: HistoryPorts): Promise<Revision["contents"]> {
   return declaredIn(ports).catch((error: unknown) => {
@@ -107,8 +123,8 @@ export function declaredIfReadable(ports: HistoryPorts): Promise<Revision["conte
 }
 
 /** The objects of the newest revision. */
-async function declaredIn({ client, signal, set, revisionNamespace }: HistoryPorts): Promise<Revision["contents"]> {
-  const store = new RevisionStore({ client, set, namespace: revisionNamespace });
+async function declaredIn(ports: HistoryPorts): Promise<Revision["contents"]> {
+  const [store, { signal }] = [storeOf(ports), ports];
   const newest = (await store.list(signal)).at(-1);
   return newest === undefined ? [] : (await store.load(newest.revision, signal)).contents;
 }

@@ -1,14 +1,14 @@
 import type { Settings } from "../../config/index.ts";
 import { parseDuration } from "../../config/index.ts";
 import type { PauseReport } from "../../controllers/addon/index.ts";
-import { namesOf, objectsOfTarget, pauseReport, removePauses, writePause } from "../../controllers/addon/index.ts";
+import { namesOf, pauseReport, removePauses, writePause } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts, Request } from "../history/history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-ports.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
-import { declaredIfReadable, pauseTarget } from "./pause-target.ts";
+import { objectsToPause, pauseTarget } from "./pause-target.ts";
 
 /** Pauses an add-on, a file or an object. `lasting` is the duration given with `--for`. */
 export function pause(
@@ -39,7 +39,7 @@ async function requestPause(
   const { pauses } = await controlOf(ports);
   const over = pauses.filter((pause) => pause.until <= now).map((pause) => pause.target);
   if (over.length > 0) await removePauses(client, namesOf(set), { targets: over, signal });
-  const objects = objectsOfTarget(target, target.kind === "object" ? [] : await declaredIfReadable(ports));
+  const objects = await objectsToPause(ports, target);
   await writePause(client, namesOf(set), { target, until, by, at: isoOf(now), reason, objects, signal });
   return pauseReport({ target, until, by, at: now, reason });
 }
