@@ -41,7 +41,7 @@ describe("while the removal of an override waits for the settle time", () => {
     fixture.put("overrides/o.yaml", configMap("b"));
     fixture.put("addons/a.yaml", configMap("changed"));
     await source.scanNow(fixture.signal);
-    return async (ms) => {
+    return async (ms: number) => {
       await clock.advance(ms);
       return (await source.scanNow(fixture.signal)).objects.map(({ name }) => name);
     };

@@ -28,20 +28,23 @@ import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
 /**
  * Checks a package record that was restored from a backup. Returns true if the live objects come from a version that the
  * record does not contain, so that applying the record would downgrade them. Missing objects are ignored, because the user
- * may have restored the record into an empty cluster to keep the package's generated passwords.
+ * may have restored the record into an empty cluster to keep the package's generated passwords. `replaced` are the earlier
+ * renders whose objects may still be live, because the API server rejected their update.
  */
 export async function isContradicted(
   { name, active, next }: PackageRecord,
-  running: Revision | undefined,
+  { running, replaced }: { readonly running: Revision | undefined; readonly replaced: readonly Render[] },
   context: DryRunContext & { readonly revisions: RevisionReader | undefined },
 ): Promise<boolean> {
   if (active === undefined) return false;
   const rendered = [...active.objects, ...(next?.objects ?? [])];
   const objects = context.overridden(rendered);
   // Also accept the objects without overrides: an override may have been added after the live objects were applied.
-  const known = new Set(
-    [...rendered, ...objects, ...(running?.contents.map(({ manifest }) => manifest) ?? [])].map(({ digest }) => digest),
-  );
+  const ran = [
+    ...(running?.contents.map(({ manifest }) => manifest) ?? []),
+    ...replaced.flatMap((each) => context.overridden(each.objects)),
+  ];
+  const known = new Set([...rendered, ...objects, ...ran].map(({ digest }) => digest));
   const reconciled = objects.filter(isReconciled);
   const others = (await mapInParallel(reconciled, (object) => locate(object, context)))
     .flatMap(({ live }) => (live?.metadata.labels?.[PACKAGE_LABEL] === name ? (appliedOf(live) ?? []) : []))

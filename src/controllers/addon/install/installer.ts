@@ -234,10 +234,12 @@ export class Installer {
    * discards the record. The objects must then be adopted again, which compares the package's files with the cluster.
    */
   async #verified(term: Term): Promise<PackageRecord> {
-    const { situation, overridden, revisions, clock } = this.#ports;
-    const { name } = this.#record;
-    const { running, requests } = situation();
-    if (await isContradicted(this.#record, running, { ...term, overridden, revisions }))
+    const { situation, overridden, revisions, clock, store } = this.#ports;
+    const [{ name, active, earlier = [] }, { found, running, requests }] = [this.#record, situation()];
+    // Objects of an earlier render are harmless only if the files ask for the active render anyway.
+    const opened = found?.input === active?.input ? earlier.map((each) => store.open(each, term.signal)) : [];
+    const replaced = (await Promise.all(opened)).filter((each) => each !== undefined);
+    if (await isContradicted(this.#record, { running, replaced }, { ...term, overridden, revisions }))
       return { name, isInstalled: true, refreshed: requests.refresh };
     return { ...this.#record, isRestored: undefined, verifiedAt: clock.now() };
   }
