@@ -24,11 +24,13 @@ function fixture(...newest: readonly string[]) {
   let status: EngineStatus = engineStatus({ kept: [hidden] });
   const summary = { revision: 1 } as RevisionSummary;
   const digests = new SetDigests();
+  let directory = "";
   const recorder = new RevisionRecorder({
     store: {
       list: async () => (newest.length === 0 ? [] : [summary]),
       load: async () => ({ ...summary, contents: contentsOf(...newest) }),
-      record: async ({ objects }: RevisionDraft) => {
+      record: async ({ objects, digest, source }: RevisionDraft) => {
+        directory = source?.digest ?? digest;
         stored.push(objects.map(({ ref }) => ref.name).join(" "));
         return { summary, isNew: false, total: 1 };
       },
@@ -57,7 +59,7 @@ function fixture(...newest: readonly string[]) {
   const unblock = (): void => {
     status = engineStatus();
   };
-  return { recorder, stored, unblock, digest: () => digests.of(set, {}).digest };
+  return { recorder, stored, unblock, digest: () => directory };
 }
 
 describe("a revision of a directory with an error", () => {
