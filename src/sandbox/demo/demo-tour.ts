@@ -122,7 +122,10 @@ async function holdBroken(ports: TourPorts): Promise<void> {
   const good = await readFile(path, "utf8");
   print("banner.yaml is saved with a mistake in it: the colon after data is missing.");
   await writeFile(path, good.replace("\ndata:\n", "\ndata\n"));
-  await cluster.until("the status reports the error", async () => (await statusOf(ports))?.problems.length === 1);
+  await cluster.until("the status reports the error and the held prune", async () => {
+    const status = await statusOf(ports);
+    return status?.problems.length === 1 && status.held.objects.length > 0;
+  });
   print("$ keelson status");
   ports.showStatus(await ports.readStatus());
   print(`The ConfigMap stays: ${await dataOf(ports, BANNER)}. Then the file is fixed.`);
