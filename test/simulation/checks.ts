@@ -12,7 +12,9 @@ type Statuses = readonly (StatusReport | undefined)[];
 
 /** An add-on's entry in the status. A pinned add-on is listed under the name that it had in the pinned revision. */
 function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
-  const isIt = (name: string): boolean => shortAddonName(name) === world.nameOf(addon);
+  // A package that is not installed is listed under its folder while its keelson.yaml is unreadable.
+  const isIt = (name: string): boolean =>
+    shortAddonName(name) === world.nameOf(addon) || name === `${world.layoutOf(addon).folder}/`;
   const isPinned = (name: string): boolean =>
     status?.hold !== undefined || status?.pins?.some((pin) => pin.addon === name) === true;
   const isFormer = (name: string): boolean => isPinned(name) && name.split(/[-./]/)[0] === addon.id;
