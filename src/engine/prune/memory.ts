@@ -81,11 +81,14 @@ export class PruneMemory {
    * confirmation, because only the leader's results are reported to the user.
    */
   noteKept(kept: readonly Kept[], isExecuting: boolean): void {
+    const { source, clock, inventory } = this.#situation;
     for (const { live, isHidden } of kept)
       if (isHidden === true && this.#isDoubted(live.key)) this.#doubted.add(live.key);
     for (const { live, findings = [] } of kept.filter(({ isHidden }) => isHidden !== true)) {
-      const isPromised = isExecuting && findings.some(promisesConfirmation);
-      this.#situation.inventory.note(live.key, { isRemoved: true, ...(isPromised && { needsConfirmation: true }) });
+      // While the files are still changing, the reason for a confirmation may only be a copy that has not finished.
+      const isSettled = (source?.settlesAt(live.ref) ?? 0) <= clock.monotonic();
+      const isPromised = isExecuting && isSettled && findings.some(promisesConfirmation);
+      inventory.note(live.key, { isRemoved: true, ...(isPromised && { needsConfirmation: true }) });
     }
   }
 
