@@ -15,6 +15,7 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   const { leader } = world;
   // Skip the step if there are pins, pauses or errors, because the previous release has its own bugs with those.
   if (machine.previous === undefined || !isPlain(simulation)) return;
+  if (how === "objects" && simulation.beliefs.hasBrokenNeighbour) return;
   await world.stop(leader);
   world.start(leader, machine.previous);
   await simulation.settle();
