@@ -153,22 +153,28 @@ describeWithControlPlane(
 
       first.write("log.yaml", "");
       await first.untilLogged(/== ConfigMap .*-log is not pruned: log.yaml exists but declares nothing/);
-      await eventually(
-        "its directory is known as the newest revision",
-        async () => {
-          const { revisions } = JSON.parse(await first.outputOf("history", "-o", "json"));
-          const newest = revisions.find(({ revision }: { readonly revision: number }) => revision === 2);
-          return newest !== undefined && (await noteOf(set, "cp-1")) === newest.digest;
-        },
-        PATIENT,
-      );
+      await first.untilLogged(/^INFO: == Revision 2: /);
       await lead("cp-2");
-      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has a newer one\)/);
 
       await admin.delete(configMapPath(`${set}-dns`));
       await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
       expect([await textOf(`${set}-extra`), await textOf(`${set}-log`)]).toEqual(["new", "old"]);
       expect(first.log() + second.log()).not.toMatch(/ deleted: /);
+    });
+
+    it("keep an added file that was emptied afterwards, on a leader that never had it", async (context) => {
+      const set = fresh("emptied");
+      const [first, second] = await twoNodes(context, set, release(set, "old", []));
+      first.write("log.yaml", file(configMap(`${set}-log`, "new")));
+      await first.untilLogged(/^INFO: == Revision 2: /);
+      first.write("log.yaml", "");
+      await first.untilLogged(/== ConfigMap .*-log is not pruned: log.yaml exists but declares nothing/);
+
+      await lead("cp-2");
+      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has a newer one\)/);
+
+      expect(await textOf(`${set}-log`)).toBe("new");
     });
 
     it.for([

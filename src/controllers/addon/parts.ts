@@ -335,6 +335,7 @@ export class SetParts {
       store: this.store,
       names: this.names,
       digests: this.#digests,
+      evidence: this.evidence,
       unrecorded: () => this.unrecorded.stored,
       isReadOnly: this.#context.mode === "plan",
       isLeading: () => this.#context.term() !== undefined,

@@ -137,6 +137,11 @@ export class DirectoryEvidence implements RemovalSource {
     return this.#memory.invalidFiles;
   }
 
+  /** The folders that have ever been mount points. */
+  get mounts(): ReadonlySet<string> {
+    return this.#memory.mounts;
+  }
+
   /** Whether the object was declared only before the set was switched to the current source. */
   wasElsewhere(ref: ObjectRef): boolean {
     return this.#memory.wasElsewhere(ref);

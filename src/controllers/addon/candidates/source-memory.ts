@@ -141,6 +141,10 @@ export class SourceMemory {
     return new Set([...unreadable.values(), ...blank, ...unresolved.map(({ file }) => file)]);
   }
 
+  get mounts(): ReadonlySet<string> {
+    return this.#mounts;
+  }
+
   /** Whether the object was declared only before the set was switched to the current source. */
   wasElsewhere(ref: ObjectRef): boolean {
     return (this.#since.get("other source") ?? -1) > this.#lastDeclared(refKey(ref)).set;

@@ -3,6 +3,7 @@ import { isKeelsonError } from "../../../errors/index.ts";
 import { compareSets, type RevisionStore, type RevisionSummary, setDigest } from "../../../history/index.ts";
 import { defineResource, type KubeClient } from "../../../kube/index.ts";
 import type { Digest } from "../../../object/index.ts";
+import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { SetNames } from "../state/identity.ts";
 import { releaseMark } from "../state/node-releases.ts";
@@ -97,6 +98,7 @@ export interface NodeSetsPorts {
   readonly isReadOnly: boolean;
   readonly isLeading: () => boolean;
   readonly digests: SetDigests;
+  readonly evidence: Pick<DirectoryEvidence, "mounts">;
   readonly unrecorded: () => Unrecorded | undefined;
   /** Resolves a directory's objects without passing them to the engine. */
   readonly resolve: (input: DesiredInput, signal: AbortSignal) => Promise<DesiredSet>;
@@ -124,9 +126,11 @@ export class NodeSets {
 
   /** Records the digest of a directory that does not lag. Pass its objects as `desired` if they are already resolved. */
   async note(snapshot: AddonSnapshot, desired: DesiredSet | undefined, signal: AbortSignal): Promise<void> {
-    const digest = this.#ports.digests.ofFiles(
+    const { digests, resolve, evidence } = this.#ports;
+    const digest = digests.ofFiles(
       snapshot,
-      desired ?? (await this.#ports.resolve(snapshot.addons.input, signal)),
+      desired ?? (await resolve(snapshot.addons.input, signal)),
+      evidence.mounts,
     );
     await this.#note({ digest, filesSequence: snapshot.filesSequence, isActive: true }, signal);
     await this.#outdateFormer(signal);
@@ -144,7 +148,7 @@ export class NodeSets {
     const revisions = stored.map((each) => ({ ...each, digest: (each.source ?? each).digest }));
     this.#known = appended(knownIn(own), [...revisions.map(({ digest }) => digest), ...this.#known]);
     // Leave out the nodes that have the same directory as this one: they cannot be ahead of it.
-    const same = this.#ports.digests.ofFiles(snapshot, desired);
+    const same = this.#ports.digests.ofFiles(snapshot, desired, this.#ports.evidence.mounts);
     const noted = new Map(Object.entries(own?.data ?? {}).filter(([name, digest]) => name !== node && digest !== same));
     const directory = await this.#standsFor(
       { ...snapshot, desired, own: same },

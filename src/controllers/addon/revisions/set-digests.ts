@@ -53,18 +53,26 @@ export class SetDigests {
   }
 
   /**
-   * The digest that a node records for its directory. It is the same on all nodes that have the same files, and equals the
-   * digest of a revision's source only if the files have no error. A revision uses the last good state in place of an error,
-   * and a follower may not know that state.
+   * The digest that a node records for its directory. It is the same on all nodes that have the same files. If objects may
+   * be missing by accident, it differs from every revision's digest, so that the damage is not taken for a revert. `mounts`
+   * are the folders that have ever been mount points.
    */
-  ofFiles({ snapshot, packages, packageInputs }: AddonSnapshot, desired: DesiredSet): Digest {
+  ofFiles(directory: AddonSnapshot, desired: DesiredSet, mounts: Iterable<string>): Digest {
+    const { snapshot, addons, packages, packageInputs } = directory;
+    // An invalid package does not count with its stored render, as it does in a revision: a follower may know an older one.
     const inputs = packages.map(({ name, folder, state, filesInput }) =>
       state === "failed" && filesInput === undefined ? [`${folder}/`, INVALID] : [name, packageInputs[name]],
     );
     const { digest } = this.of(desired, Object.fromEntries(inputs));
     const isPlain = (file: string): boolean =>
       !isAbsolute(file) && !isEnvironmentPath(file) && packages.every(({ folder }) => !isInFolder(file, folder));
-    const faulty = new Set(snapshot.problems.flatMap(({ file, holds }) => (holds && isPlain(file) ? file : [])));
+    const files = [
+      ...snapshot.problems.flatMap(({ file, holds }) => (holds ? file : [])),
+      ...snapshot.blank,
+      ...addons.omitted.map(({ manifest }) => manifest.origin.file),
+    ];
+    const unmounted = [...mounts].filter((folder) => folder !== "" && !snapshot.mounts.has(folder));
+    const faulty = new Set([...files.filter(isPlain), ...unmounted]);
     return faulty.size === 0 || desired.isEmpty ? digest : digestOf([digest, [...faulty].sort()]);
   }
 }
