@@ -119,12 +119,15 @@ async function checkRetry(simulation: Simulation, addon: Addon, how: string): Pr
   simulation.require(effects.length === 0, "Truth/retry", `${how}: ${effects.map(describeEffect).join(", ")}`);
 }
 
+/** While its files do not parse, Keelson cannot tell that a renamed folder belongs to a rolled-back add-on. */
+function hasLostName({ source, beliefs, disturbed }: Simulation, addon: Addon): boolean {
+  const isRolledBack = beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id);
+  return source.addons[addon.id]!.hasTypo && isRolledBack && disturbed.nameOf(addon) !== addon.id;
+}
+
 /** Runs one of the commands that the status suggests, as printed. */
 async function followAdvice(simulation: Simulation, addon: Addon, pick: number): Promise<void> {
-  // While its files do not parse, Keelson cannot tell that a renamed folder belongs to a pinned add-on.
-  const { source, beliefs, disturbed } = simulation;
-  const isRolledBack = beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id);
-  if (source.addons[addon.id]!.hasTypo && isRolledBack && disturbed.nameOf(addon) !== addon.id) return;
+  if (hasLostName(simulation, addon)) return;
   const advice = await simulation.both(async (world) => {
     const { out } = await world.keelson(["status", world.nameOf(addon)]);
     // If the status warns "Fix the source first", ignore its prune command: a real user would not confirm that deletion.
@@ -227,10 +230,10 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
   "pause-or-unpause": {
     weight: 4,
     isToggle: true,
-    play: (simulation, addon) =>
-      simulation.beliefs.paused.has(addon.id)
-        ? order(simulation, addon, "unpause")
-        : order(simulation, addon, "pause", "--for=20d"),
+    play: async (simulation, addon) => {
+      if (!simulation.beliefs.paused.has(addon.id)) await order(simulation, addon, "pause", "--for=20d");
+      else if (!hasLostName(simulation, addon)) await order(simulation, addon, "unpause");
+    },
   },
   refresh: {
     weight: 1,
