@@ -38,9 +38,11 @@ export function candidateOf(
   if ([...new Set([addon, ...declaring])].some((name) => hasInvalidFiles(name, directory))) return progress;
   const pinned = pin?.version.revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) ?? [];
   if (pinned.some(({ manifest }) => directory.snapshot.blank.has(manifest.origin.file))) return progress;
-  // Return no digests for a removed add-on: it has no new version. It counts as removed, not renamed, if at most half of
-  // its objects have moved to other add-ons.
-  const isDeclared = directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
+  // Return no digests for a removed add-on: it has no new version. It counts as removed if it was not renamed, and at most
+  // half of its objects have moved to other add-ons.
+  const isDeclared =
+    moved.some((each) => moves.get(each)?.isRenamed) ||
+    directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
   if (!isDeclared && 2 * moved.length <= pinned.length) return progress;
   const digests = digestsOf(addon, directory, moves);
   // Also compute the digest as if no object had moved between add-ons (`declared`). Pinning an add-on to a revision can
