@@ -117,7 +117,7 @@ export class Changes {
     this.#inputs = desired;
     const { policies, objects, delayed } = desired ?? {};
     const isReplaced = ([key, { addon, digest }]: readonly [string, Earlier]): boolean =>
-      key === packageKey(addon ?? "") ? policies?.of(addon).input !== digest : !objects?.has(key) && !delayed?.has(key);
+      isWholePackage({ key }) ? policies?.of(addon).input !== digest : !objects?.has(key) && !delayed?.has(key);
     const replaced = policies === undefined || policies.isSuspended ? [] : [...this.#earlier].filter(isReplaced);
     this.#replaced = replaced.flatMap(([, { joined }]) => joined);
   }
@@ -221,6 +221,11 @@ export class Changes {
 /** The key under which a package or a pinned add-on is stored as a whole. */
 export function packageKey(name: string): string {
   return `package ${name}`;
+}
+
+/** Whether an entry stands for a whole package or pinned add-on, not for one object. */
+export function isWholePackage({ key }: Pick<Version, "key">): boolean {
+  return key.startsWith(packageKey(""));
 }
 
 function union(a: readonly number[], b: readonly number[]): readonly number[] {

@@ -3,7 +3,7 @@ import { parseRefKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { EngineState } from "../engine-types.ts";
 import type { Kept, Removal } from "../step.ts";
-import { packageKey } from "./changes.ts";
+import { isWholePackage, packageKey } from "./changes.ts";
 import { Confirmations } from "./confirmations.ts";
 import type { Finding } from "./finding.ts";
 import { packageRef } from "./inventory.ts";
@@ -118,7 +118,7 @@ export class PruneMemory {
     const isAwaited = removals.some(({ kind }) => kind === "waiting");
     const hasOthers = unapplied.some(({ state }) => state !== "soon");
     const stored = unapplied.filter(
-      ({ state, key, addon = "" }) => isAwaited || state !== "soon" || (hasOthers && key === packageKey(addon)),
+      (each) => isAwaited || each.state !== "soon" || (hasOthers && isWholePackage(each)),
     );
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
     const passedOver = [...inventory.unseen, ...removals.flatMap(passedOverUid)].sort();

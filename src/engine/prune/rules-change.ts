@@ -2,7 +2,7 @@
 
 import { holdsData, parseRefKey } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
-import { packageKey } from "./changes.ts";
+import { isWholePackage } from "./changes.ts";
 import type { ObjectRule, PruneFacts, Removed } from "./facts.ts";
 import type { Found } from "./finding.ts";
 import { isWorkload } from "./needs.ts";
@@ -73,8 +73,7 @@ export function unappliedFor(object: Removed, { unappliedWith, policies }: Prune
   if (policy.isReviewed !== true && (policy.keepsData !== true || addon === undefined)) return all;
   const isRolledBackToo = (other: string | undefined): boolean =>
     other === addon || (policy.isReviewed === true && policies?.of(other).isReviewed === true);
-  const isPinned = ({ key, addon: of = "" }: Unapplied): boolean =>
-    policy.isReviewed === true && key === packageKey(of);
+  const isPinned = (each: Unapplied): boolean => policy.isReviewed === true && isWholePackage(each);
   return all.filter((each) => each.isDelayed !== true && !isPinned(each) && isRolledBackToo(each.addon));
 }
 

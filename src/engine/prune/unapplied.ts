@@ -5,7 +5,7 @@ import type { DesiredObject, DesiredSet } from "../desired.ts";
 import type { NotedFailure } from "../failures.ts";
 import { takenAddress } from "../live/service-addresses.ts";
 import type { Decision } from "../step.ts";
-import { type Changes, packageKey, type Version } from "./changes.ts";
+import { type Changes, isWholePackage, packageKey, type Version } from "./changes.ts";
 import { LASTING, type RemovalEvidence } from "./removal-source.ts";
 
 /**
@@ -75,7 +75,7 @@ export function sameChangeAs(
     const isOwn = addon === undefined || (version.addon ?? addon) === addon;
     if (isOwn && changes.thatBrought(version) >= (removing[0] ?? 0)) return true;
     // A package's upgrade can remove objects during a later change, for example after a resume.
-    const mayBeEarlier = !isOwn || version.key === packageKey(addon ?? "");
+    const mayBeEarlier = !isOwn || isWholePackage(version);
     return mayBeEarlier && changes.joinedBy(version).some((change) => removing.includes(change));
   };
 }
@@ -104,7 +104,7 @@ function progressOf(
  */
 function hiddenOf({ objects, delayed }: DesiredSet, changes: Changes, source: RemovalEvidence): Unapplied[] {
   return [...changes.earlier].flatMap(([key, { digest, addon: known }]): Unapplied[] => {
-    if (key.startsWith(packageKey("")) || objects.has(key) || delayed?.has(key)) return [];
+    if (isWholePackage({ key }) || objects.has(key) || delayed?.has(key)) return [];
     const ref = parseRefKey(key);
     const doubt = source.doubtOf(ref, LASTING);
     if (doubt === undefined) return [];
