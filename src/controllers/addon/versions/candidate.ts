@@ -34,7 +34,9 @@ export function candidateOf(
   const moved = [...moves].flatMap(([each, move]) => (move.addon === addon ? each : []));
   // An error in another add-on matters only if a part of this add-on's version has moved there. A shared Namespace is no
   // such part: it moves to whichever package comes first.
-  const declaring = moved.filter(isVersioned).map(({ manifest }) => addonOf(manifest));
+  const declaring = moved.flatMap(({ manifest, mode }) =>
+    isVersioned({ kind: manifest.kind, mode }) ? addonOf(manifest) : [],
+  );
   if ([...new Set([addon, ...declaring])].some((name) => hasInvalidFiles(name, directory))) return progress;
   const pinned = pin?.version.revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) ?? [];
   if (pinned.some(({ manifest }) => directory.snapshot.blank.has(manifest.origin.file))) return progress;

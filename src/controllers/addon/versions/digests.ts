@@ -26,16 +26,12 @@ export function versionDigest(members: readonly VersionMember[]): Digest {
 }
 
 function upgradedIn(members: readonly VersionMember[]): Digest[] {
-  return members.filter(isUpgraded).map(({ digest }) => digest);
-}
-
-function isUpgraded({ kind, mode }: VersionMember): boolean {
-  return mode === "Reconcile" && kind !== "CustomResourceDefinition";
+  return members.filter(isVersioned).map(({ digest }) => digest);
 }
 
 /** Whether an object counts towards its add-on's {@link versionDigest}. */
-export function isVersioned(object: Declared): boolean {
-  return isUpgraded(memberOf(object));
+export function isVersioned({ kind, mode }: Omit<VersionMember, "digest">): boolean {
+  return mode === "Reconcile" && kind !== "CustomResourceDefinition";
 }
 
 function memberOf({ manifest: { kind, digest }, mode }: Declared): VersionMember {
