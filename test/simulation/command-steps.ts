@@ -122,7 +122,7 @@ async function checkRetry(simulation: Simulation, addon: Addon, how: string): Pr
 /** While its files do not parse, Keelson cannot tell that a renamed folder belongs to a rolled-back add-on. */
 function hasLostName({ source, beliefs, disturbed }: Simulation, addon: Addon): boolean {
   const isRolledBack = beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id);
-  return source.addons[addon.id]!.hasTypo && isRolledBack && disturbed.nameOf(addon) !== addon.id;
+  return source.addons[addon.id]!.hasTypo === true && isRolledBack && disturbed.nameOf(addon) !== addon.id;
 }
 
 /** Runs one of the commands that the status suggests, as printed. */
