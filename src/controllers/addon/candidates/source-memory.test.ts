@@ -279,3 +279,19 @@ describe("another leader's state", () => {
     expect(ours.memory.doubtOf(ref("Service", "a"))).toBeUndefined();
   });
 });
+
+describe("a directory that was empty before this instance became the leader", () => {
+  it.each([
+    ["blocks deletions while a part of it is still missing", rest, expect.stringContaining("missing or empty")],
+    ["blocks nothing once all of it has been back", whole, undefined],
+  ])("%s", async (_, restored, doubt) => {
+    const [theirs, ours] = [await begun(), await begun()];
+    await ours.declare({});
+    await ours.declare(restored);
+    await ours.declare(rest);
+
+    ours.memory.remember(theirs.memory.state([]));
+
+    expect(ours.memory.doubtOf(dns)).toEqual(doubt);
+  });
+});

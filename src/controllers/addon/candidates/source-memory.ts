@@ -38,6 +38,11 @@ export class SourceMemory {
    * `SourceState.behind`.
    */
   #behind: ReadonlyMap<string, number> = new Map();
+  /**
+   * The keys that this process's own source lost by becoming empty, and has not declared again since. Has "" if the source
+   * was empty from the start, because then the keys are unknown.
+   */
+  readonly #lost: Set<string> = new Set();
   #last: { readonly desired: DesiredSet; readonly facts: SourceFacts } | undefined;
 
   constructor(state?: SourceState, inventory: Inventory = new Inventory()) {
@@ -52,6 +57,8 @@ export class SourceMemory {
   advance(desired: DesiredSet, facts: SourceFacts): boolean {
     if (facts.change === undefined || facts.change !== this.#last?.facts.change) this.#beforeChange = this.#set;
     this.#noteLeft(desired.objects);
+    if (desired.isEmpty) for (const key of this.#last?.desired.objects.keys() ?? [""]) this.#lost.add(key);
+    else for (const key of this.#lost) if (desired.objects.has(key)) this.#lost.delete(key);
     // Update the list of add-ons whose objects are older than their files. If this node's source is outdated
     // (`#isSuspended`), keep the stored entries, because its own files do not show which packages are behind.
     const restored = restoredIn(desired);
@@ -84,9 +91,9 @@ export class SourceMemory {
   /** Continues from the state that another process has stored, and evaluates the current source against it again. */
   remember(state: SourceState): void {
     const last = this.#last;
-    const wasEmptyHere = (this.#since.get("was empty") ?? -1) > this.#known;
     this.#restore(state);
-    if (wasEmptyHere) this.#since = new Map([...this.#since, ["was empty", this.#set + 1]]);
+    // The other process does not know that this source was empty, which matters until everything is back.
+    if (this.#lost.size > 0) this.#since = new Map([...this.#since, ["was empty", this.#set + 1]]);
     if (last !== undefined) this.advance(last.desired, last.facts);
   }
 
