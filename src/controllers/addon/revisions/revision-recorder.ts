@@ -321,8 +321,12 @@ export class RevisionRecorder {
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
     // Also include live objects that may belong to a package whose render or hooks have not finished, such as an object
-    // whose manifest was just moved into the package.
-    const unknown = waiting.filter(({ findings }) => findings?.some(({ rule }) => rule === "package-not-rendered"));
+    // whose manifest was just moved into the package. While the files settle, that may not be listed as a finding yet.
+    const isRendering = enforced()?.decisions.some(({ stage }) => stage === "rendering") === true;
+    const unknown = waiting.filter(
+      ({ findings, reason }) =>
+        (isRendering && reason === undefined) || findings?.some(({ rule }) => rule === "package-not-rendered"),
+    );
     // Delay the revision only for prunes that wait for `--prune-settle`. A prune that waits for a rollout may wait forever,
     // and rolling back that rollout needs this revision.
     const isSettling = waiting.some(({ reason }) => reason === undefined);
