@@ -5,6 +5,8 @@ import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { equalJson, type KubeObject, MASKED_ANNOTATION, parseJson } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
+import { addonsIn } from "../status/addon-status.ts";
+import { findStatusIfReadable } from "../status/stored-status.ts";
 import { unappliedOfAddon } from "./addon-history.ts";
 import { type AddonInRevision, hasOtherInput, readLineage } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
@@ -59,7 +61,7 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
     rollbackTarget(stored, { latest: latestIn(stored), hasNewer, isRejected });
   const stored = await withoutEmptyChanges(ports, lineage, targetIn);
   const [latest, target] = [latestIn(stored), targetIn(stored)];
-  if (target !== undefined && maySkipVersion(stored, target, latest)) {
+  if (target !== undefined && maySkipVersion(stored, target, latest, await isUninstalled(ports, stored))) {
     const message = `the previous version of ${addon} may have expired: name a revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message);
   }
@@ -68,6 +70,13 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
     "Refused",
     `the history has no earlier version of ${addon} to return to: fix or restore its files`,
   );
+}
+
+/** Whether the add-on is neither in the newest revision nor in the status, which lists it while deletions are pending. */
+async function isUninstalled(ports: HistoryPorts, stored: readonly AddonInRevision[]): Promise<boolean> {
+  if (stored.at(-1)?.members.size !== 0) return false;
+  const { report } = await findStatusIfReadable(ports);
+  return report === undefined || !addonsIn(report).some((listed) => stored.some(({ name }) => name === listed));
 }
 
 /**

@@ -51,16 +51,22 @@ function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
 
 /**
  * Whether a rollback to `target` may skip a newer version that has expired from the history. The history can have such
- * gaps: it keeps only an add-on's last few versions, but also keeps an older revision if another add-on needs it.
+ * gaps: it keeps only an add-on's last few versions, and none once it is uninstalled, but also keeps an older revision if
+ * another add-on needs it.
  */
-export function maySkipVersion(stored: readonly AddonInRevision[], target: number, latest: number): boolean {
+export function maySkipVersion(
+  stored: readonly AddonInRevision[],
+  target: number,
+  latest: number,
+  isUninstalled = false,
+): boolean {
   const since = stored.filter(({ summary }) => summary.revision >= target);
   const ran = since
     .filter((each) => each.change !== undefined && each.members.size > 0 && isApplied(stored, stored.indexOf(each)))
     .map(({ name, members }) => storedVersionOf(name, members))
     .filter((version, at, all) => version !== all[at + 1]);
   const between = since.filter(({ summary }) => summary.revision <= latest);
-  return ran.length > VERSIONS_PER_ADDON && between.length <= latest - target;
+  return (isUninstalled || ran.length > VERSIONS_PER_ADDON) && between.length <= latest - target;
 }
 
 /** Whether a rollback to this version could have an effect. A package in EnsureExists mode never updates its objects. */
