@@ -215,7 +215,8 @@ export class NodeSets {
     for (const each of revisions.toReversed()) {
       const has = ([name, input]: readonly [string, string]): boolean =>
         [input, ...(packageAliases?.[name] ?? [])].includes(each.source?.packages[name] ?? "");
-      if (!valid.every(has)) continue;
+      // An older revision of the newest directory may have pinned objects, which an outdated directory matches too.
+      if (!valid.every(has) || (each !== newest && each.digest === newest?.digest)) continue;
       if (await this.#containsAll(each.revision, desired, signal)) return each === newest ? own : each.digest;
     }
     return own;
