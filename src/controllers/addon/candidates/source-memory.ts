@@ -57,8 +57,7 @@ export class SourceMemory {
   advance(desired: DesiredSet, facts: SourceFacts): boolean {
     if (facts.change === undefined || facts.change !== this.#last?.facts.change) this.#beforeChange = this.#set;
     this.#noteLeft(desired.objects);
-    if (desired.isEmpty) for (const key of this.#last?.desired.objects.keys() ?? [""]) this.#lost.add(key);
-    else for (const key of this.#lost) if (desired.objects.has(key)) this.#lost.delete(key);
+    this.#noteLost(desired);
     // Update the list of add-ons whose objects are older than their files. If this node's source is outdated
     // (`#isSuspended`), keep the stored entries, because its own files do not show which packages are behind.
     const restored = restoredIn(desired);
@@ -224,6 +223,11 @@ export class SourceMemory {
         earliest.set(addon, Math.min(last.set, earliest.get(addon) ?? Infinity));
     }
     return earliest;
+  }
+
+  #noteLost(desired: DesiredSet): void {
+    if (desired.isEmpty) for (const key of this.#last?.desired.objects.keys() ?? [""]) this.#lost.add(key);
+    else for (const key of this.#lost) if (desired.objects.has(key)) this.#lost.delete(key);
   }
 
   #noteLeft(objects: DesiredSet["objects"]): void {
