@@ -7,6 +7,9 @@ import { addonOfEntry, type IndexEntry } from "./revision-index.ts";
 /** The objects of a revision, by key. */
 export type Members = ReadonlyMap<string, IndexEntry>;
 
+/** The file and package of each object, by key. */
+type Placement = ReadonlyMap<string, Pick<IndexEntry, "file" | "package">>;
+
 /** How one add-on differs from the previous revision. An object that only moved to another file does not count as changed. */
 export interface AddonChange {
   readonly added: number;
@@ -31,7 +34,7 @@ const SHOWN = 3;
 
 /** Compares two revisions. */
 export function changesByAddon(before: Members, after: Members): AddonChanges {
-  const renamed = renames(before, after);
+  const renamed = renamedAddons(before, after);
   const changes = new Map<
     string,
     { added: number; changed: number; removed: string[]; files: string[]; formerName?: string }
@@ -85,7 +88,7 @@ export function leavingIn(
  * Maps the former names of renamed add-ons to their new names. An add-on counts as renamed if it disappeared and one of its
  * objects is now in a new add-on.
  */
-function renames(before: Members, after: Members): ReadonlyMap<string, string> {
+export function renamedAddons(before: Placement, after: Placement): ReadonlyMap<string, string> {
   const [had, has] = [addonsOf(before), addonsOf(after)];
   const renamed = new Map<string, string>();
   const taken = new Set<string>();
@@ -102,7 +105,7 @@ function renames(before: Members, after: Members): ReadonlyMap<string, string> {
 }
 
 /** The names of a revision's add-ons. */
-export function addonsOf(members: Members): ReadonlySet<string> {
+export function addonsOf(members: Placement): ReadonlySet<string> {
   return new Set([...members.values()].map(addonOfEntry));
 }
 

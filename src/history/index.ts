@@ -27,6 +27,7 @@ export {
   listed,
   type Members,
   type RevisionChanges,
+  renamedAddons,
   revisionsOfVersions,
   sourceName,
   VERSIONS_PER_ADDON,

@@ -129,6 +129,6 @@ export function joinIndexes(a: RevisionIndex, b: RevisionIndex): RevisionIndex {
 }
 
 /** The name of the add-on that the entry's object belongs to. */
-export function addonOfEntry({ file, package: of }: IndexEntry): string {
+export function addonOfEntry({ file, package: of }: Pick<IndexEntry, "file" | "package">): string {
   return of?.name ?? addonOfFile(file);
 }

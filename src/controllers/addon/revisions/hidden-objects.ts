@@ -1,7 +1,8 @@
 import type { DesiredSet } from "../../../engine/index.ts";
-import type { RevisionObject, RevisionStore } from "../../../history/index.ts";
-import { listed } from "../../../history/index.ts";
+import type { Members, RevisionObject, RevisionStore } from "../../../history/index.ts";
+import { addonOfEntry, addonsOf, listed, renamedAddons } from "../../../history/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { objectsOf } from "./set-digests.ts";
 
@@ -19,8 +20,7 @@ interface HiddenObjectsContext {
 
 /**
  * Returns the desired objects, plus the objects that are missing from the source only because of an error (`hidden`). Each
- * missing object is copied from the newest revision that contains it. Returns undefined if one cannot be found. `hidden`
- * does not list EnsureExists objects, because they are never pruned. They are still copied if their file has an error.
+ * missing object is copied from the newest revision that contains it. Returns undefined if one cannot be found.
  */
 export async function withHidden(
   desired: DesiredSet,
@@ -28,21 +28,22 @@ export async function withHidden(
   { store, evidence, changeLog, found, signal }: HiddenObjectsContext,
 ): Promise<readonly RevisionObject[] | undefined> {
   const objects = [...objectsOf(desired)];
-  const faulty = desired.isHeld ? new Set() : evidence.invalidFiles;
+  const faulty: ReadonlySet<string> = desired.isHeld ? new Set() : evidence.invalidFiles;
   if (hidden.size + faulty.size === 0) return objects;
   const lacking = new Set(hidden);
+  const plain = objects.filter(({ manifest }) => manifest.package === undefined);
+  const placed = new Map(plain.map(({ key, manifest }) => [key, manifest.origin]));
+  // An add-on whose files are unreadable still exists, so it does not count as renamed.
+  for (const file of faulty) placed.set(file, { file, line: 0 });
   const revisions = (await store.list(signal)).filter(({ isImported }) => !isImported).toReversed();
   for (const [age, { revision }] of revisions.entries()) {
     const members = await store.members(revision, signal);
-    const ensured =
-      age > 0
-        ? []
-        : [...members].filter(
-            ([key, { mode, file }]) => mode === "EnsureExists" && faulty.has(file) && !desired.objects.has(key),
-          );
-    for (const [key] of ensured) lacking.add(key);
-    if ([...lacking].some((key) => members.has(key)))
-      objects.push(...(await store.load(revision, signal)).contents.filter(({ key }) => lacking.delete(key)));
+    for (const key of age === 0 ? createdOnce(members, { desired, hidden, faulty }) : []) lacking.add(key);
+    if ([...lacking].some((key) => members.has(key))) {
+      const copied = (await store.load(revision, signal)).contents.filter(({ key }) => lacking.delete(key));
+      const renamed = renamedAddons(members, placed);
+      objects.push(...copied.map((object) => following(object, renamed)));
+    }
     if (lacking.size === 0) break;
   }
   objects.push(...found.filter(({ key }) => lacking.delete(key)));
@@ -56,6 +57,38 @@ export async function withHidden(
     fields: { objects: listed([...lacking].sort()) },
   });
   return undefined;
+}
+
+/**
+ * The keys of a revision's EnsureExists objects and Jobs that are missing by accident. `hidden` lists only objects whose
+ * prune is blocked, but EnsureExists objects are never pruned, and a finished Job may no longer exist. Such an object is
+ * missing by accident if its file is `faulty`, or if the rest of its add-on is hidden.
+ */
+function createdOnce(
+  members: Members,
+  { desired, hidden, faulty }: { desired: DesiredSet; hidden: ReadonlySet<string>; faulty: ReadonlySet<string> },
+): readonly string[] {
+  const addonsWith = (isIn: (key: string) => boolean): ReadonlySet<string> =>
+    addonsOf(new Map([...members].filter(([key]) => isIn(key))));
+  const [withHidden, withDesired] = [
+    addonsWith((key) => hidden.has(key)),
+    addonsWith((key) => desired.objects.has(key)),
+  ];
+  return [...members].flatMap(([key, entry]) => {
+    if (desired.objects.has(key) || (entry.mode !== "EnsureExists" && !key.startsWith("Job.batch/"))) return [];
+    const addon = addonOfEntry(entry);
+    return faulty.has(entry.file) || (withHidden.has(addon) && !withDesired.has(addon)) ? key : [];
+  });
+}
+
+/** Moves an object from a plain manifest to its add-on's new folder or file, so that the former add-on does not live on. */
+function following(object: RevisionObject, renamed: ReadonlyMap<string, string>): RevisionObject {
+  const { manifest } = object;
+  const [former, { file }] = [addonOf(manifest), manifest.origin];
+  const name = renamed.get(former);
+  if (name === undefined || manifest.package !== undefined) return object;
+  const moved = name.endsWith("/") ? name + file.slice(file.indexOf("/") + 1) : name;
+  return { ...object, manifest: { ...manifest, origin: { ...manifest.origin, file: moved } } };
 }
 
 /**
