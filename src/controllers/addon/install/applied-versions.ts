@@ -6,6 +6,7 @@ import {
   type Render,
   type Revision,
   type RevisionStore,
+  type RevisionSummary,
   renderId,
 } from "../../../history/index.ts";
 import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
@@ -83,6 +84,34 @@ async function notYetReplaced(
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
   }
   return digests;
+}
+
+/**
+ * The revision that names the files from which a package in `running` was rendered. Without `inputs`, as stored by earlier
+ * Keelson releases, a revision names only the source's files. If a rollback restored the package's objects, those are the
+ * files of another version, so the result is the revision that first had these objects.
+ */
+export async function renderedIn(
+  running: RevisionSummary,
+  name: string,
+  { revisions, signal }: { readonly revisions: RevisionReader | undefined; readonly signal: AbortSignal },
+): Promise<RevisionSummary> {
+  if (revisions === undefined || running.inputs?.[name] !== undefined) return running;
+  const contentOf = async ({ revision }: RevisionSummary): Promise<string> => {
+    const entries = [...(await revisions.members(revision, signal)).values()];
+    return entries.flatMap((entry) => (addonOfEntry(entry) === name ? entry.digest : [])).join();
+  };
+  try {
+    const content = await contentOf(running);
+    let first: RevisionSummary | undefined;
+    for (const each of (await revisions.list(signal)).filter(({ revision }) => revision < running.revision)) {
+      if ((await contentOf(each)) === content) first ??= each;
+      else if (first !== undefined) return first;
+    }
+  } catch (error) {
+    if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
+  }
+  return running;
 }
 
 /**

@@ -4,7 +4,7 @@ import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { PackageRecord, Render, RenderStore } from "../../../history/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
-import { isContradicted, type RevisionReader, stillRuns, withLiveHookSecrets } from "./applied-versions.ts";
+import { isContradicted, type RevisionReader, renderedIn, stillRuns, withLiveHookSecrets } from "./applied-versions.ts";
 import { takeRelease } from "./helm-release.ts";
 import { advanceHooks, forget, type HookPorts } from "./hook-steps.ts";
 import { continuingNext, continuingWith, withHistory } from "./kept-versions.ts";
@@ -252,7 +252,7 @@ export class Installer {
     const [record, situation, { store, programs, overridden }] = [this.#record, this.#ports.situation(), this.#ports];
     const { active, next } = record;
     if (isRefreshed(record, situation)) return undefined;
-    const [{ running }, context] = [situation, { ...term, overridden }];
+    const [{ running }, context] = [situation, { ...term, overridden, revisions: this.#ports.revisions }];
     if (!returnsToChosen(record, situation)) {
       if (next?.input === found.input && next.progress !== undefined) return continuingNext(record);
       if (active?.input === found.input) return continuingWith(record, active, randomUUID());
@@ -264,7 +264,7 @@ export class Installer {
     const stored = earlier && synced(await store.open(earlier, term.signal), found);
     const kept = stored && (isNamed || (active && (await stillRuns(stored, active, context)))) ? stored : undefined;
     if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
-    const isReturn = kept === undefined && hasInput(running, found, situation.overrides);
+    const isReturn = !kept && hasInput(await renderedIn(running, record.name, context), found, situation.overrides);
     const render = isReturn ? await (await programs()).fromRevision(running, found, context) : kept;
     // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
     // restored the package's objects, but not what those hooks had set up.

@@ -1,4 +1,11 @@
-import type { Capabilities, EarlierRender, HookRun, PackageRecord, Revision } from "../../../history/index.ts";
+import type {
+  Capabilities,
+  EarlierRender,
+  HookRun,
+  PackageRecord,
+  Revision,
+  RevisionSummary,
+} from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import type { FoundPackage } from "../../../source/index.ts";
 import { withOverrides } from "../candidates/pipeline.ts";
@@ -176,7 +183,11 @@ export function returnsToChosen(record: PackageRecord, situation: Situation): bo
  * Whether the chart in a revision was rendered from the same files as `found`. Revisions stored by earlier Keelson releases
  * have no `inputs`, so the digest in `source` is compared instead. That digest also covers the `overrides` of objects.
  */
-export function hasInput({ inputs, source }: Revision, found: AliasedPackage, overrides: Digest | undefined): boolean {
+export function hasInput(
+  { inputs, source }: RevisionSummary,
+  found: AliasedPackage,
+  overrides: Digest | undefined,
+): boolean {
   const key = inputs?.[found.name];
   if (key !== undefined) return key === inputKey(mergedOf(found));
   return [found.input, withOverrides(found.input, overrides)].some((each) => each === source?.packages[found.name]);
