@@ -50,7 +50,7 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
     // Count all objects of a new add-on as added, even if they only moved there from another add-on. They make up the new
     // add-on's first version.
     const was = known.has(addonOfEntry(entry)) ? before.get(key) : undefined;
-    if (was?.digest === entry.digest && was.mode === entry.mode) continue;
+    if (entry.isLeaving || (was?.digest === entry.digest && was.mode === entry.mode)) continue;
     // Ignore a change to a Namespace that several packages share. The Namespace's entry comes from the first package that
     // declares it, so the entry changes whenever a different package comes first.
     if (was?.package && entry.package && entry.mode === "EnsureExists" && key.startsWith("Namespace/")) continue;
@@ -125,7 +125,7 @@ export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "una
 export function compareVersions(before: Members, after: Members): Pick<RevisionChanges, "changes" | "contents"> {
   const changes = changesByAddon(before, after);
   const digests = new Map([...changes.keys()].map((addon): [string, Digest[]] => [addon, []]));
-  for (const entry of after.values()) digests.get(addonOfEntry(entry))?.push(entry.digest);
+  for (const entry of after.values()) if (!entry.isLeaving) digests.get(addonOfEntry(entry))?.push(entry.digest);
   const present = [...digests].filter(([, own]) => own.length > 0);
   return { changes, contents: new Map(present.map(([addon, own]) => [addon, digestOf(own.sort())])) };
 }

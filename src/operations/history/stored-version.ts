@@ -9,7 +9,7 @@ import { isFromCrds } from "../../source/index.ts";
  * objects.
  */
 export function storedVersionOf(addon: string, members: ReadonlyMap<string, IndexEntry>): Digest {
-  const own = [...members].filter(([, entry]) => addonOfEntry(entry) === addon);
+  const own = [...members].filter(([, entry]) => addonOfEntry(entry) === addon && !entry.isLeaving);
   return versionDigest(own.map(([key, { mode, digest }]) => ({ kind: parseRefKey(key).kind, mode, digest })));
 }
 
