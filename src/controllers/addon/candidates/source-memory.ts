@@ -1,4 +1,11 @@
-import { type DesiredSet, Inventory, LASTING, type LastingDoubt, packageRef } from "../../../engine/index.ts";
+import {
+  type DesiredSet,
+  Inventory,
+  LASTING,
+  type LastingDoubt,
+  type Origin,
+  packageRef,
+} from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { type ObjectRef, refKey } from "../../../object/index.ts";
 import type { SourceState } from "../state/saved-state.ts";
@@ -14,8 +21,10 @@ import type { SourceFacts } from "./source-facts.ts";
 export class SourceMemory {
   #set = 0;
   #known = -1;
-  /** Where each removed object was last declared, according to the restored state. */
-  #restored: ReadonlyMap<string, LastDeclared> = new Map();
+  /**
+   * The earliest "last declared" time of any object of this source in the restored state, as a desired set sequence number.
+   */
+  #oldest = -1;
   #isSuspended = false;
   #since: Since = new Map();
   #mounts: ReadonlySet<string> = new Set();
@@ -74,7 +83,6 @@ export class SourceMemory {
     this.#mounts = new Set([...this.#mounts, ...facts.mounts]);
     this.#source = facts.source;
     this.#last = { desired, facts };
-    this.#protectRestored();
     for (const key of before.keys()) if (!this.#since.has(key)) return true;
     return false;
   }
@@ -88,20 +96,15 @@ export class SourceMemory {
     if (last !== undefined) this.advance(last.desired, last.facts);
   }
 
-  /** Call with true while this leader's source is older than the cluster's. Such a leader applies a stored revision. */
+  /**
+   * Call with true while this leader's source is older than the cluster's. Such a leader applies a stored revision. The
+   * revision may include objects that are missing from other nodes' sources because of an error. Applying those objects
+   * erases the record of when they were last declared. To protect them, any object without that record is treated as last
+   * declared at the oldest known time, so that any later error blocks its deletion.
+   */
   suspend(isSuspended: boolean): void {
     this.#isSuspended = isSuspended;
-    this.#protectRestored();
-  }
-
-  /**
-   * A revision may include objects that an error hides on the other nodes. Applying it erases the record of when they were
-   * last declared. So that the error still blocks their deletion, the earliest such time becomes the default for objects
-   * without a record.
-   */
-  #protectRestored(): void {
-    for (const [key, { set }] of this.#isSuspended ? this.#restored : [])
-      if (this.#last?.desired.objects.has(key)) this.#known = Math.min(this.#known, set);
+    if (isSuspended) this.#known = this.#oldest;
   }
 
   /**
@@ -183,10 +186,14 @@ export class SourceMemory {
     this.#set = set;
     this.#beforeChange = set;
     this.#behind = new Map(Object.entries(behind));
-    this.#known = known;
+    // Compute `#oldest` without the objects of a previous source. It is only a fallback for objects whose "last declared"
+    // time was erased by applying a revision (see `suspend`), and no revision contains a previous source's objects.
+    const ofThisSource = left.filter(([, last]) => last >= (since["other source"] ?? -1));
+    this.#oldest = ofThisSource.reduce((oldest, [, last]) => Math.min(oldest, last), known);
+    this.#known = this.#isSuspended ? this.#oldest : known;
     this.#since = new Map(Object.entries(since));
     this.#mounts = new Set(mounts);
-    const origins = new Map<string, LastDeclared>();
+    const origins = new Map<string, Origin>();
     for (const [file, last, keys] of left) {
       for (const key of keys) {
         const others = origins.get(key)?.files ?? [];
@@ -194,7 +201,6 @@ export class SourceMemory {
       }
     }
     this.#inventory.setOrigins(origins);
-    this.#restored = origins;
   }
 
   #lastDeclared(key: string): LastDeclared {
