@@ -156,7 +156,9 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     // If the change is a revert and a node is down, publish it without stopping the daemons, so that a daemon sees the
     // revert happen. Otherwise Keelson would treat the reverted files as outdated, because the node that is down still has
     // the newer files.
-    const isRevert = simulation.sources.slice(0, -1).some((each) => isSameSource(each, simulation.source));
+    const { sources, published, source } = simulation;
+    const earlier = [...sources.slice(0, -1), ...[...published].filter((each) => each !== source)];
+    const isRevert = earlier.some((each) => isSameSource(each, source));
     if (isRevert && up.length < world.nodes.length) return simulation.publish(world);
     await Promise.all(up.map((node) => world.stop(node)));
     await simulation.publish(world);

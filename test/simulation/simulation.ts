@@ -54,6 +54,8 @@ export class Simulation {
   readonly worlds: readonly World[];
   /** Every state of the source so far. */
   readonly sources: Source[];
+  /** Every source that was written to the nodes, including those that only one cluster had, or only for a moment. */
+  readonly published: Set<Source> = new Set();
   readonly beliefs: Beliefs = new Beliefs();
   readonly deletions: Deletions = new Deletions(this);
   /** The add-ons on which the current step may have an effect. */
@@ -137,6 +139,7 @@ export class Simulation {
 
   /** Writes the source's files to the nodes of one cluster. */
   async publish(world: World, source: Source = this.source): Promise<void> {
+    this.published.add(source);
     await world.storeValues(world.commit(this.addons, source));
     world.deliver();
   }
