@@ -160,11 +160,14 @@ export class RevisionRecorder {
    */
   async declaring(desired: DesiredSet, next: Decided, signal: AbortSignal): Promise<void> {
     const { unrecorded, enforced } = this.#ports;
-    const [changed, before] = [unrecorded.changedBy(desired), enforced()];
+    const before = enforced();
+    // A new render is a new version even if its objects are the same, because its hooks may differ.
+    const replaced = before === undefined ? [] : replacedRenders(before, next);
+    const changed = new Set([...unrecorded.changedBy(desired), ...replaced]);
     const hasWaited =
       this.#waitingSince !== undefined && next.directory.filesSequence !== before?.directory.filesSequence;
     const isLost = (addon: string): boolean =>
-      unrecorded.addons?.has(addon) === true && (hasWaited || (before !== undefined && replaces(next, before, addon)));
+      unrecorded.addons?.has(addon) === true && (hasWaited || replaced.includes(addon));
     if ([...changed].some(isLost)) await this.flush(withTimeout(signal, FLUSH_WITHIN_MS), true).catch(() => {});
     await unrecorded.declaring(desired, changed);
   }
@@ -377,8 +380,10 @@ export class RevisionRecorder {
   }
 }
 
-/** Whether a package's active render in `next` differs from its active render in `before`. */
-function replaces(next: Decided, before: Decided, addon: string): boolean {
-  const [first, second] = [before, next].map((decided) => activeRender(addon, decided));
-  return first?.input !== undefined && !equalJson(first, second);
+/** The packages whose active render in `before` is not the active one in `next`. */
+function replacedRenders(before: Decided, next: Decided): readonly string[] {
+  return [...before.decisions.all.keys()].filter((addon) => {
+    const [first, second] = [before, next].map((decided) => activeRender(addon, decided));
+    return first?.input !== undefined && !equalJson(first, second);
+  });
 }
