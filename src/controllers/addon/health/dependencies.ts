@@ -181,10 +181,10 @@ export class Dependencies {
     const delayed = new Map(
       [...(this.#ports.engine.desired.delayed?.values() ?? [])].map((object) => [object.digest, object]),
     );
-    // Revoke the permission to render a package version that is no longer in the source. If a package is removed and later
-    // added back, it must wait for its dependencies again.
+    // Revoke the permission to render a package version that is installed, or no longer in the source. A refresh, or a
+    // package that is removed and added back, must wait for its dependencies again.
     for (const [name, input] of this.#released)
-      if (!packages.some((each) => each.input === input)) this.#released.delete(name);
+      if (!packages.some((each) => each.input === input && each.state !== "current")) this.#released.delete(name);
     return rules.dependencies.flatMap((dependency): readonly Waiter[] => {
       const { addon, manifest } = dependency;
       if (manifest === undefined)

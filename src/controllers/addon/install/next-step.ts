@@ -209,7 +209,7 @@ export function obstacleOf(
     returnedTo(record, situation) !== undefined ||
     situation.running?.inputs?.[record.name] === inputKey(mergedOf(found));
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
-  if (!isKnown && awaited !== undefined) return "dependency";
+  if ((!isKnown || isRefresh) && awaited !== undefined) return "dependency";
   // Do not render a paused chart: that would replace the generated values of the version that is still running.
   return isPaused && found.descriptor.spec.chart !== undefined && (!isKnown || isRefresh) ? "pause" : undefined;
 }
