@@ -68,12 +68,8 @@ function createdOnce(
   members: Members,
   { desired, hidden, faulty }: { desired: DesiredSet; hidden: ReadonlySet<string>; faulty: ReadonlySet<string> },
 ): readonly string[] {
-  const addonsWith = (isIn: (key: string) => boolean): ReadonlySet<string> =>
-    addonsOf(new Map([...members].filter(([key]) => isIn(key))));
-  const [withHidden, withDesired] = [
-    addonsWith((key) => hidden.has(key)),
-    addonsWith((key) => desired.objects.has(key)),
-  ];
+  const withHidden = addonsOf(new Map([...members].filter(([key]) => hidden.has(key))));
+  const withDesired = new Set([...desired.objects.values()].map(({ manifest }) => addonOf(manifest)));
   return [...members].flatMap(([key, entry]) => {
     if (desired.objects.has(key) || (entry.mode !== "EnsureExists" && !key.startsWith("Job.batch/"))) return [];
     const addon = addonOfEntry(entry);
