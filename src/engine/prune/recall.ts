@@ -1,5 +1,4 @@
 import type { LiveRecord } from "../live/record.ts";
-import { LASTING } from "./removal-source.ts";
 import { candidatesIn, type Situation } from "./situation.ts";
 
 /**
@@ -40,7 +39,7 @@ export class Recall {
   readonly #isDue = ({ key, ref, hasApplyEntry, package: of }: LiveRecord): boolean => {
     const { source, inventory } = this.#situation;
     if (!hasApplyEntry || this.#asked.has(key) || inventory.of(key).files.length > 0) return false;
-    return of === undefined || (source?.doubtOf(ref, LASTING) ?? source?.protectedBy(ref)) !== undefined;
+    return of === undefined || (source?.doubtOf(ref) ?? source?.protectedBy(ref)) !== undefined;
   };
 
   /** Resets the state when the leadership term ends, so that the next term asks the source again. */

@@ -6,7 +6,7 @@ import {
   type Origin,
   packageRef,
 } from "../../../engine/index.ts";
-import { addonOf } from "../../../manifest/index.ts";
+import { addonOf, addonOfFile } from "../../../manifest/index.ts";
 import { type ObjectRef, refKey } from "../../../object/index.ts";
 import type { SourceState } from "../state/saved-state.ts";
 import { type Doubts, doubtsOf, type LastDeclared, type Since } from "./source-doubts.ts";
@@ -38,6 +38,7 @@ export class SourceMemory {
    * `SourceState.behind`.
    */
   #behind: ReadonlyMap<string, number> = new Map();
+  #wasBehind: ReadonlyMap<string, number> = new Map();
   /**
    * The keys that this process's own source lost by becoming empty, and has not declared again since. Has "" if the source
    * was empty from the start, because then the keys are unknown.
@@ -186,6 +187,7 @@ export class SourceMemory {
     this.#set = set;
     this.#beforeChange = set;
     this.#behind = new Map(Object.entries(behind));
+    this.#wasBehind = this.#behind;
     // Compute `#oldest` without the objects of a previous source. It is only a fallback for objects whose "last declared"
     // time was erased by applying a revision (see `suspend`), and no revision contains a previous source's objects.
     const ofThisSource = left.filter(([, last]) => last >= (since["other source"] ?? -1));
@@ -204,8 +206,20 @@ export class SourceMemory {
   }
 
   #lastDeclared(key: string): LastDeclared {
-    const { files, set = this.#known } = this.#inventory.of(key);
-    return { files, set };
+    const { files, set } = this.#inventory.of(key);
+    return { files, set: set ?? Math.min(this.#known, ...this.#behindAtRestore(files)) };
+  }
+
+  /**
+   * The last desired sets in which the add-ons of these files were up to date, according to the restored state. The
+   * process that stored it may have stopped before it applied a newer version, which lacks some of the objects. Unknown
+   * files may belong to any add-on.
+   */
+  #behindAtRestore(files: readonly string[]): readonly number[] {
+    return [...this.#wasBehind].flatMap(([addon, set]) => {
+      const folder = addonOfFile(this.#last?.facts.packages?.get(addon) ?? addon);
+      return addon === "" || files.length === 0 || files.some((file) => addonOfFile(file) === folder) ? set : [];
+    });
   }
 
   /**
