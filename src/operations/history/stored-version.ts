@@ -20,11 +20,12 @@ export function ifUnreadable(error: unknown): undefined {
 
 /**
  * Whether the add-on was fully installed in a revision. A revision may contain only a chart's Namespace and `crds/`, which
- * are applied before the install hooks. Rolling back to such a revision would uninstall the chart.
+ * are applied before the install hooks, or only objects that await their prune. Rolling back to such a revision would
+ * uninstall the add-on.
  */
 export function hasRun(members: Members): boolean {
   const precedesHooks = (key: string, { file, mode, package: of }: IndexEntry): boolean =>
     of !== undefined &&
     (key.startsWith("Namespace/") ? mode === "EnsureExists" : of.isChart === true && isFromCrds({ origin: { file } }));
-  return [...members].some(([key, entry]) => !precedesHooks(key, entry));
+  return [...members].some(([key, entry]) => !entry.isLeaving && !precedesHooks(key, entry));
 }
