@@ -11,6 +11,7 @@ import type { AddonSnapshot, Pipeline } from "../candidates/pipeline.ts";
 import { addonsOfSnapshot } from "../candidates/rules.ts";
 import { addonAt } from "../state/addon.ts";
 import type { Decided } from "../versions/desired.ts";
+import { isVersioned } from "../versions/digests.ts";
 import { failureText } from "./failure-text.ts";
 import { workloadResource } from "./workload-pods.ts";
 
@@ -56,6 +57,11 @@ export function unreadyIn(
 /** The add-ons that have an object which waits for a dependency. */
 export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
   return new Set([...(delayed?.values() ?? [])].map(({ manifest }) => addonOf(manifest)));
+}
+
+/** Whether a rollback to these objects would restore anything. Otherwise it would only delete the add-on's other objects. */
+export function isRestorable(rows: readonly DesiredRow[]): boolean {
+  return rows.some(({ desired: { ref, mode } }) => isVersioned({ kind: ref.kind, mode }));
 }
 
 /**

@@ -10,7 +10,7 @@ import type { SetNames } from "../state/identity.ts";
 import type { HealthyVersion, SavedState } from "../state/saved-state.ts";
 import { digestsOf, rejectedBy } from "../versions/digests.ts";
 import type { DesiredRow, Unready } from "./addon-rows.ts";
-import { delayedAddons, incompleteAddons, isSettled, rowsByAddon } from "./addon-rows.ts";
+import { delayedAddons, incompleteAddons, isRestorable, isSettled, rowsByAddon } from "./addon-rows.ts";
 import { CrashWatch, type CrashWatchPorts } from "./crash-watch.ts";
 import { HealthTimer } from "./health-timer.ts";
 import { OutageCheck } from "./outage-check.ts";
@@ -229,7 +229,7 @@ export class AutomaticRollback {
 
     const judged = [...rows].filter(([addon]) => this.facts.limitOf(addon) > 0);
     const upgrades = judged.flatMap(
-      ([addon, own]) => this.#observeAddon(addon, own, () => incomplete?.has(addon) !== true) ?? [],
+      ([addon, own]) => this.#observeAddon(addon, own, () => isRestorable(own) && !incomplete?.has(addon)) ?? [],
     );
     this.#warnings = judged.flatMap(([addon, own]) =>
       this.facts.warningsOf(addon, own).map((text) => [addon, text] as const),
