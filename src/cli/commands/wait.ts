@@ -247,6 +247,7 @@ function unreadyWorkloads({
 /** Describes the unmet condition; undefined if it is met. */
 function missing(report: StatusReport, isReady: boolean): string | undefined {
   if (!report.asDeclared) return whyNotInSync(report);
+  if (report.overrides?.changing !== undefined) return `${report.overrides.changing} is changing`;
   return isReady && !report.healthy ? notHealthy(report) : undefined;
 }
 

@@ -15,6 +15,8 @@ export interface OverridesReport {
   readonly paths?: readonly string[];
   /** The digest of the override files that are stored in the cluster. Set in a status, but not in a plan. */
   readonly digest?: string;
+  /** An override file whose change has not taken effect yet. A shortened or removed file waits for a few seconds. */
+  readonly changing?: string;
   /** The first 50 warnings. Each is about an override that matches no target, or a field that is overridden twice. */
   readonly warnings: readonly { readonly file: string; readonly line: number; readonly message: string }[];
 }
@@ -29,11 +31,13 @@ export function overridesReport(
   const path = paths[0] ?? roots[0];
   if (directory === undefined || path === undefined) return {};
   const own = directory.snapshot.warnings.filter(({ file }) => file !== "" && !isAddonFile(file)).slice(0, 50);
+  const changing = [...directory.snapshot.unsettled].find((file) => !isAddonFile(file));
   return {
     overrides: {
       path,
       paths,
       ...(digest !== undefined && paths.length === 0 && { digest }),
+      ...(changing !== undefined && { changing }),
       warnings: own.map(({ file, line = 0, message }) => ({ file, line, message: message.slice(0, 500) })),
     },
   };
