@@ -12,7 +12,7 @@ import { type AddonInRevision, hasOtherInput, readLineage } from "./addon-lineag
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
 import { maySkipVersion, rollbackTarget, type TargetFacts } from "./rollback-target.ts";
-import { ifUnreadable } from "./stored-version.ts";
+import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
 const MAX_ATTEMPTS = 10;
 
@@ -90,7 +90,7 @@ async function withoutEmptyChanges(
 ): Promise<readonly AddonInRevision[]> {
   let stored = lineage;
   for (const [at, each] of [...lineage.entries()].toReversed()) {
-    if (each.summary.revision <= (targetIn(stored) ?? 0)) break;
+    if (each.summary.revision < (targetIn(stored) ?? 0)) break;
     if (await isSameVersion(ports, lineage[at - 1], each)) stored = stored.with(at, { ...each, change: undefined });
   }
   return stored;
@@ -98,13 +98,15 @@ async function withoutEmptyChanges(
 
 /**
  * Returns the first revision that has the same add-on version as `revision`, but no objects that are waiting to be pruned.
- * If a prune was delayed, `revision` itself may still contain objects that were removed from the source.
+ * If a prune was delayed, `revision` itself may still contain objects that were removed from the source. It may also lack
+ * the marks of values that were encrypted later.
  */
 function afterPrunes(stored: readonly AddonInRevision[], revision: number): number {
   const since = stored.filter(({ summary }) => summary.revision >= revision);
   const end = since.findIndex(({ change }, at) => at > 0 && change !== undefined);
   const own = end < 0 ? since : since.slice(0, end);
-  const pruned = own.filter(({ members }) => members.size === own.at(-1)?.members.size);
+  const contents = own.map(({ name, members }) => `${members.size} ${storedVersionOf(name, members)}`);
+  const pruned = own.filter((_, at) => contents[at] === contents.at(-1));
   // Prefer a revision that stores the id of the chart's render. Revisions from earlier Keelson releases lack that id.
   return (pruned.find(({ name, summary }) => summary.renders?.[name]) ?? pruned[0])?.summary.revision ?? revision;
 }
