@@ -101,7 +101,7 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
   {
     name: "doubtful-source",
     doc: [
-      "Since it was last declared, the directory was missing or empty, or another source (`--source`, else the path) took over.",
+      "Since it was last declared, the directory was missing or empty and has not got the same files back, or another source (`--source`, else the path) took over.",
       "needs confirmation",
     ],
     find: doubt(lastingDoubt),

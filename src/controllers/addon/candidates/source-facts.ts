@@ -21,6 +21,8 @@ export interface Unresolved {
 export interface SourceFacts {
   /** The source's name. */
   readonly source: string;
+  /** The digest of the source's files. Undefined if it is unknown. */
+  readonly files?: string | undefined;
   /** The problems that could make any object look removed. Maps each problem's key to its file. */
   readonly unreadable: ReadonlyMap<string, string>;
   /** True if the whole directory is unreadable. Every problem then has that one cause. Default: false. */
@@ -76,10 +78,10 @@ export function factsOf(
   }
   unresolved.push(...packages.flatMap((view) => (view.state === "failed" ? waitingIn(view, written) : [])));
   const descriptors = new Map(packages.map(({ name, folder }) => [name, `${folder}/${DESCRIPTOR_FILE}`]));
-  const { blank, mounts, state } = snapshot;
+  const { blank, mounts, state, contentDigest: files } = snapshot;
   const outdated = packages.flatMap(({ name, input, rendered = input }) => (rendered === input ? [] : name));
   const isMissing = state.kind === "missing";
-  return { source, unreadable, isMissing, blank, mounts, unresolved, packages: descriptors, outdated };
+  return { source, files, unreadable, isMissing, blank, mounts, unresolved, packages: descriptors, outdated };
 }
 
 /**

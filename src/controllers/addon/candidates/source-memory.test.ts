@@ -196,6 +196,22 @@ describe("an object that is missing", () => {
     expect(story.memory.doubtOf(dns)).toContain("missing or empty");
   });
 
+  it.each([
+    ["may be deleted if the empty directory gets the same files back", ["b"], undefined],
+    ["stays held if the empty directory gets other files", ["c"], expect.stringContaining("missing or empty")],
+    ["may be deleted if the same files come back in two steps", ["c", "b"], undefined],
+    ["stays held by an earlier time that it was empty", ["c", "", "c"], expect.stringContaining("missing or empty")],
+  ])("%s, even after a restart", async (_, digests, doubt) => {
+    const story = await begun();
+    await story.declare(rest, { contentDigest: "b" });
+    await story.declare({}, { contentDigest: "" });
+    story.restart(DNS);
+
+    for (const contentDigest of digests) await story.declare(contentDigest === "" ? {} : rest, { contentDigest });
+
+    expect(story.memory.doubtOf(dns)).toEqual(doubt);
+  });
+
   it("may be deleted if its file was invalid all along, even after a restart", async () => {
     const story = new Story();
     const broken = { "broken.yaml": "a: [", "blank.yaml": "" };

@@ -33,6 +33,9 @@ export class SourceMemory {
   #doubts: Doubts | undefined;
   /** The number of the last desired set before the newest change of the source. */
   #beforeChange = 0;
+  /** The digest of the source's files before its newest change. */
+  #filesBeforeChange: string | undefined;
+  #emptied: SourceState["emptied"];
   /**
    * For each add-on whose applied objects are older than its files, the last desired set in which it was up to date. See
    * `SourceState.behind`.
@@ -56,7 +59,8 @@ export class SourceMemory {
    * objects, such as an unreadable file, has ended.
    */
   advance(desired: DesiredSet, facts: SourceFacts): boolean {
-    if (facts.change === undefined || facts.change !== this.#last?.facts.change) this.#beforeChange = this.#set;
+    if (facts.change === undefined || facts.change !== this.#last?.facts.change)
+      [this.#beforeChange, this.#filesBeforeChange] = [this.#set, this.#last?.facts.files];
     this.#noteLeft(desired.objects);
     this.#noteLost(desired);
     // Update the list of add-ons whose objects are older than their files. If this node's source is outdated
@@ -72,7 +76,8 @@ export class SourceMemory {
         this.#inventory.setOrigin(refKey(packageRef(name)), { files: [file], set: this.#set });
     const [before, source] = [this.#since, this.#source];
     const next = this.#set + 1;
-    this.#doubts = doubtsOf({ desired, facts, set: next, before, mounts: this.#mounts, source });
+    const ongoing = this.#withoutUndoneEmptiness(desired, facts);
+    this.#doubts = doubtsOf({ desired, facts, set: next, before: ongoing, mounts: this.#mounts, source });
     this.#since = this.#doubts.since;
     // Advance the counter only if the source has a new problem, so that a restart with the same source stores the same
     // state.
@@ -179,10 +184,12 @@ export class SourceMemory {
       mounts: [...this.#mounts].filter((folder) => folder !== "").sort(),
       left: [...left.values()],
       ...(this.#behind.size > 0 && { behind: Object.fromEntries(this.#behind) }),
+      ...(this.#emptied !== undefined && { emptied: this.#emptied }),
     };
   }
 
-  #restore({ source, set, known, since, mounts, left, behind = {} }: SourceState): void {
+  #restore({ source, set, known, since, mounts, left, behind = {}, emptied }: SourceState): void {
+    this.#emptied = emptied;
     this.#source = source;
     this.#set = set;
     this.#beforeChange = set;
@@ -237,6 +244,23 @@ export class SourceMemory {
         earliest.set(addon, Math.min(last.set, earliest.get(addon) ?? Infinity));
     }
     return earliest;
+  }
+
+  /**
+   * The problems to carry over to this desired set. If an empty source has got back exactly the files that it had, nothing
+   * was lost, so its emptiness no longer explains a missing object.
+   */
+  #withoutUndoneEmptiness({ isEmpty }: DesiredSet, facts: SourceFacts): Since {
+    if (isEmpty && !this.#since.has("is empty")) {
+      const [files, earlier] = [this.#filesBeforeChange, this.#since.get("was empty")];
+      this.#emptied = files === undefined ? undefined : { files, ...(earlier !== undefined && { earlier }) };
+    }
+    if (isEmpty || this.#emptied === undefined || this.#emptied.files !== facts.files) return this.#since;
+    const since = new Map(this.#since);
+    if (this.#emptied.earlier === undefined) since.delete("was empty");
+    else since.set("was empty", this.#emptied.earlier);
+    this.#emptied = undefined;
+    return since;
   }
 
   #noteLost(desired: DesiredSet): void {

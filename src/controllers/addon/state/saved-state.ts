@@ -54,6 +54,11 @@ export interface SourceState {
    * its objects later disappears from the source, any source error since then may be the cause.
    */
   readonly behind?: Readonly<Record<string, number>>;
+  /**
+   * Set if the source became empty and has not had the same files since. `files` is the digest of those files. `earlier` is
+   * the number of the desired set in which the source was empty the time before, if that still holds deletions.
+   */
+  readonly emptied?: { readonly files: string; readonly earlier?: number };
 }
 
 /** The stored state of an add-on that has dependencies, or that other add-ons depend on. Serializable as JSON. */
@@ -211,6 +216,7 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
       mounts: TEXTS,
       left: v.array(v.tuple([v.string(), INTEGER, TEXTS])),
       behind: v.exactOptional(v.record(v.string(), INTEGER)),
+      emptied: v.exactOptional(v.object({ files: v.string(), earlier: v.exactOptional(INTEGER) })),
     }),
   ),
 });
