@@ -1,4 +1,4 @@
-import type { DesiredSet } from "../../../engine/index.ts";
+import type { DesiredObject, DesiredSet } from "../../../engine/index.ts";
 import type { Members, RevisionObject, RevisionStore } from "../../../history/index.ts";
 import { addonOfEntry, addonsOf, listed, renamedAddons } from "../../../history/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
@@ -10,10 +10,7 @@ interface HiddenObjectsContext {
   readonly store: Pick<RevisionStore, "list" | "load" | "members">;
   readonly evidence: Pick<DirectoryEvidence, "invalidFiles">;
   readonly changeLog: ChangeLog;
-  /**
-   * The objects that the previous {@link withHidden} call copied from revisions. If those revisions have been deleted
-   * since, this is the only remaining copy.
-   */
+  /** Copies of objects that may be in no revision, because it has expired or was never stored. */
   readonly found: readonly RevisionObject[];
   readonly signal: AbortSignal;
 }
@@ -57,6 +54,17 @@ export async function withHidden(
     fields: { objects: listed([...lacking].sort()) },
   });
   return undefined;
+}
+
+/** Adds the objects of `before` that `next` lacks to `found`. They replace older copies. */
+export function withLeaving(
+  found: readonly RevisionObject[],
+  before: DesiredSet,
+  next: DesiredSet,
+): readonly RevisionObject[] {
+  const leaving = new Map<string, DesiredObject>();
+  for (const [key, object] of before.objects) if (!next.objects.has(key)) leaving.set(key, object);
+  return [...found.filter(({ key }) => !leaving.has(key)), ...objectsOf({ objects: leaving })];
 }
 
 /**

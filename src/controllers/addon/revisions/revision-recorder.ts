@@ -10,7 +10,7 @@ import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { activeRender, type Decided } from "../versions/desired.ts";
-import { unprunedIn, withHidden } from "./hidden-objects.ts";
+import { unprunedIn, withHidden, withLeaving } from "./hidden-objects.ts";
 import type { Retention } from "./retention.ts";
 import { describeVersions } from "./revision-details.ts";
 import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
@@ -90,8 +90,8 @@ export class RevisionRecorder {
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
   /**
-   * The objects that were missing at the last check because of errors in the source, as copied from earlier revisions. If
-   * those revisions have been deleted since, this is the only remaining copy.
+   * The objects that were missing at the last check because of errors in the source, and those that have left the desired
+   * set since. No stored revision may have them.
    */
   #hiddenObjects: RevisionDraft["objects"] = [];
   #checkIntervalMs = MIN_CHECK_INTERVAL_MS;
@@ -169,6 +169,7 @@ export class RevisionRecorder {
     const isLost = (addon: string): boolean =>
       unrecorded.addons?.has(addon) === true && (hasWaited || replaced.includes(addon));
     if ([...changed].some(isLost)) await this.flush(withTimeout(signal, FLUSH_WITHIN_MS), true).catch(() => {});
+    this.#hiddenObjects = withLeaving(this.#hiddenObjects, this.#ports.engine.desired, desired);
     await unrecorded.declaring(desired, changed);
   }
 
