@@ -105,7 +105,9 @@ function afterPrunes(stored: readonly AddonInRevision[], revision: number): numb
   const since = stored.filter(({ summary }) => summary.revision >= revision);
   const end = since.findIndex(({ change }, at) => at > 0 && change !== undefined);
   const own = end < 0 ? since : since.slice(0, end);
-  const contents = own.map(({ name, members }) => `${members.size} ${storedVersionOf(name, members)}`);
+  const leaving = ({ members }: AddonInRevision): number =>
+    [...members.values()].filter((each) => each.isLeaving).length;
+  const contents = own.map((each) => `${leaving(each)} ${storedVersionOf(each.name, each.members)}`);
   const pruned = own.filter((_, at) => contents[at] === contents.at(-1));
   // Prefer a revision that stores the id of the chart's render. Revisions from earlier Keelson releases lack that id.
   return (pruned.find(({ name, summary }) => summary.renders?.[name]) ?? pruned[0])?.summary.revision ?? revision;
