@@ -75,13 +75,15 @@ function renamed(name: string, version: HealthyVersion): HealthyVersion {
 }
 
 /**
- * Whether `addon` is the new name of `former`. True if the revision (`members`) has no add-on named `addon`, and `addon`
- * now has more than half of the objects that `former` had in that revision.
+ * Whether `addon` continues `former`. True if the revision (`members`) has no other add-on named `addon`, and `addon` now
+ * has more than half of the objects that `former` had in that revision. A rollback brings the name `former` itself back.
  */
 function succeeds(addon: string, rows: readonly DesiredRow[], members: Members, former: string): boolean {
   const owners = [...members.values()].map(addonOfEntry);
   const taken = rows.flatMap(({ key }) => members.get(key) ?? []).filter((entry) => addonOfEntry(entry) === former);
-  return !owners.includes(addon) && 2 * taken.length > owners.filter((each) => each === former).length;
+  return (
+    (addon === former || !owners.includes(addon)) && 2 * taken.length > owners.filter((each) => each === former).length
+  );
 }
 
 function isPlain({ desired }: DesiredRow): boolean {
