@@ -7,7 +7,7 @@ import { ChangeLog, silentLogger } from "../../log/index.ts";
 import { ActiveVersions } from "./active-versions.ts";
 import { LagCheck, type LagCheckPorts } from "./revisions/lag.ts";
 import type { Lag } from "./revisions/node-sets.ts";
-import { configMap, directoryOf } from "./samples.case.ts";
+import { configMap, desiredSet, directoryOf } from "./samples.case.ts";
 import { EMPTY_CONTROL, parseControl } from "./state/control.ts";
 import { namesOf } from "./state/identity.ts";
 import { AddonRecords, type RecordsPorts } from "./versions/records.ts";
@@ -51,7 +51,7 @@ function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: La
   const state = { isSuspended: false };
   const versions: ActiveVersions = new ActiveVersions({
     ...common,
-    engine: { declare: async (input) => void inputs.push(input) },
+    engine: { declare: async (input) => void inputs.push(input), desired: desiredSet([]) },
     records,
     lag: new LagCheck({ ...common, nodes, onEnd: () => void versions.declare() }),
     guards: { holdOf: () => undefined, isOrphaned: () => false, waitOf: () => undefined },

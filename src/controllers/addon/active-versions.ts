@@ -25,7 +25,7 @@ import type { AddonRecords } from "./versions/records.ts";
 
 /** The dependencies of {@link ActiveVersions}. */
 export interface ActiveVersionsPorts {
-  readonly engine: Pick<Engine, "declare">;
+  readonly engine: Pick<Engine, "declare" | "desired">;
   readonly records: AddonRecords;
   readonly lag: LagCheck;
   readonly healthy: ReadonlyMap<string, HealthyVersion>;
@@ -192,25 +192,26 @@ export class ActiveVersions {
   }
 
   async #writePin(addon: string, { directory, decisions }: Decided, term: Term): Promise<void> {
-    const { records, names, healthy, clock } = this.#ports;
+    const { records, names, healthy, clock, engine } = this.#ports;
     const { action, reason } = decisions.of(addon);
     if (action === undefined) return;
     const [at, pin] = [new Date(clock.now()).toISOString(), records.pins.get(addon)?.pin];
     const view = directory.packages.find(({ name }) => name === addon);
     if (action === "unpin" && pin !== undefined)
       await endAutomaticPin(term, names, { pin, at, tried: view?.keys?.rendered });
-    const revision = healthy.get(addon)?.revision;
+    const { revision, storedAs = addon } = healthy.get(addon) ?? {};
     if (action !== "pin" || revision === undefined) return;
     const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory);
     const inputs = [digests?.input ?? view?.keys?.files ?? []].flat();
     await writeAutomaticPin(term, names, {
-      addon,
+      addon: storedAs,
       revision,
       reason,
       at,
       inputs,
       version: digests?.version,
       members: digests?.objects?.members,
+      objects: [...engine.desired.objects].flatMap(([key, { manifest }]) => (addonOf(manifest) === addon ? key : [])),
     });
   }
 
