@@ -11,7 +11,7 @@ import { unappliedOfAddon } from "./addon-history.ts";
 import { type AddonInRevision, hasOtherInput, readLineage } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
-import { maySkipVersion, rollbackTarget, type TargetFacts } from "./rollback-target.ts";
+import { maySkipVersion, rollbackTarget } from "./rollback-target.ts";
 import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
 const MAX_ATTEMPTS = 10;
@@ -55,10 +55,9 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn: latestIn(lineage) }));
   // Start over if a revision was stored in the meantime: the leader may have just stored the newer version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
-  const isRejected: TargetFacts["isRejected"] = (name, version) =>
-    rejected?.get(name)?.versions?.includes(version) === true;
+  const rejectedVersions = new Set(lineage.flatMap(({ name }) => rejected?.get(name)?.versions ?? []));
   const targetIn = (stored: readonly AddonInRevision[]): number | undefined =>
-    rollbackTarget(stored, { latest: latestIn(stored), hasNewer, isRejected });
+    rollbackTarget(stored, { latest: latestIn(stored), hasNewer, rejected: rejectedVersions });
   const stored = await withoutEmptyChanges(ports, lineage, targetIn);
   const [latest, target] = [latestIn(stored), targetIn(stored)];
   if (target !== undefined && maySkipVersion(stored, target, latest, await isUninstalled(ports, stored))) {

@@ -54,9 +54,9 @@ it.each([
   { name: "does not count a package in EnsureExists mode as a version", history: "a b ensured b", target: 1 },
   { name: "brings a removed add-on back", history: "a b gone", target: 2 },
 ])("keelson rollback ADDON $name", ({ history, hasNewer = false, latest = 99, rejected = "none", target }) => {
-  const isRejected = (name: string, version: string) => version === storedVersionOf(name, membersOf(rejected));
+  const versions = new Set([storedVersionOf("db", membersOf(rejected))]);
 
-  expect(rollbackTarget(historyOf(history), { latest, hasNewer, isRejected })).toBe(target);
+  expect(rollbackTarget(historyOf(history), { latest, hasNewer, rejected: versions })).toBe(target);
 });
 
 it.each([

@@ -14,13 +14,13 @@ export interface TargetFacts {
   readonly latest: number;
   /** True if the add-on has a newer version that is not in any revision yet. */
   readonly hasNewer: boolean;
-  /** Whether a version was rolled back automatically. `name` is the add-on's name at the time of that version. */
-  readonly isRejected: (name: string, version: Digest) => boolean;
+  /** The versions that were rolled back automatically, under any name that the add-on has had. */
+  readonly rejected: ReadonlySet<Digest>;
 }
 
 /** The revision of the last version that ran before the newest version; undefined if there is none. */
 export function rollbackTarget(stored: readonly AddonInRevision[], facts: TargetFacts): number | undefined {
-  const { latest, hasNewer, isRejected } = facts;
+  const { latest, hasNewer, rejected } = facts;
   const versions = [...stored.entries()].filter(
     ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
   );
@@ -28,7 +28,7 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
     // Allow the running version even if it was once rolled back automatically. A user may since have restored it with
     // `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
-    const isAllowed = isRunning || !isRejected(name, storedVersionOf(name, members));
+    const isAllowed = isRunning || !rejected.has(storedVersionOf(name, members));
     return canRestore(members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
   });
   return found?.[1].summary.revision;
