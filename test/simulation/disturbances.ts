@@ -17,9 +17,10 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
   const fresh = Math.floor(machine.now());
   const { beliefs, source: current, addons } = simulation;
   const isBroken = ["render", "slow-render", "pre-fails", "pre-hangs"].includes(how);
-  // An object that an unreadable file hides may have moved into any add-on that changes meanwhile. Its deletion rightly
-  // waits for a chart that cannot be applied.
-  if (isBroken && addons.some((each) => !isPackage(each) && current.addons[each.id]!.hasTypo)) return;
+  // An object that an unreadable file or an unrendered package hides may have moved into any add-on that changes meanwhile.
+  // Its deletion rightly waits for a chart that cannot be applied.
+  const isUnreadable = addons.some((each) => !isPackage(each) && current.addons[each.id]!.hasTypo);
+  if (isBroken && (isUnreadable || (await disturbed.status())?.held.objects.length)) return;
   if (how === "gone") {
     neighbours.clear();
     beliefs.hasBrokenNeighbour = false;
