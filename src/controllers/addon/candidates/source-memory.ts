@@ -214,19 +214,21 @@ export class SourceMemory {
 
   #lastDeclared(key: string): LastDeclared {
     const { files, set } = this.#inventory.of(key);
-    return { files, set: set ?? Math.min(this.#known, ...this.#behindAtRestore(files)) };
+    return { files, set: set ?? Math.min(this.#known, ...this.#behindAtRestore(key, files)) };
   }
 
   /**
-   * The last desired sets in which the add-ons of these files were up to date, according to the restored state. The
-   * process that stored it may have stopped before it applied a newer version, which lacks some of the objects. Unknown
-   * files may belong to any add-on.
+   * The last desired sets in which the object's add-ons were up to date, according to the restored state. The process that
+   * stored it may have stopped before it applied a newer version, which lacks some of the objects. An object whose `files`
+   * are unknown may belong to any add-on.
    */
-  #behindAtRestore(files: readonly string[]): readonly number[] {
-    return [...this.#wasBehind].flatMap(([addon, set]) => {
+  #behindAtRestore(key: string, files: readonly string[]): readonly number[] {
+    const isOf = (addon: string): boolean => {
+      if (key.startsWith(refKey(packageRef("")))) return key === refKey(packageRef(addon));
       const folder = addonOfFile(this.#last?.facts.packages?.get(addon) ?? addon);
-      return addon === "" || files.length === 0 || files.some((file) => addonOfFile(file) === folder) ? set : [];
-    });
+      return files.length === 0 || files.some((file) => addonOfFile(file) === folder);
+    };
+    return [...this.#wasBehind].flatMap(([addon, set]) => (addon === "" || isOf(addon) ? set : []));
   }
 
   /**
