@@ -1,4 +1,5 @@
 import type { DesiredSet } from "../../../engine/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { hasInvalidFiles } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
@@ -37,13 +38,19 @@ export class UpgradeFacts {
       healthy,
       defaultMs,
     } = this.#ports;
-    const written = current?.rules.rollbackAfter.get(addon);
+    const written = current?.rules.rollbackAfter.get(this.#sourceNameOf(addon));
     // The `keelson.dev/rollback-after` annotation may exist without being found: the add-on may have an invalid file, or
-    // its folder may have been renamed while it is pinned. In those cases, use the limit stored with the last healthy
-    // version.
+    // may have been removed while it is pinned. In those cases, use the limit stored with the last healthy version.
     const isUnknown =
       written === undefined && current !== undefined && (this.isPinned(addon) || hasInvalidFiles(addon, current));
     return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
+  }
+
+  /** An add-on's name in the source. If it was renamed while it is pinned, it runs under its former name. */
+  #sourceNameOf(addon: string): string {
+    for (const [{ manifest }, move] of this.#ports.enforced()?.moves ?? [])
+      if (move.addon === addon && move.isRenamed === true) return addonOf(manifest);
+    return addon;
   }
 
   versionOf(addon: string): Digest | undefined {
