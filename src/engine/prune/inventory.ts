@@ -81,6 +81,12 @@ export function packageRef(name: string): ObjectRef {
 }
 
 const PACKAGES = refKey(packageRef(""));
+
+/** Whether a key is that of a {@link packageRef}. */
+export function isPackageKey(key: string): boolean {
+  return key.startsWith(PACKAGES);
+}
+
 const LONG_AGO = Number.NEGATIVE_INFINITY;
 const NO_PROBLEMS: ReadonlySet<string> = new Set();
 
@@ -260,7 +266,7 @@ export class Inventory {
   retain(live: ReadonlySet<string>): void {
     this.#unseen.clear();
     for (const [key, { files = [], set }] of this.#entries) {
-      if (live.has(key) || key.startsWith(PACKAGES) || this.#desired?.objects.has(key) === true) continue;
+      if (live.has(key) || isPackageKey(key) || this.#desired?.objects.has(key) === true) continue;
       if (set === undefined) this.#entries.delete(key);
       else this.#entries.set(key, { files, set });
     }

@@ -1,6 +1,7 @@
 import {
   type DesiredSet,
   Inventory,
+  isPackageKey,
   LASTING,
   type LastingDoubt,
   type Origin,
@@ -41,6 +42,7 @@ export class SourceMemory {
    * `SourceState.behind`.
    */
   #behind: ReadonlyMap<string, number> = new Map();
+  /** `#behind` as the restored state had it. */
   #wasBehind: ReadonlyMap<string, number> = new Map();
   /**
    * The keys that this process's own source lost by becoming empty, and has not declared again since. Has "" if the source
@@ -224,7 +226,7 @@ export class SourceMemory {
    */
   #behindAtRestore(key: string, files: readonly string[]): readonly number[] {
     const isOf = (addon: string): boolean => {
-      if (key.startsWith(refKey(packageRef("")))) return key === refKey(packageRef(addon));
+      if (isPackageKey(key)) return key === refKey(packageRef(addon));
       const folder = addonOfFile(this.#last?.facts.packages?.get(addon) ?? addon);
       return files.length === 0 || files.some((file) => addonOfFile(file) === folder);
     };
