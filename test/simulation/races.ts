@@ -125,8 +125,8 @@ async function race(simulation: Simulation, addon: Addon, step: Step): Promise<v
   if (beliefs.isHeld(addon.id)) return;
   // Skip the `revert` race while a prune is held. In that state, Keelson stores a revision only after the plain manifests
   // have stopped changing, so a quickly reverted upgrade might never be stored.
-  const statuses = await Promise.all(simulation.worlds.map((world) => world.status()));
-  if (step.how === "revert" && statuses.some((status) => status?.held.objects.length)) return;
+  const statuses = step.how === "revert" ? await Promise.all(simulation.worlds.map((world) => world.status())) : [];
+  if (statuses.some((status) => status?.held.objects.length)) return;
   await RACES[step.how!]!(simulation, addon, step);
   beliefs.lineage.delete(addon.id);
   simulation.compareFromHere();
