@@ -59,9 +59,11 @@ export class UpgradeFacts {
     return this.#versions.byAddon.get(addon);
   }
 
+  /** Whether a rollback decides the add-on's version. A lagging node also applies revisions that nobody has pinned. */
   isPinned(addon: string): boolean {
     const { stage, version } = this.#ports.enforced()?.decisions.of(addon) ?? {};
-    return version !== undefined && version.kind !== "source" && stage !== "lagging";
+    if (stage === "lagging") return version?.kind === "revision" && version.isAutomatic;
+    return version !== undefined && version.kind !== "source";
   }
 
   /** Whether automatic rollback applies to the add-on, and its desired version differs from its healthy version. */
