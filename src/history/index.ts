@@ -46,7 +46,7 @@ export {
   verifyJournal,
 } from "./journal-reader.ts";
 export { matchesPattern, type ObjectPattern, parseObjectPattern } from "./object-pattern.ts";
-export { OverrideStore } from "./override-store.ts";
+export { OverrideStore, type StoredOverrides } from "./override-store.ts";
 export type {
   Attempt,
   Capabilities,

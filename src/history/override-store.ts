@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { isKeelsonError } from "../errors/index.ts";
-import { digestOfJson } from "../object/index.ts";
+import { type Digest, digestOfJson } from "../object/index.ts";
 import { packText, unpackText } from "./pack.ts";
 import { overridesName, ownLabels, packedValueOf } from "./revision-secrets.ts";
 import { SecretStore, type SecretStoreOptions } from "./secret-store.ts";
@@ -18,6 +18,8 @@ export interface StoredOverrides {
   readonly generation?: string | undefined;
   /** The names of the environments that were selected, such as `staging`. */
   readonly environment?: readonly string[] | undefined;
+  /** Digests of earlier versions of the overrides that target objects, oldest first. */
+  readonly earlier?: readonly Digest[] | undefined;
 }
 
 /** Used both as the Secret's type and as the key of the annotation that contains the content digest. */
@@ -31,6 +33,7 @@ const CONTENT = v.pipe(
     mounts: v.array(v.string()),
     generation: v.optional(v.string()),
     environment: v.optional(v.array(v.string())),
+    earlier: v.optional(v.array(v.string())),
   }),
 );
 
@@ -46,9 +49,18 @@ export class OverrideStore {
     this.#secrets = new SecretStore(options);
   }
 
-  /** Loads the stored overrides. Undefined if the Secret is missing or damaged. */
+  /** Loads the stored overrides, so that {@link save} can skip an unchanged copy. Undefined if the Secret is missing or damaged. */
   async load(signal: AbortSignal): Promise<StoredOverrides | undefined> {
     this.#digest = undefined;
+    const { overrides, digest } = (await this.read(signal)) ?? {};
+    this.#digest = digest;
+    return overrides;
+  }
+
+  /** Like {@link load}, but may run beside {@link save}. */
+  async read(
+    signal: AbortSignal,
+  ): Promise<{ readonly overrides: StoredOverrides; readonly digest: Digest } | undefined> {
     const secret = await this.#secrets.get(overridesName(this.#options.set), signal);
     if (secret === undefined) return undefined;
     try {
@@ -57,8 +69,8 @@ export class OverrideStore {
         chunks: [packedValueOf(secret)],
       });
       const { files, ...rest } = v.parse(CONTENT, text);
-      this.#digest = digestOfJson(text);
-      return { files: new Map(files.map(([path, bytes]) => [path, Buffer.from(bytes, "latin1")])), ...rest };
+      const decoded = new Map(files.map(([path, bytes]) => [path, Buffer.from(bytes, "latin1")]));
+      return { overrides: { files: decoded, ...rest }, digest: digestOfJson(text) };
     } catch (error) {
       if (isKeelsonError(error, "Unreadable") || v.isValiError(error)) return undefined;
       throw error;
@@ -70,7 +82,7 @@ export class OverrideStore {
    * Must not be called concurrently.
    */
   async save(
-    { files, mounts, generation, environment }: StoredOverrides,
+    { files, mounts, generation, environment, earlier }: StoredOverrides,
     signal: AbortSignal,
     isLost = false,
   ): Promise<void> {
@@ -80,6 +92,7 @@ export class OverrideStore {
       mounts,
       generation: generation || undefined,
       environment: environment?.length ? environment : undefined,
+      earlier: earlier?.length ? earlier : undefined,
     });
     const digest = digestOfJson(text);
     if (digest === this.#digest && !isLost) return;

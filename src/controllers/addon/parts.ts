@@ -275,10 +275,10 @@ export class SetParts {
       settleMs: prune.settleMs,
       versionOf: (name) => ({
         ...this.records.rollbackOf(name),
-        overrides: this.pipeline.current?.overridesDigest,
         isFollowing: prune.isPartial !== true && this.versions.isFollowing(name),
       }),
       overridden: (objects) => this.pipeline.overridden(objects),
+      overrideDigests: (signal) => this.pipeline.overrideDigests(signal),
       // Only the daemon checks here that the files have stopped changing. `apply` and `plan` have already waited.
       isRemoved: (name) =>
         this.evidence.isRemoved(name) &&

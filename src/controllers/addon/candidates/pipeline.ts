@@ -195,6 +195,13 @@ export class Pipeline {
     return this.#overrides?.mergeInto(objects) ?? objects;
   }
 
+  /** The digests of the active overrides of objects, and of the earlier ones that the cluster remembers. */
+  async overrideDigests(signal: AbortSignal): Promise<readonly (Digest | undefined)[]> {
+    const stored = await this.#ports.overrides.store.read(signal);
+    const earlier = stored === undefined ? [] : (await loadOverrides()).storedDigestsOf(stored.overrides);
+    return [this.#current?.overridesDigest, ...earlier];
+  }
+
   /** Whether the stored overrides or the environment could not be read or written. */
   get hasStoreError(): boolean {
     return (this.#overrides?.storeError ?? this.#environment.storeError) !== undefined;

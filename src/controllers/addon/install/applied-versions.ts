@@ -1,4 +1,5 @@
 // Finds out from a package's live objects which of its versions is running.
+
 import { isKeelsonError } from "../../../errors/index.ts";
 import {
   addonOfEntry,
@@ -12,6 +13,7 @@ import {
 import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import {
   APPLIED_ANNOTATION,
+  type Digest,
   digestOf,
   groupVersionKindOf,
   holdsData,
@@ -22,7 +24,9 @@ import {
 } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
-import { inMode } from "./record-sync.ts";
+import { withOverrides } from "../candidates/pipeline.ts";
+import { inputKey } from "../versions/digests.ts";
+import { type AliasedPackage, inMode, mergedOf } from "./record-sync.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
 import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
 
@@ -84,6 +88,30 @@ async function notYetReplaced(
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
   }
   return digests;
+}
+
+/** What {@link isRenderedFrom} reads. */
+export interface RevisionInputPorts {
+  /** Reads the stored revisions. Undefined if no revisions are kept. */
+  readonly revisions: RevisionReader | undefined;
+  /** See `Pipeline.overrideDigests`. */
+  readonly overrideDigests: (signal: AbortSignal) => Promise<readonly (Digest | undefined)[]>;
+}
+
+/**
+ * Whether the chart in `running` was rendered from the same files as `found`. Revisions stored by earlier Keelson releases
+ * have no `inputs`, so the digest in `source` is compared instead. That digest also covers the overrides of that time.
+ */
+export async function isRenderedFrom(
+  running: RevisionSummary,
+  found: AliasedPackage,
+  context: RevisionInputPorts & { readonly signal: AbortSignal },
+): Promise<boolean> {
+  const { inputs, source } = await renderedIn(running, found.name, context);
+  const key = inputs?.[found.name];
+  if (key !== undefined) return key === inputKey(mergedOf(found));
+  const overrides = [undefined, ...(await context.overrideDigests(context.signal))];
+  return overrides.some((each) => withOverrides(found.input, each) === source?.packages[found.name]);
 }
 
 /**

@@ -4,13 +4,18 @@ import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { PackageRecord, Render, RenderStore } from "../../../history/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
-import { isContradicted, type RevisionReader, renderedIn, stillRuns, withLiveHookSecrets } from "./applied-versions.ts";
+import {
+  isContradicted,
+  isRenderedFrom,
+  type RevisionInputPorts,
+  stillRuns,
+  withLiveHookSecrets,
+} from "./applied-versions.ts";
 import { takeRelease } from "./helm-release.ts";
 import { advanceHooks, forget, type HookPorts } from "./hook-steps.ts";
 import { continuingNext, continuingWith, withHistory } from "./kept-versions.ts";
 import {
   folderStep,
-  hasInput,
   hasLostNamespace,
   isBackingOff,
   isRefreshed,
@@ -33,13 +38,11 @@ import type { TakeOverContext } from "./take-over.ts";
 const ADOPTION_VALID_MS = 3_600_000;
 
 /** The dependencies of an {@link Installer}. */
-export interface InstallerPorts extends HookPorts {
+export interface InstallerPorts extends HookPorts, RevisionInputPorts {
   readonly retry: BackoffOptions;
   readonly isSinglePass: boolean;
   readonly overridden: TakeOverContext["overridden"];
   readonly store: Pick<RenderStore, "open" | "asEarlier">;
-  /** Reads the stored revisions. Undefined if no revisions are kept. */
-  readonly revisions: RevisionReader | undefined;
   readonly programs: () => Promise<ProgramRenders>;
   /** Stores a record, or deletes the package's record. */
   readonly save: (record: PackageRecord | undefined, term: Term) => Promise<void>;
@@ -264,7 +267,7 @@ export class Installer {
     const stored = earlier && synced(await store.open(earlier, term.signal), found);
     const kept = stored && (isNamed || (active && (await stillRuns(stored, active, context)))) ? stored : undefined;
     if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
-    const isReturn = !kept && hasInput(await renderedIn(running, record.name, context), found, situation.overrides);
+    const isReturn = !kept && (await isRenderedFrom(running, found, { ...this.#ports, ...term }));
     const render = isReturn ? await (await programs()).fromRevision(running, found, context) : kept;
     // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
     // restored the package's objects, but not what those hooks had set up.

@@ -1,14 +1,6 @@
-import type {
-  Capabilities,
-  EarlierRender,
-  HookRun,
-  PackageRecord,
-  Revision,
-  RevisionSummary,
-} from "../../../history/index.ts";
+import type { Capabilities, EarlierRender, HookRun, PackageRecord, Revision } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import type { FoundPackage } from "../../../source/index.ts";
-import { withOverrides } from "../candidates/pipeline.ts";
 import type { PackageRequests } from "../state/control.ts";
 import { inputKey } from "../versions/digests.ts";
 import { isOutdated } from "./capabilities.ts";
@@ -45,8 +37,6 @@ export interface Situation {
    * resume`.
    */
   readonly barred: readonly Digest[];
-  /** The digest of the active overrides of objects; undefined if there are none. */
-  readonly overrides?: Digest | undefined;
   readonly isPaused: boolean;
   /** True if the status ConfigMap lists the package with its current folder. */
   readonly isListed: boolean;
@@ -177,20 +167,6 @@ export function returnedTo(record: PackageRecord, { found, running }: Situation)
  */
 export function returnsToChosen(record: PackageRecord, situation: Situation): boolean {
   return situation.isReviewed === true && returnedTo(record, situation) !== undefined;
-}
-
-/**
- * Whether the chart in a revision was rendered from the same files as `found`. Revisions stored by earlier Keelson releases
- * have no `inputs`, so the digest in `source` is compared instead. That digest also covers the `overrides` of objects.
- */
-export function hasInput(
-  { inputs, source }: RevisionSummary,
-  found: AliasedPackage,
-  overrides: Digest | undefined,
-): boolean {
-  const key = inputs?.[found.name];
-  if (key !== undefined) return key === inputKey(mergedOf(found));
-  return [found.input, withOverrides(found.input, overrides)].some((each) => each === source?.packages[found.name]);
 }
 
 /**

@@ -44,15 +44,14 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   readonly failures: HookPorts["failures"];
   readonly render: RenderSettings;
   readonly overridden: InstallerPorts["overridden"];
+  readonly overrideDigests: InstallerPorts["overrideDigests"];
   readonly intervalMs: number | undefined;
   /** True if Keelson reconciles once and exits. A failed step is then not retried. */
   readonly isSinglePass: boolean;
   /** How long a package's files must stay unchanged before they count as completely written (`--prune-settle`). */
   readonly settleMs: number;
   /** Which version the package may run, given any pin and whether this node's files are out of date. */
-  readonly versionOf: (
-    name: string,
-  ) => Pick<Situation, "isFollowing" | "running" | "isReviewed" | "barred" | "overrides">;
+  readonly versionOf: (name: string) => Pick<Situation, "isFollowing" | "running" | "isReviewed" | "barred">;
   /** See `Situation.isRemoved`. */
   readonly isRemoved: (name: string) => boolean;
   /** The dependencies that the package must wait for before it is rendered. */

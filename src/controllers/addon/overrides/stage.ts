@@ -9,15 +9,16 @@ import { type Digest, digestOf } from "../../../object/index.ts";
 import { type FoundPackage, isEnvironmentPath, type PackageContent, withPackages } from "../../../source/index.ts";
 import { type HeldOverrides, isEmpty, type Presence, presenceOf, unreadLayers } from "./absence.ts";
 import { type OverriddenAddons, overrideAddons } from "./addons.ts";
+import { digestOfPatches, earlierDigests, storedDigestsOf } from "./digests.ts";
 import { type ActiveFiles, isBeingWritten, type ReadOverrides, readOverrides } from "./last-good.ts";
 import { environmentLayer, fileOf, isLocal, type Layer, layersOf, placeOf } from "./layers.ts";
 import { type MergeCache, overrideObjects } from "./objects.ts";
-import { isForAddon, overrideProblem, targetKey } from "./override.ts";
+import { isForAddon, overrideProblem } from "./override.ts";
 import { parseOverrides } from "./parse.ts";
 
 /** The dependencies of an {@link OverrideStage}. */
 export interface OverrideStagePorts {
-  readonly store: Pick<OverrideStore, "load" | "save">;
+  readonly store: Pick<OverrideStore, "load" | "read" | "save">;
   readonly packages: {
     /** The names of the packages that have a stored render, by folder. */
     readonly known: ReadonlyMap<string, string>;
@@ -49,7 +50,7 @@ export interface TakeContext {
 /** The add-on directory after rendering its packages and merging the overrides. */
 interface Overridden {
   readonly snapshot: ManifestSnapshot;
-  /** A digest of the overrides that target objects. It ignores which file each is in. Undefined if there are none. */
+  /** See {@link digestOfPatches}. */
   readonly digest: Digest | undefined;
   /** Whether an override has disabled an add-on or an object. */
   readonly hasDisabled: boolean;
@@ -86,6 +87,8 @@ export class OverrideStage {
   /** True if the overrides stored in the cluster were not read, because their digest matches the active files. */
   #isCopyCurrent = false;
   #storedDigest: string | undefined;
+  /** See {@link storedDigestsOf}. */
+  #patchDigests: readonly Digest[] = [];
   #isLoaded = false;
   #loadError: string | undefined;
   #saveError: string | undefined;
@@ -209,15 +212,12 @@ export class OverrideStage {
         ? []
         : [overrideProblem({ file: layers[0]?.root ?? "" }, this.storeError, "Unreadable")]),
     ];
-    const patches = read.overrides.flatMap((each) =>
-      isForAddon(each) ? [] : [[targetKey(each), each.namespace ?? "", each.patch]],
-    );
     return {
       snapshot: { ...merged, problems },
       roots: layers.map(({ root }) => root),
       stale: staleAddons(read, merged),
       held: held && { digest: held.digest, reason: held.reason },
-      digest: patches.length === 0 ? undefined : digestOf(patches),
+      digest: digestOfPatches(read.overrides),
       hasDisabled: disabled.size > 0 || merged.objects.length < plain.objects.length,
     };
   }
@@ -241,7 +241,9 @@ export class OverrideStage {
       // version of the file.
       if (this.#lastGood === undefined || (!this.#isLoaded && this.#taken?.read.problems.length !== 0)) return;
       const { files, mounts } = this.#lastGood;
+      const patches = digestOfPatches([...files.values()].flatMap(({ overrides }) => overrides));
       const stored = {
+        earlier: earlierDigests(this.#patchDigests, patches),
         files: new Map([...files].map(([path, { bytes }]) => [path, bytes])),
         mounts,
         generation: this.#generation,
@@ -251,6 +253,7 @@ export class OverrideStage {
       this.#storedDigest = undefined;
       await this.#ports.store.save(stored, withTimeout(signal, STORE_WITHIN_MS), isLost);
       [this.#saveError, this.#storedDigest] = [undefined, digest];
+      this.#patchDigests = [...stored.earlier, ...(patches === undefined ? [] : [patches])];
     };
     await this.#writes.run(write, signal).catch((error: unknown) => {
       if (!signal.aborted) this.#saveError = `cannot store a copy of the overrides: ${messageOf(error)}`;
@@ -307,6 +310,7 @@ export class OverrideStage {
       const stored = await this.#ports.store.load(withTimeout(signal, STORE_WITHIN_MS));
       this.#isLoaded = true;
       this.#loadError = undefined;
+      if (stored !== undefined) this.#patchDigests = storedDigestsOf(stored);
       // Keep the files in memory if the last write failed: they are newer than the stored copy.
       if (stored === undefined || this.#saveError !== undefined) return;
       const files = [...stored.files].map(([key, bytes]) => {

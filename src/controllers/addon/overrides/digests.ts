@@ -1,0 +1,34 @@
+// Digests of the overrides that target objects. A revision from Keelson 0.3.0 or earlier identifies a chart's files only
+// together with such a digest, so earlier digests are needed to recognize a revert to those files. Pure.
+import type { StoredOverrides } from "../../../history/index.ts";
+import { type Digest, digestOf } from "../../../object/index.ts";
+import { isForAddon, type Override, targetKey } from "./override.ts";
+import { parseOverrides } from "./parse.ts";
+
+const MAX_EARLIER = 20;
+
+/** The digest of the overrides that target objects. It ignores which file each is in. Undefined if there are none. */
+export function digestOfPatches(overrides: readonly Override[]): Digest | undefined {
+  const patches = overrides.flatMap((each) =>
+    isForAddon(each) ? [] : [[targetKey(each), each.namespace ?? "", each.patch]],
+  );
+  return patches.length === 0 ? undefined : digestOf(patches);
+}
+
+/** The digest of the stored overrides, after the digests of their earlier versions. */
+export function storedDigestsOf({
+  files,
+  earlier = [],
+}: Pick<StoredOverrides, "files" | "earlier">): readonly Digest[] {
+  const current = digestOfPatches([...files].flatMap(([key, bytes]) => parseOverrides(bytes, key, "").overrides));
+  return current === undefined ? earlier : [...earlier, current];
+}
+
+/**
+ * The digests to store beside the `current` overrides. The oldest are kept, because only they can date from the time of an
+ * earlier Keelson release.
+ */
+export function earlierDigests(known: readonly Digest[], current: Digest | undefined): readonly Digest[] {
+  const kept = [...new Set(known)].slice(0, MAX_EARLIER);
+  return kept.at(-1) === current ? kept.slice(0, -1) : kept;
+}
