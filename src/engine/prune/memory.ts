@@ -135,10 +135,10 @@ export class PruneMemory {
    * Whether a desired set begins a new change. An edit does, and so does the start or end of a pin, whose deletions must not
    * wait for an unrelated edit that happens to be the newest. While files are still being edited, the change stays open.
    */
-  #beginsChange({ policies }: DesiredSet): boolean {
+  #beginsChange({ policies, isHeld }: DesiredSet): boolean {
     const { source, objects, clock } = this.#situation;
     if (source === undefined || this.#changeBegan === undefined) return false;
-    if (this.#changeBegan !== source.changeBegan) return true;
+    if (this.#changeBegan !== source.changeBegan || (isHeld && !objects.desired.isHeld)) return true;
     const [before = [], now = []] = [objects.desired.policies?.pinned, policies?.pinned];
     const changed = [...before, ...now].find((addon) => before.includes(addon) !== now.includes(addon));
     return changed !== undefined && source.settlesAt(packageRef(changed)) <= clock.monotonic();
