@@ -4,7 +4,7 @@ import { restoreState } from "./backups.ts";
 import { NEIGHBOUR } from "./effects.ts";
 import { deliveryOf, tinyAddon } from "./files.ts";
 import type { Machine } from "./machine/machine.ts";
-import { requireReady } from "./outputs.ts";
+import { type Plan, requireApplied } from "./outputs.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, type Flaw, isPackage, isSameSource, type Layout, VALUE_PLACES } from "./source.ts";
 import type { Node, World } from "./world.ts";
@@ -99,14 +99,14 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
   world.deliver();
 }
 
-/** Saves a plan on the leader's node. Returns the `--plan` flag for `keelson apply`, or no flag if the plan has errors. */
-async function savePlan(world: World, machine: Machine): Promise<readonly string[]> {
+/** Saves a plan on the leader's node. Undefined if the plan has errors. */
+async function savePlan(world: World, machine: Machine): Promise<{ path: string; plan: Plan } | undefined> {
   // Let the files settle first, because `keelson plan` does not wait for files that are being written.
   await machine.sleep(3_000);
   const { code, out } = await world.keelson(["plan", "-o", "json"], world.leader);
   const path = world.directoryOf(world.leader, "plan.json");
   machine.write(path, out);
-  return code <= 1 ? [`--plan=${path}`] : [];
+  return code <= 1 ? { path, plan: JSON.parse(out) } : undefined;
 }
 
 /**
@@ -163,12 +163,13 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     if (isRevert && up.length < world.nodes.length) return simulation.publish(world);
     await Promise.all(up.map((node) => world.stop(node)));
     await simulation.publish(world);
-    const saved = how === "saved-plan" ? await savePlan(world, machine) : [];
+    const saved = how === "saved-plan" ? await savePlan(world, machine) : undefined;
+    const flags = saved === undefined ? [] : [`--plan=${saved.path}`];
     const waits = n % 3 === 0 ? [] : ["--wait", "--timeout=30s"];
-    const { code, err } = await world.keelson(["apply", ...saved, "--yes", ...waits], world.leader);
+    const { code, err } = await world.keelson(["apply", ...flags, "--yes", ...waits], world.leader);
     // Without --wait, leave the daemons stopped for a while, so that nothing watches the cluster.
     if (waits.length === 0) await machine.sleep(7_000);
-    else if (code === 0) for (const each of addons) requireReady(simulation, world, each, "apply --wait");
+    else if (code === 0) requireApplied(simulation, world, saved?.plan);
     for (const node of up) world.start(node);
     // `keelson apply` refuses a revert while the stopped daemons' entries name the newer files. The leader applies it once
     // two checks have found no node with those files.

@@ -7,7 +7,7 @@ import { type Addon, has, releaseOf, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
 /** Checks that an add-on is ready after a command has reported that it is. */
-export function requireReady(simulation: Simulation, world: World, addon: Addon, command: string): void {
+function requireReady(simulation: Simulation, world: World, addon: Addon, command: string): void {
   const { source, beliefs } = simulation;
   const { id } = addon;
   const { effects } = world.cluster;
@@ -33,7 +33,7 @@ export async function checkWait(simulation: Simulation, world: World, addon: Add
 }
 
 /** The fields of `keelson plan -o json` that predict changes in the cluster. */
-interface Plan {
+export interface Plan {
   readonly held: HeldReport;
   readonly steps: readonly {
     readonly action: string;
@@ -51,6 +51,16 @@ export async function planIn(world: World): Promise<Plan | undefined> {
   const plan: Plan | undefined = code <= 1 ? JSON.parse(out) : undefined;
   for (const { action, object, reason } of plan?.steps ?? []) world.log(`plan: ${action} ${object.name}: ${reason}`);
   return plan;
+}
+
+/** After `keelson apply --wait` has succeeded: checks that all add-ons are ready, and that a saved plan's deletions are done. */
+export function requireApplied(simulation: Simulation, world: World, saved: Plan | undefined): void {
+  for (const addon of simulation.addons) requireReady(simulation, world, addon, "apply --wait");
+  const left = (saved?.steps ?? [])
+    .filter(({ action, after }) => action === "delete" && after === undefined)
+    .map(({ object }) => `${object.kind}/${object.name}`)
+    .filter((key) => world.cluster.effects.live(key) !== undefined);
+  simulation.require(left.length === 0, "Prediction/saved-plan", `apply --wait exits with 0, but left ${left}`);
 }
 
 const ACTIONS: Readonly<Record<string, string>> = { create: "created", apply: "updated", delete: "deleted" };

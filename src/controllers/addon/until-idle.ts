@@ -27,8 +27,8 @@ const PASS_EVERY_MS = 500;
 
 /** Builds the `isDone` callback for `AddonLoop.run`. Every time limit is measured from the last progress. */
 export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): () => Promise<boolean> {
-  const { engine, packages, versions, confirmations } = parts;
-  const { clock, limitMs } = options;
+  const { engine, packages, confirmations } = parts;
+  const { clock } = options;
   const progressNow = (): string =>
     [
       options.applied(),
@@ -38,7 +38,8 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
       engine.desired.delayed?.size,
     ].join();
   let [progress, progressAt, passAt, hasReadApis] = [progressNow(), clock.monotonic(), clock.monotonic(), false];
-  return async () => {
+  let hasWaited = false;
+  const isDone = async (): Promise<boolean> => {
     if (progress !== progressNow() || clock.monotonic() >= passAt + PASS_EVERY_MS) {
       passAt = clock.monotonic();
       await engine.pass();
@@ -53,10 +54,14 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
       [progress, progressAt, passAt] = [progressNow(), clock.monotonic(), Number.NEGATIVE_INFINITY];
       return false;
     }
-    const waitedMs = clock.monotonic() - progressAt;
-    if (waitedMs < BRIEF_MS && (versions.isDue || isAboutToChange(parts, clock))) return false;
-    if (options.awaitsReadiness) await readLostNodes(parts);
-    if (waitedMs < limitMs && isWorthWaiting(parts, options)) return false;
+    const hadWaited = hasWaited;
+    hasWaited = await isWaiting(parts, options, clock.monotonic() - progressAt);
+    if (hasWaited) return false;
+    if (hadWaited) {
+      // The end of a wait can allow a prune, for example of the objects that an upgrade removed before it became healthy.
+      passAt = Number.NEGATIVE_INFINITY;
+      return isDone();
+    }
     if (hasReadApis || !options.followsApis || !packages.states.some(readsCluster)) return true;
     hasReadApis = true;
     // Refresh discovery, because this pass may have applied CRDs. Otherwise, charts that check for the new kinds would not
@@ -66,6 +71,13 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
     await packages.capabilities.poll(term);
     return !packages.steps.some(({ kind }) => kind === "rerender");
   };
+  return isDone;
+}
+
+async function isWaiting(parts: SetParts, options: IdleOptions, waitedMs: number): Promise<boolean> {
+  if (waitedMs < BRIEF_MS && (parts.versions.isDue || isAboutToChange(parts, options.clock))) return true;
+  if (options.awaitsReadiness) await readLostNodes(parts);
+  return waitedMs < options.limitMs && isWorthWaiting(parts, options);
 }
 
 function isAboutToChange({ engine, rollback, packages }: SetParts, clock: Clock): boolean {
