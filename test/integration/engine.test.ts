@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
 import { addonIdentity, namesOf } from "../../src/controllers/addon/state/identity.ts";
 import { Engine, type EngineState } from "../../src/engine/index.ts";
@@ -166,6 +166,18 @@ describeWithControlPlane(
       expect(live.data.extra).toBe("x");
       await admin.delete(pathOf(keep));
       await eventually("it is recreated", async () => (await admin.get(pathOf(keep)))?.metadata.labels);
+    });
+
+    it("queues the prunes again once a watch by name has listed, because none runs during a list", async () => {
+      const keep = ensured(configMap("n-keep"));
+      const daemon = await startEngine(plane(), { set: "n" });
+      await daemon.declare(keep);
+      await daemon.converged();
+      const pass = vi.spyOn(daemon.engine, "pass");
+
+      await admin.patch(pathOf(keep), { metadata: { labels: null } });
+
+      await eventually("a pass has run", () => pass.mock.calls.length > 0);
     });
 
     it("continues with the other objects if one fails, and retries it when its file changes", async () => {

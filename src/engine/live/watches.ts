@@ -147,6 +147,8 @@ export class Watches {
     };
     const watch: Watch = { id, scoped, stop: new AbortController(), key, refresh, state: "listing" };
     this.#watches.set(id, watch);
+    // No object is pruned while any watch lists, so the end of this list must be announced too.
+    this.#wasSynced = false;
     const run = async (): Promise<void> => {
       heartbeat?.expect("discovering API versions", VERSIONS_WITHIN_MS);
       servedVersions = await client.discovery.versions(resource, signal);
