@@ -24,6 +24,7 @@ export { valuesOfAddon } from "./addon-preview.ts";
 export { applyAdmissionControls, treatedAdmission } from "./admission.ts";
 export * from "./candidates/index.ts";
 export * from "./control/index.ts";
+export { endPreview, renderNow } from "./first-renders.ts";
 export * from "./health/index.ts";
 export * from "./install/index.ts";
 export { AddonLoop, type LoopListener, type LoopOptions } from "./loop.ts";

@@ -60,7 +60,6 @@ const TOGETHER_MS = { packages: 20, health: 100 } as const;
 /** The delay before the loop runs again while it waits for a timer to expire. */
 const AGAIN_MS = 500;
 const RETRY_MS = 2_000;
-const RENDER_WITHIN_MS = 4_000;
 const STORE_WITHIN_MS = 5_000;
 
 /**
@@ -154,50 +153,6 @@ export class AddonLoop {
       if (isSamePin(control.suspended, this.#imported)) pauses.suspend("import", suspended);
     }
     this.changed();
-  }
-
-  /**
-   * Ends preview mode, stores the previewed renders, and enforces dependencies again. In preview mode, a saved plan is
-   * checked as if all hooks had run and all dependencies were ready.
-   */
-  async endPreview(term: Term): Promise<void> {
-    const { dependencies, packages, pipeline, versions, records, engine } = this.parts;
-    dependencies.isIgnored = false;
-    await dependencies.lead(dependencies.state);
-    packages.endPreview();
-    await Promise.all(packages.advance(term, ["render", "sync", "verify"]));
-    await Promise.all(packages.advance(term, ["migrate"]));
-    await pipeline.update(term.signal);
-    const active = activeRevisionsOf(this.#options.stored);
-    await versions.onControl(records.control, active, wereIgnored(this.#options.stored) ? [] : active);
-    // Sync again, because the versions to apply may now differ from those that the preview compared.
-    if (dependencies.isUsed || !packages.isEmpty) await engine.sync(term.signal);
-  }
-
-  /** Runs the pending renders now, so that a one-off run does not apply the old versions first and then replace them. */
-  async renderNow(term: Term): Promise<void> {
-    const { packages, pipeline, engine } = this.parts;
-    const verified = packages.advance(term, ["verify"]);
-    await Promise.all(verified);
-    const renders = packages.advance(term, ["render", "sync"]);
-    if (verified.length + renders.length === 0) return;
-    await this.#whileProgressing(renders);
-    await pipeline.update(term.signal);
-    await engine.sync(term.signal);
-  }
-
-  /** Waits for package steps to end. Stops waiting if `RENDER_WITHIN_MS` passes without any step ending. */
-  async #whileProgressing(steps: readonly Promise<void>[]): Promise<void> {
-    const open = new Set(steps);
-    while (open.size > 0) {
-      let cancel = (): void => {};
-      const late = new Promise<undefined>((resolve) => {
-        cancel = this.#ports.clock.after(RENDER_WITHIN_MS, () => resolve(undefined));
-      });
-      const ended = await Promise.race([late, ...[...open].map((step) => step.then(() => ({ step })))]).finally(cancel);
-      if (ended === undefined) return;
-      open.delete(ended.step);
-    }
   }
 
   /** Begins a leadership term by storing the active versions. Call it before the engine writes. */

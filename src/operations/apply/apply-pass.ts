@@ -4,11 +4,13 @@ import { linkedController } from "../../async/index.ts";
 import {
   type AddonStatus,
   applyAdmissionControls,
+  endPreview,
   formerGuard,
   importFormer,
   namesOf,
   type ProblemReport,
   parseControl,
+  renderNow,
   SetClaim,
   untilIdle,
   watchControl,
@@ -181,7 +183,7 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
     await importFormer(importing, opened.former, signal);
   }
   if (options.prune.isPartial !== true) await parts.pipeline.storeEnvironment(signal);
-  await (isBound ? loop.endPreview(term) : loop.renderNow(term));
+  await (isBound ? endPreview(parts, opened.stored, term) : renderNow(parts, clock, term));
   await watchIfWaiting(opened, execution);
   const planned = parts.engine.plan();
   await loop.begin(term);

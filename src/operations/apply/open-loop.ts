@@ -77,6 +77,8 @@ export interface OpenLoop {
   readonly directory: AddonSnapshot;
   /** The state that an older Keelson release stored in the cluster, if it has not been imported yet. */
   readonly former: FormerState | undefined;
+  /** The status ConfigMap at the start. */
+  readonly stored: OwnConfigMap | undefined;
   /** The actions that the loop has executed on objects so far. */
   readonly changes: readonly Change[];
 }
@@ -226,6 +228,7 @@ export async function openLoop(
   const opened = {
     loop,
     parts,
+    stored,
     former,
     changes,
     get directory() {

@@ -1,0 +1,51 @@
+// Brings the packages up to date before `keelson apply` writes its first object.
+import type { Clock } from "../../async/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import type { SetParts } from "./parts.ts";
+import { activeRevisionsOf, wereIgnored } from "./state/active-revisions.ts";
+import type { OwnConfigMap } from "./state/own-config-map.ts";
+
+const RENDER_WITHIN_MS = 4_000;
+
+/**
+ * Ends preview mode, stores the previewed renders, and enforces dependencies again. In preview mode, a saved plan is checked
+ * as if all hooks had run and all dependencies were ready. `stored` is the status ConfigMap at the start.
+ */
+export async function endPreview(parts: SetParts, stored: OwnConfigMap | undefined, term: Term): Promise<void> {
+  const { dependencies, packages, pipeline, versions, records, engine } = parts;
+  dependencies.isIgnored = false;
+  await dependencies.lead(dependencies.state);
+  packages.endPreview();
+  await Promise.all(packages.advance(term, ["render", "sync", "verify"]));
+  await Promise.all(packages.advance(term, ["migrate"]));
+  await pipeline.update(term.signal);
+  const active = activeRevisionsOf(stored);
+  await versions.onControl(records.control, active, wereIgnored(stored) ? [] : active);
+  // Sync again, because the versions to apply may now differ from those that the preview compared.
+  if (dependencies.isUsed || !packages.isEmpty) await engine.sync(term.signal);
+}
+
+/** Runs the pending renders now, so that a one-off run does not apply the old versions first and then replace them. */
+export async function renderNow({ packages, pipeline, engine }: SetParts, clock: Clock, term: Term): Promise<void> {
+  const verified = packages.advance(term, ["verify"]);
+  await Promise.all(verified);
+  const renders = packages.advance(term, ["render", "sync"]);
+  if (verified.length + renders.length === 0) return;
+  await whileProgressing(renders, clock);
+  await pipeline.update(term.signal);
+  await engine.sync(term.signal);
+}
+
+/** Waits for package steps to end. Stops waiting if `RENDER_WITHIN_MS` passes without any step ending. */
+async function whileProgressing(steps: readonly Promise<void>[], clock: Clock): Promise<void> {
+  const open = new Set(steps);
+  while (open.size > 0) {
+    let cancel = (): void => {};
+    const late = new Promise<undefined>((resolve) => {
+      cancel = clock.after(RENDER_WITHIN_MS, () => resolve(undefined));
+    });
+    const ended = await Promise.race([late, ...[...open].map((step) => step.then(() => ({ step })))]).finally(cancel);
+    if (ended === undefined) return;
+    open.delete(ended.step);
+  }
+}
