@@ -12,7 +12,8 @@ const RENDER_WITHIN_MS = 4_000;
  * as if all hooks had run and all dependencies were ready. `stored` is the status ConfigMap at the start.
  */
 export async function endPreview(parts: SetParts, stored: OwnConfigMap | undefined, term: Term): Promise<void> {
-  const { dependencies, packages, pipeline, versions, records, engine } = parts;
+  const { dependencies, packages, pipeline, versions, records, engine, evidence } = parts;
+  const previewed = [...engine.desired.objects.keys()];
   dependencies.isIgnored = false;
   await dependencies.lead(dependencies.state);
   packages.endPreview();
@@ -21,6 +22,9 @@ export async function endPreview(parts: SetParts, stored: OwnConfigMap | undefin
   await pipeline.update(term.signal);
   const active = activeRevisionsOf(stored);
   await versions.onControl(records.control, active, wereIgnored(stored) ? [] : active);
+  // An object that only the preview had was never applied from that file, so it must not count as removed from it.
+  for (const key of previewed)
+    if (!engine.desired.objects.has(key)) evidence.inventory.setOrigin(key, { files: [], set: undefined });
   // Sync again, because the versions to apply may now differ from those that the preview compared.
   if (dependencies.isUsed || !packages.isEmpty) await engine.sync(term.signal);
 }
