@@ -115,9 +115,10 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     // An automatic rollback does not revert CRDs, because no user has reviewed the rollback.
     return version.kind === "revision" && !(version.isAutomatic && isCrd(each)) ? version.revision : undefined;
   };
-  const stored = [...revisions].flatMap((revision) =>
-    revision.contents.filter((each) => revisionOf(addonOf(each.manifest), each) === revision),
-  );
+  const offered = [...revisions]
+    .toSorted((a, b) => a.revision - b.revision)
+    .flatMap((revision) => revision.contents.filter((each) => revisionOf(addonOf(each.manifest), each) === revision));
+  const stored = revisions.size === 1 ? offered : onePerObject(offered, decisions, objects);
   const [restored, running] = [byKey(stored, objects), byKey(objects.running, objects)];
   const contents = new Map([...revisions].map((revision) => [revision, byKey(revision.contents, objects)]));
   const versionOf = (each: Declared): Declared | undefined => {
@@ -143,6 +144,24 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   // Omit a revision's object if it had moved to another add-on before the rollback. The other add-on's manifest is applied.
   const taken = byKey(following, objects);
   return [...following, ...withNewestCrds(stored, objects).filter((each) => !taken.has(keysOf(each, objects)[0]))];
+}
+
+/**
+ * Two rollbacks can restore the same object, if it had another add-on in each of their revisions. The rollback that lists
+ * the object wins, and otherwise the last one in `offered`.
+ */
+function onePerObject(offered: readonly Declared[], decisions: Decisions, objects: Objects): readonly Declared[] {
+  const isListed = (each: Declared): boolean => {
+    const { version } = decisions.of(addonOf(each.manifest));
+    return version.kind === "revision" && keysOf(each, objects).some((key) => version.covers?.includes(key));
+  };
+  const chosen = new Map<string, Declared>();
+  for (const each of offered) {
+    const [key] = keysOf(each, objects);
+    const rival = chosen.get(key);
+    if (rival === undefined || isListed(each) || !isListed(rival)) chosen.set(key, each);
+  }
+  return [...chosen.values()];
 }
 
 /**
