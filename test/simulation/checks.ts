@@ -13,14 +13,15 @@ type Statuses = readonly (StatusReport | undefined)[];
 /** An add-on's entry in the status. A pinned add-on is listed under the name that it had in the pinned revision. */
 function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
   // A package that is not installed is listed under its folder while its keelson.yaml is unreadable.
-  const isIt = (name: string): boolean =>
-    shortAddonName(name) === world.nameOf(addon) || name === `${world.layoutOf(addon).folder}/`;
+  const isFolder = (name: string): boolean => name === `${world.layoutOf(addon).folder}/`;
+  const isIt = (name: string): boolean => shortAddonName(name) === world.nameOf(addon) || isFolder(name);
   const isPinned = (name: string): boolean =>
     status?.hold !== undefined || status?.pins?.some((pin) => pin.addon === name) === true;
   const isFormer = (name: string): boolean => isPinned(name) && name.split(/[-./]/)[0] === addon.id;
   const all = status?.addons ?? [];
   const renamed = all.find(({ renamedTo }) => renamedTo?.some(isIt)) ?? all.find(({ name }) => isFormer(name));
-  return renamed ?? all.find(({ name }) => isIt(name));
+  const unreadable = all.find(({ name, state }) => isFolder(name) && state === "broken");
+  return renamed ?? unreadable ?? all.find(({ name }) => isIt(name));
 }
 
 /**
