@@ -54,6 +54,7 @@ function fixture(...newest: readonly string[]) {
     },
     enforced: () => ({ directory: directoryOf({}), decisions: new Decisions(), cause: undefined }),
     changeLog: new ChangeLog(silentLogger),
+    lag: { lag: undefined },
     ...{ digests, clock: new ManualClock(), log: silentLogger, instance: "test", limit: 10, onRevision: () => {} },
   });
   const unblock = (): void => {

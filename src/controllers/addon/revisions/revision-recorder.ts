@@ -11,6 +11,7 @@ import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { activeRender, type Decided } from "../versions/desired.ts";
 import { unprunedIn, withHidden, withLeaving } from "./hidden-objects.ts";
+import type { LagCheck } from "./lag.ts";
 import type { Retention } from "./retention.ts";
 import { describeVersions } from "./revision-details.ts";
 import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
@@ -22,6 +23,7 @@ export interface RevisionRecorderPorts {
   readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "invalidFiles">;
   readonly engine: Pick<Engine, "desired" | "isBusy" | "status" | "object">;
   readonly digests: SetDigests;
+  readonly lag: Pick<LagCheck, "lag">;
   readonly clock: Clock;
   /** The longest delay between retries. */
   readonly intervalMs?: number | undefined;
@@ -286,15 +288,20 @@ export class RevisionRecorder {
     { directory, decisions }: Decided,
     signal: AbortSignal,
   ): Promise<RevisionSource> {
-    const { version } = decisions.of();
-    if (version.kind === "revision") {
-      // No directory is applied, so the newest one stays the same. A node with the pinned revision's files still lags.
-      const newest = (await this.#ports.store.list(signal)).at(-1) ?? version.revision;
-      return { digest: (newest.source ?? newest).digest, packages: version.revision.source?.packages ?? {} };
-    }
+    const { lag, store, resolve } = this.#ports;
     if (!decisions.some((each) => each.version.kind === "revision")) return own;
-    const desired = await this.#ports.resolve(directory.addons.input, signal);
-    return sourceOf(desired, objectsOf(desired), directory.packageInputs);
+    const [{ version }, { input }] = [decisions.of(), directory.addons];
+    const ofFiles = async (): Promise<RevisionSource> => {
+      const desired = await resolve(input, signal);
+      return sourceOf(desired, objectsOf(desired), directory.packageInputs);
+    };
+    if (version.kind !== "revision") return ofFiles();
+    // Record a revert even under a pin of the set, or it would look outdated beside a node that is down. If this directory
+    // is outdated or empty, the newest one stays the same.
+    const isKept = lag.lag !== undefined || input.declared.length === 0;
+    const newest = isKept ? ((await store.list(signal)).at(-1) ?? version.revision) : undefined;
+    const { digest } = newest === undefined ? await ofFiles() : (newest.source ?? newest);
+    return { digest, packages: version.revision.source?.packages ?? {} };
   }
 
   async #check({ signal }: Term): Promise<ReconcileOutcome> {
