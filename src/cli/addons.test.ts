@@ -27,6 +27,20 @@ describe("one add-on", () => {
     expect((await run("rollback cni")).err).toContain("no earlier version");
   });
 
+  it("can be rolled back to a revision that lacks the hidden objects of another add-on, which cannot", async () => {
+    const { run, apply, root, client, values } = await cluster();
+    await client.raw("DELETE", "/api/v1/namespaces/keelson-system/secrets/keelson-revision.1");
+    writeFiles(root, { "dns/other.yaml": labelled("other"), "dns/core.yaml": "kind: [" });
+    await run("apply -R -f DIR");
+    await apply(version("3"));
+
+    for (const line of ["rollback 1 --yes", "rollback dns 1 --yes", "rollback dns 1 --dry-run"])
+      expect((await run(line)).err).toContain("revision 1 lacks objects that an error in the source hid");
+    expect((await run("rollback cni 1 --yes")).code).toBe(0);
+    await apply();
+    expect(await values()).toBe("1 3 3");
+  });
+
   it("of manifests has the version of its images in status, history and rollback", async () => {
     const { run, apply } = await cluster();
     const release = (tag: string, annotations = {}): Files => {

@@ -73,6 +73,7 @@ export {
   type SetDifference,
   type SetMember,
   setDigest,
+  whyIncomplete,
 } from "./revision.ts";
 export { contentOf, diffRevisions, type RevisionChange } from "./revision-diff.ts";
 export type { IndexEntry } from "./revision-index.ts";

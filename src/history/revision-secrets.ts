@@ -231,6 +231,7 @@ const SUMMARY: v.GenericSchema<RevisionSummary> = v.object({
   result: v.picklist(["applied", "failed"]),
   rollbackTo: v.exactOptional(COUNT),
   failedAddons: v.exactOptional(v.array(v.string())),
+  incomplete: v.exactOptional(v.array(v.string())),
   unserved: v.exactOptional(v.array(v.string())),
   source: v.exactOptional(v.object({ digest: v.string(), packages: v.record(v.string(), v.string()) })),
   charts: v.exactOptional(v.record(v.string(), CHART)),

@@ -61,7 +61,7 @@ export interface RevisionDraft {
   readonly charts?: RevisionSummary["charts"] | undefined;
   /** {@link layoutDigest} of `objects`. If absent, merely moving objects between add-ons creates no revision. */
   readonly layout?: Digest;
-  readonly details?: Pick<RevisionSummary, "renders" | "inputs" | "isUnfinished" | "limit">;
+  readonly details?: Pick<RevisionSummary, "renders" | "inputs" | "isUnfinished" | "limit" | "incomplete">;
   /** The objects that are not applied because of a pause or a failure, as a map from object key to add-on. Default: none. */
   readonly stuck?: ReadonlyMap<string, string>;
   /** The keys in `stuck` whose objects are paused. Default: none. */

@@ -47,6 +47,11 @@ export interface RevisionSummary extends RevisionCounts {
   readonly failed: number;
   /** The add-ons whose source had an error, or whose render or hook had failed. A long list is truncated. */
   readonly failedAddons?: readonly string[];
+  /**
+   * Set if the revision lacks live objects that an error in the source hid, because no earlier revision had a copy of them.
+   * Lists the add-ons to which they may belong.
+   */
+  readonly incomplete?: readonly string[];
   /** The name of the add-on set; "" for the default set. */
   readonly set: string;
   /** The Keelson instance that stored the revision. */
@@ -99,6 +104,15 @@ export interface RevisionSummary extends RevisionCounts {
 /** A revision with its objects. */
 export interface Revision extends RevisionSummary {
   readonly contents: readonly RevisionObject[];
+}
+
+/** Why a user cannot roll `addon`, or the whole set, back to a revision; undefined if the revision has all of its objects. */
+export function whyIncomplete(
+  { revision, incomplete }: RevisionSummary,
+  addon: string | undefined,
+): string | undefined {
+  if (incomplete === undefined || (addon !== undefined && !incomplete.includes(addon))) return undefined;
+  return `revision ${revision} lacks objects that an error in the source hid, so a rollback to it could delete them`;
 }
 
 /**

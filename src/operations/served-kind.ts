@@ -1,7 +1,5 @@
-import { KeelsonError } from "../errors/index.ts";
-import { matchesPattern, type ObjectPattern, type Revision, unservedKinds } from "../history/index.ts";
+import { matchesPattern, type ObjectPattern } from "../history/index.ts";
 import type { ApiResource, KubeClient } from "../kube/index.ts";
-import type { HistoryPorts } from "./history/history-ports.ts";
 
 /**
  * Resolves a pattern's kind by any name that kubectl accepts: kind, plural or short name, with or without the group.
@@ -30,18 +28,4 @@ export async function asServed(
   if (found === undefined) return pattern;
   const { kind, group } = found;
   return { ...pattern, kind: (group === "" ? kind : `${kind}.${group}`).toLowerCase() };
-}
-
-/**
- * Checks that the API server still serves the revision's kinds. Ignores kinds that were not served when the revision was
- * stored.
- *
- * @throws KeelsonError `Refused` if a kind is no longer served
- */
-export async function requireServed({ client, signal }: HistoryPorts, target: Revision): Promise<void> {
-  const { revision, contents, unserved: never = [] } = target;
-  const lost = (await unservedKinds(contents, client.discovery, signal)).filter((kind) => !never.includes(kind));
-  if (lost.length === 0) return;
-  const message = `rollback ${revision}: the API server no longer serves ${lost.join(", ")}, so the revision cannot be applied; nothing was changed`;
-  throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
 }

@@ -4,12 +4,12 @@ import { diffRevisions as changesBetween, RenderStore, type Revision } from "../
 import { refKey } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
-import { requireServed } from "../served-kind.ts";
 import { addonsOfRevision, requireAddon, revisionOfAddon } from "../status/addon-name.ts";
 import { readRollbackScope } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { historyPorts, storeOf } from "./history-ports.ts";
 import type { RevisionDiffReport } from "./reports.ts";
+import { requireRestorable } from "./restorable.ts";
 
 /** Which revisions to compare. */
 export interface DiffQuery {
@@ -35,8 +35,10 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
   const after = await store.load(to, ports.signal);
   const { isRollback = false } = between;
   const names = (isRollback ? [after] : [before, after]).flatMap(addonsOfRevision);
-  const select = await selection(ports, { ...between, to }, names);
-  if (isRollback) await requireServed(ports, select(after));
+  const { addon } = between;
+  const scope = isRollback && addon !== undefined ? await readRollbackScope(ports, addon, to) : undefined;
+  const select = scope === undefined ? ofAddon(addon, names, to) : ofKeys(new Set(scope.objects));
+  if (isRollback) await requireRestorable(ports, select(after), scope?.addon);
   const all = changesBetween(select(before), select(after));
   const staying = before.contents.filter(
     ({ ref, manifest }) => ref.kind === "CustomResourceDefinition" && names.includes(manifest.package?.name ?? ""),
@@ -70,19 +72,15 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
   };
 }
 
-/**
- * Returns a function that reduces a revision to the objects of the requested add-on. For a rollback preview, it excludes
- * objects that have moved to another add-on.
- */
-async function selection(
-  ports: HistoryPorts,
-  { addon, to, isRollback }: DiffQuery & { readonly to: number },
-  names: readonly string[],
-): Promise<(revision: Revision) => Revision> {
+/** Returns a function that reduces a revision to the objects of the requested add-on. */
+function ofAddon(addon: string | undefined, names: readonly string[], to: number): (revision: Revision) => Revision {
   if (addon === undefined) return (revision) => revision;
-  if (isRollback !== true) return (revision) => revisionOfAddon(revision, requireAddon(addon, names, `revision ${to}`));
-  const covered = new Set((await readRollbackScope(ports, addon, to)).objects);
-  return (revision) => ({ ...revision, contents: revision.contents.filter(({ key }) => covered.has(key)) });
+  return (revision) => revisionOfAddon(revision, requireAddon(addon, names, `revision ${to}`));
+}
+
+/** Reduces a revision to the objects that a rollback covers, which excludes those that have moved to another add-on. */
+function ofKeys(keys: ReadonlySet<string>): (revision: Revision) => Revision {
+  return (revision) => ({ ...revision, contents: revision.contents.filter(({ key }) => keys.has(key)) });
 }
 
 async function rollbackHooksOf(

@@ -4,13 +4,13 @@ import { namesOf, pinReport, writePin } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
-import { requireServed } from "../served-kind.ts";
 import { revisionOfAddon, versionInRevision } from "../status/addon-name.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { readRollbackScope } from "./addon-lineage.ts";
 import type { HistoryPorts, Request } from "./history-ports.ts";
 import { historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
+import { requireRestorable } from "./restorable.ts";
 
 /** The target of a rollback: the set or an add-on, and a revision. */
 export interface RollbackTarget {
@@ -31,7 +31,7 @@ export function rollback(settings: Settings, to: RollbackTarget, io: OperationIo
 
 /**
  * Asks the leader to apply a revision and to pin it. Rejects with `NotFound` if there is no such revision, and with `Refused` if
- * the API server no longer serves one of its kinds.
+ * it cannot be restored (see {@link requireRestorable}).
  */
 export async function requestRollback(ports: HistoryPorts, request: Request & RollbackTarget): Promise<PinReport> {
   const { client, signal } = ports;
@@ -46,7 +46,7 @@ export async function requestRollback(ports: HistoryPorts, request: Request & Ro
     const message = `revision ${revision} comes from a namespace where others may write: review it (keelson show ${revision}), then pass --yes`;
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
   }
-  await requireServed(ports, target);
+  await requireRestorable(ports, target, addon);
   await writePin(client, namesOf(ports.set), { ...scope, revision, by, at: isoOf(now), reason, signal });
   const version = addon === undefined ? undefined : versionInRevision(stored, addon);
   return {

@@ -1,15 +1,14 @@
-import type { DesiredObject, DesiredSet } from "../../../engine/index.ts";
+import type { DesiredObject, DesiredSet, Engine } from "../../../engine/index.ts";
 import type { Members, RevisionObject, RevisionStore } from "../../../history/index.ts";
-import { addonOfEntry, addonsOf, listed, renamedAddons } from "../../../history/index.ts";
-import type { ChangeLog } from "../../../log/index.ts";
-import { addonOf } from "../../../manifest/index.ts";
+import { addonOfEntry, addonsOf, renamedAddons } from "../../../history/index.ts";
+import { addonOf, addonOfFile } from "../../../manifest/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
+import type { Decided } from "../versions/desired.ts";
 import { objectsOf } from "./set-digests.ts";
 
 interface HiddenObjectsContext {
   readonly store: Pick<RevisionStore, "list" | "load" | "members">;
   readonly evidence: Pick<DirectoryEvidence, "invalidFiles">;
-  readonly changeLog: ChangeLog;
   /** Copies of objects that may be in no revision, because it has expired or was never stored. */
   readonly found: readonly RevisionObject[];
   readonly signal: AbortSignal;
@@ -17,13 +16,13 @@ interface HiddenObjectsContext {
 
 /**
  * Returns the desired objects, plus the objects that are missing from the source only because of an error (`hidden`). Each
- * missing object is copied from the newest revision that contains it. Returns undefined if one cannot be found.
+ * missing object is copied from the newest revision that contains it, and left out if there is no copy.
  */
 export async function withHidden(
   desired: DesiredSet,
   hidden: ReadonlySet<string>,
-  { store, evidence, changeLog, found, signal }: HiddenObjectsContext,
-): Promise<readonly RevisionObject[] | undefined> {
+  { store, evidence, found, signal }: HiddenObjectsContext,
+): Promise<readonly RevisionObject[]> {
   const objects = [...objectsOf(desired)];
   const faulty: ReadonlySet<string> = desired.isHeld ? new Set() : evidence.invalidFiles;
   if (hidden.size + faulty.size === 0) return objects;
@@ -43,17 +42,20 @@ export async function withHidden(
     }
     if (lacking.size === 0) break;
   }
-  objects.push(...found.filter(({ key }) => lacking.delete(key)));
-  if (lacking.size === 0) return objects;
-  const message =
-    "no revision is stored while an error in the directory hides {objects}: a rollback to it would delete them";
-  changeLog.report({
-    key: "revision hidden",
-    level: "warn",
-    message,
-    fields: { objects: listed([...lacking].sort()) },
-  });
-  return undefined;
+  return [...objects, ...found.filter(({ key }) => lacking.delete(key))];
+}
+
+/** See `RevisionSummary.incomplete`. `lacking` are the keys of the hidden objects of which there is no copy. */
+export function addonsLacking(
+  lacking: readonly string[],
+  { decisions }: Decided,
+  { engine, evidence }: Pick<HiddenObjectsContext, "evidence"> & { readonly engine: Pick<Engine, "addonOf"> },
+): readonly string[] | undefined {
+  if (lacking.length === 0) return undefined;
+  const invalid = [...evidence.invalidFiles].map(addonOfFile);
+  const addons = new Set(lacking.flatMap((key) => engine.addonOf(key) ?? invalid));
+  // A rolled-back add-on does not depend on the source.
+  return [...addons].filter((addon) => decisions.of(addon).version.kind === "source").sort();
 }
 
 /** Adds the objects of `before` that `next` lacks to `found`. They replace older copies. */

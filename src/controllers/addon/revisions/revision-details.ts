@@ -13,8 +13,8 @@ type Details = Pick<
   "cause" | "failedAddons" | "unserved" | "rollbackTo" | "charts" | "details" | "isRequested" | "artifact"
 >;
 
-/** The fields of a revision that describe each add-on's chosen version. `limit` is the value of `--revisions`. */
-export function describeVersions(desired: DesiredSet, decided: Decided, limit: number): Details {
+/** The fields of a revision that describe each add-on's chosen version. `known` is copied to `details`. */
+export function describeVersions(desired: DesiredSet, decided: Decided, known: RevisionDraft["details"]): Details {
   const { stage, version } = decided.decisions.of();
   const names = [
     ...decided.decisions.all.keys(),
@@ -39,7 +39,7 @@ export function describeVersions(desired: DesiredSet, decided: Decided, limit: n
     rollbackTo: stage === "pinned" && version.kind === "revision" ? version.revision.revision : undefined,
     charts: charts.length === 0 ? undefined : Object.fromEntries(charts),
     details: {
-      limit,
+      ...known,
       ...(charts.length > 0 && { renders: ofRenders("id"), inputs: ofRenders("input") }),
       ...(isUnfinished && { isUnfinished }),
     },

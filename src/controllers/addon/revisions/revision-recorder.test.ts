@@ -29,9 +29,10 @@ function fixture(...newest: readonly string[]) {
     store: {
       list: async () => (newest.length === 0 ? [] : [summary]),
       load: async () => ({ ...summary, contents: contentsOf(...newest) }),
-      record: async ({ objects, digest, source }: RevisionDraft) => {
+      record: async ({ objects, digest, source, details }: RevisionDraft) => {
         directory = source?.digest ?? digest;
-        stored.push(objects.map(({ ref }) => ref.name).join(" "));
+        const lacking = details?.incomplete?.map((addon) => `without ${addon}`) ?? [];
+        stored.push([...objects.map(({ ref }) => ref.name), ...lacking].join(" "));
         return { summary, isNew: false, total: 1 };
       },
       members: async () =>
@@ -42,7 +43,7 @@ function fixture(...newest: readonly string[]) {
           ]),
         ),
     },
-    engine: { desired: set, isBusy: false, status: () => status, object: () => undefined },
+    engine: { desired: set, isBusy: false, status: () => status, object: () => undefined, addonOf: () => "b.yaml" },
     evidence: { wasElsewhere: () => false, invalidFiles: new Set() },
     resolve: async () => set,
     retention: { prune: async () => {} },
@@ -78,14 +79,11 @@ describe("a revision of a directory with an error", () => {
     expect(digest()).toBe(setDigest(contentsOf("a")));
   });
 
-  it("is stored once every hidden object is in a revision", async () => {
-    const { recorder, stored, unblock } = fixture();
+  it("names the add-on of a hidden object that is in no revision", async () => {
+    const { recorder, stored } = fixture();
 
     await recorder.flush(signal);
-    expect(stored).toEqual([]);
 
-    unblock();
-    await recorder.flush(signal);
-    expect(stored).toEqual(["a"]);
+    expect(stored).toEqual(["a without b.yaml"]);
   });
 });

@@ -1,7 +1,7 @@
 import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
-import type { DesiredInput, DesiredSet, Engine } from "../../../engine/index.ts";
+import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
-import type { Journal, RevisionDraft, RevisionSource, RevisionStore, RevisionSummary } from "../../../history/index.ts";
+import type { Journal, RevisionDraft, RevisionStore, RevisionSummary } from "../../../history/index.ts";
 import { layoutDigest, setDigest } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
@@ -10,20 +10,19 @@ import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { activeRender, type Decided } from "../versions/desired.ts";
-import { unprunedIn, withHidden, withLeaving } from "./hidden-objects.ts";
-import type { LagCheck } from "./lag.ts";
+import { addonsLacking, unprunedIn, withHidden, withLeaving } from "./hidden-objects.ts";
 import type { Retention } from "./retention.ts";
 import { describeVersions } from "./revision-details.ts";
+import { type SourcePorts, sourceBesideRevisions } from "./revision-source.ts";
 import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
 import type { UnrecordedVersions } from "./unrecorded-versions.ts";
 
 /** The dependencies of {@link RevisionRecorder}. */
-export interface RevisionRecorderPorts {
+export interface RevisionRecorderPorts extends SourcePorts {
   readonly store: Pick<RevisionStore, "list" | "load" | "members" | "record">;
   readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "invalidFiles">;
-  readonly engine: Pick<Engine, "desired" | "isBusy" | "status" | "object">;
+  readonly engine: Pick<Engine, "desired" | "isBusy" | "status" | "object" | "addonOf">;
   readonly digests: SetDigests;
-  readonly lag: Pick<LagCheck, "lag">;
   readonly clock: Clock;
   /** The longest delay between retries. */
   readonly intervalMs?: number | undefined;
@@ -36,8 +35,6 @@ export interface RevisionRecorderPorts {
   readonly unrecorded: Pick<UnrecordedVersions, "addons" | "changedBy" | "declaring" | "onRecorded">;
   /** The choice of each add-on's version that produced the engine's current desired objects. */
   readonly enforced: () => Decided | undefined;
-  /** Resolves a directory's objects without passing them to the engine. */
-  readonly resolve: (input: DesiredInput, signal: AbortSignal) => Promise<DesiredSet>;
   /** The journal's current position is stored in each revision. */
   readonly journal?: Pick<Journal, "flush" | "state"> | undefined;
   /** Called when the newest revision changes. */
@@ -49,6 +46,11 @@ interface SeenSet {
   readonly desired: DesiredSet;
   readonly digest: Digest;
   readonly decided: Decided;
+}
+
+/** The objects of a new revision. */
+interface Contents extends Pick<RevisionDraft, "objects"> {
+  readonly incomplete: RevisionSummary["incomplete"];
 }
 
 /**
@@ -244,9 +246,13 @@ export class RevisionRecorder {
     const isLagging = decided.decisions.of().stage === "lagging";
     const context = { ...this.#ports, found: this.#hiddenObjects, signal };
     const objects = isLagging ? objectsOf(desired) : await withHidden(desired, hidden, context);
-    this.#hiddenObjects = objects?.filter(({ key }) => hidden.has(key)) ?? this.#hiddenObjects;
-    if (objects !== undefined) await this.#store(desired, { objects, decided, isFirst: before === undefined }, signal);
-    const revision = objects && this.newest;
+    this.#hiddenObjects = objects.filter(({ key }) => hidden.has(key));
+    const copied = new Set(this.#hiddenObjects.map(({ key }) => key));
+    const lacking = desired.isHeld ? [] : [...hidden].filter((key) => !copied.has(key));
+    const { lag } = this.#ports.lag;
+    const incomplete = isLagging ? lag?.revision?.incomplete : addonsLacking(lacking, decided, this.#ports);
+    await this.#store(desired, { objects, incomplete, decided, isFirst: before === undefined }, signal);
+    const revision = this.newest;
     this.#settled = { desired, hidden: keys, revision };
     this.#waitingSince = undefined;
     if (revision !== undefined) await this.#ports.unrecorded.onRecorded(revision, desired);
@@ -255,11 +261,7 @@ export class RevisionRecorder {
   /** Stores a revision. `isFirst` is true if no revision was stored for this desired set before. */
   async #store(
     desired: DesiredSet,
-    {
-      objects,
-      decided,
-      isFirst,
-    }: Pick<RevisionDraft, "objects"> & { readonly decided: Decided; readonly isFirst: boolean },
+    { objects, incomplete, decided, isFirst }: Contents & { readonly decided: Decided; readonly isFirst: boolean },
     signal: AbortSignal,
   ): Promise<void> {
     const { packageInputs, packages } = decided.directory;
@@ -267,41 +269,24 @@ export class RevisionRecorder {
     // Include the objects that an error hides in the source's digest, so that an error alone creates no revision.
     const own = isWhole ? this.#ports.digests.of(desired, packageInputs) : sourceOf(desired, objects, packageInputs);
     const digest = packages.length === 0 && desired.delayed === undefined ? own.digest : setDigest(objects);
-    const source = await this.#sourceOf(own, decided, signal);
+    const source = (await sourceBesideRevisions(decided, this.#ports, signal)) ?? own;
     const layout = layoutDigest(objects.map(({ key, manifest }) => [key, addonOf(manifest)]));
     const inputs = packages.map(({ name }) => activeRender(name, decided).input);
     const recorded = [digest, source.digest, layout, ...inputs].join(" ");
     if (recorded !== this.#recorded || this.#hasBeenApplied())
       await this.#record(
-        { desired, decided, digest, layout, objects, source: source.digest === digest ? undefined : source },
+        {
+          desired,
+          decided,
+          digest,
+          layout,
+          objects,
+          incomplete,
+          source: source.digest === digest ? undefined : source,
+        },
         signal,
       );
     this.#recorded = recorded;
-  }
-
-  /**
-   * Identifies the directory that a revision is made from. `own` is the result to use if all desired objects come from the
-   * directory, and none from a stored revision.
-   */
-  async #sourceOf(
-    own: RevisionSource,
-    { directory, decisions }: Decided,
-    signal: AbortSignal,
-  ): Promise<RevisionSource> {
-    const { lag, store, resolve } = this.#ports;
-    if (!decisions.some((each) => each.version.kind === "revision")) return own;
-    const [{ version }, { input }] = [decisions.of(), directory.addons];
-    const ofFiles = async (): Promise<RevisionSource> => {
-      const desired = await resolve(input, signal);
-      return sourceOf(desired, objectsOf(desired), directory.packageInputs);
-    };
-    if (version.kind !== "revision") return ofFiles();
-    // Record a revert even under a pin of the set, or it would look outdated beside a node that is down. If this directory
-    // is outdated or empty, the newest one stays the same.
-    const isKept = lag.lag !== undefined || input.declared.length === 0;
-    const newest = isKept ? ((await store.list(signal)).at(-1) ?? version.revision) : undefined;
-    const { digest } = newest === undefined ? await ofFiles() : (newest.source ?? newest);
-    return { digest, packages: version.revision.source?.packages ?? {} };
   }
 
   async #check({ signal }: Term): Promise<ReconcileOutcome> {
@@ -339,8 +324,11 @@ export class RevisionRecorder {
         (isRendering && reason === undefined) || findings?.some(({ rule }) => rule === "package-not-rendered"),
     );
     // Delay the revision only for prunes that wait for `--prune-settle`. A prune that waits for a rollout may wait forever,
-    // and rolling back that rollout needs this revision.
-    const isSettling = waiting.some(({ reason }) => reason === undefined);
+    // and rolling back that rollout needs this revision. Nor may a slow render keep other add-ons out of the history.
+    const isSettling = waiting.some(
+      ({ reason, findings = [] }) =>
+        reason === undefined && (!isRendering || findings.some(({ rule }) => rule === "just-left")),
+    );
     // At the end of a leadership term, do not wait for unfinished work: this process will not finish it.
     const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
     const uninstalled = enforced()?.directory.packages.flatMap((each) => (each.isUninstalled ? each.name : [])) ?? [];
@@ -355,15 +343,16 @@ export class RevisionRecorder {
       digest,
       layout,
       objects,
+      incomplete,
       source,
-    }: SeenSet & Pick<RevisionDraft, "objects" | "source"> & { readonly layout: Digest },
+    }: SeenSet & Contents & Pick<RevisionDraft, "source"> & { readonly layout: Digest },
     signal: AbortSignal,
   ): Promise<void> {
     const { store, engine, clock, log, instance, limit, retention, journal, onRevision } = this.#ports;
     journal?.flush();
     const [{ failures, paused }, stuck] = [engine.status(), this.#stuck()];
     const draft = {
-      ...describeVersions(desired, decided, limit),
+      ...describeVersions(desired, decided, { limit, ...(incomplete && { incomplete }) }),
       digest,
       layout,
       objects,

@@ -1,5 +1,5 @@
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
-import type { Revision, RevisionStore } from "../../../history/index.ts";
+import { type Revision, type RevisionStore, whyIncomplete } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import type { ActiveRevision } from "../state/active-revisions.ts";
@@ -229,6 +229,9 @@ function versionOf(revision: Revision | KeelsonError, isAutomatic: boolean): Ver
 
 function loadedPin(pin: Pin, revision: Revision | KeelsonError): LoadedPin {
   if (revision instanceof KeelsonError) return { pin, error: revision };
+  // An automatic rollback goes only to a version that was complete when it was seen healthy.
+  const lack = pin.rejected === undefined ? whyIncomplete(revision, pin.addon) : undefined;
+  if (lack !== undefined) return { pin, error: new KeelsonError("Refused", lack) };
   if (pin.addon === undefined || revision.contents.some(({ manifest }) => addonOf(manifest) === pin.addon))
     return { pin, revision };
   return { pin, error: new KeelsonError("NotFound", `revision ${pin.revision} has no add-on ${pin.addon}`) };
