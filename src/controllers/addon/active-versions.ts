@@ -158,12 +158,7 @@ export class ActiveVersions {
     const decided = { directory, decisions, moves, cause };
     const facts = { guards, isLagging: lag.lag !== undefined };
     const input = { ...desiredInput(decided, objects, facts), cause: stage === "lagging" ? reason : cause };
-    // If a package has no active rendered manifests, keep its previous objects in `#running`. This happens while manifests
-    // restored from storage are being verified: the package is missing from the desired set, but its objects still exist in
-    // the cluster.
-    const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
-    const stillRunning = objects.running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
-    this.#running = stillRunning.length === 0 ? input.declared : [...new Set([...stillRunning, ...input.declared])];
+    this.#running = runningAfter(input.declared, objects, { directory, isLagging: stage === "lagging" });
     this.#byInput.set(input, decided);
     this.#latest = { ...decided, declared: this.#enforce(input, decisions) };
     return this.#latest.declared;
@@ -224,7 +219,7 @@ export class ActiveVersions {
     if (overrule(records.recordOf("", false), lag)?.stage === "lagging") {
       const { revision, unrecorded = [] } = lag.lag ?? {};
       const newest = revision?.contents.filter(({ manifest }) => !unrecorded.includes(addonOf(manifest))) ?? [];
-      return { source: newest, running: newest, defaultNamespace };
+      return { source: newest, running: revision?.contents ?? [], defaultNamespace };
     }
     const running = (this.#isStale ? records.ranBefore : undefined) ?? this.#running;
     return { source: directory.addons.input.declared, running, defaultNamespace };
@@ -303,4 +298,19 @@ function isSame(a: Decisions, b: Decisions): boolean {
       rest,
     ]);
   return JSON.stringify(summary(a)) === JSON.stringify(summary(b));
+}
+
+/**
+ * The objects that run once `declared` is applied. An object that is missing only because its manifest is unknown still runs:
+ * the source is empty, this node lags, or its package's restored render is being verified.
+ */
+function runningAfter(
+  declared: Objects["running"],
+  { source, running }: Objects,
+  { directory, isLagging }: { readonly directory: AddonSnapshot; readonly isLagging: boolean },
+): Objects["running"] {
+  const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
+  const still =
+    isLagging || source.length === 0 ? running : running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
+  return still.length === 0 ? declared : [...new Set([...still, ...declared])];
 }
