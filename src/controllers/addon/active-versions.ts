@@ -18,7 +18,7 @@ import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
 import { candidateOf } from "./versions/candidate.ts";
 import { type Moves, movesOf, type Objects } from "./versions/coverage.ts";
-import { Decisions, decide, overrule, type RevisionVersion } from "./versions/decide.ts";
+import { type Candidate, Decisions, decide, overrule, type RevisionVersion } from "./versions/decide.ts";
 import { type Decided, desiredInput, type RemovalGuards } from "./versions/desired.ts";
 import { digestsOf } from "./versions/digests.ts";
 import type { AddonRecords } from "./versions/records.ts";
@@ -37,8 +37,8 @@ export interface ActiveVersionsPorts {
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
-  /** Whether a package's rendered manifests were stored, and the package has not been uninstalled since. */
-  readonly isInstalled: (name: string) => boolean;
+  /** Describes an installed package without its files. Undefined for any other name. */
+  readonly installed: (name: string) => Pick<Candidate, "isPaused"> | undefined;
   /** Whether the source has stopped changing. See `Facts.isSettled`. */
   readonly isSettled: () => boolean;
   /** Whether the engine's desired set is stored as a revision. Default: true. */
@@ -248,8 +248,9 @@ export class ActiveVersions {
     const moves = this.#movesOf(new Map(rolledBack), objects);
     const decided = new Map(
       all.map(([addon, record]) => {
-        const isAway = record.active.kind === "revision" && !packages.has(addon) && this.#ports.isInstalled(addon);
-        return [addon, decide(record, { ...candidateOf(record, directory, moves), isAway }, facts)];
+        const away = packages.has(addon) ? undefined : this.#ports.installed(addon);
+        const isAway = record.active.kind === "revision" && away !== undefined;
+        return [addon, decide(record, { ...candidateOf(record, directory, moves), ...away, isAway }, facts)];
       }),
     );
     return { decisions: new Decisions(decided), moves };

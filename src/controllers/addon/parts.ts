@@ -354,7 +354,7 @@ export class SetParts {
       ...this.#ports,
       ...this,
       defaultNamespace: this.#ports.client.defaultNamespace,
-      isInstalled: (name) => this.packages.states.some(({ record }) => record.name === name && record.isInstalled),
+      installed: (name) => this.packages.installed(name),
       guards: {
         holdOf: (name) => this.packages.holdOf(name),
         passwordsOf: (name) => this.packages.passwordsOf(name),

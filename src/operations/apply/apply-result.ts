@@ -70,7 +70,10 @@ function lagging({ versions }: SetParts): readonly ProblemReport[] {
   return stage === "lagging" ? [{ ...NO_PLACE, message: `these files were not applied: ${reason}` }] : [];
 }
 
-function unfinishedPackages({ packages, versions }: SetParts, awaitsReadiness: boolean): readonly ProblemReport[] {
+function unfinishedPackages(
+  { engine, packages, versions }: SetParts,
+  awaitsReadiness: boolean,
+): readonly ProblemReport[] {
   // A paused package can be fully rendered while an earlier revision still runs, for example after `keelson resume`.
   const progressing = packages.views
     .filter(
@@ -79,7 +82,7 @@ function unfinishedPackages({ packages, versions }: SetParts, awaitsReadiness: b
         waitsFor !== "dependency" &&
         waitsFor !== "rejected" &&
         versions.isFollowing(name) &&
-        (awaitsReadiness || !packages.isPaused(name)),
+        (awaitsReadiness || !engine.isAddonPaused(name)),
     )
     .map(({ name, folder, message = versions.decisions.of(name).reason ?? "waiting for its render" }) => ({
       file: `${folder}/${DESCRIPTOR_FILE}`,

@@ -68,7 +68,6 @@ export class Installer {
       }>
     | undefined;
   #running: { readonly step: PackageStep; readonly stop: AbortController; readonly done: Promise<void> } | undefined;
-
   /** True while the record is being saved. The step is then not aborted: an aborted write may still reach the server. */
   #isSaving = false;
   /**
@@ -252,10 +251,10 @@ export class Installer {
    * continues with that version instead of upgrading. Otherwise returns undefined.
    */
   async #returned(found: AliasedPackage, term: Term): Promise<PackageRecord | undefined> {
-    const [record, situation, { store, programs, overridden }] = [this.#record, this.#ports.situation(), this.#ports];
+    const [record, situation, { store, programs }] = [this.#record, this.#ports.situation(), this.#ports];
     const { active, next } = record;
     if (isRefreshed(record, situation)) return undefined;
-    const [{ running }, context] = [situation, { ...term, overridden, revisions: this.#ports.revisions }];
+    const [{ running }, context] = [situation, { ...this.#ports, ...term }];
     if (!returnsToChosen(record, situation)) {
       if (next?.input === found.input && next.progress !== undefined) return continuingNext(record);
       if (active?.input === found.input) return continuingWith(record, active, randomUUID());
@@ -267,7 +266,7 @@ export class Installer {
     const stored = earlier && synced(await store.open(earlier, term.signal), found);
     const kept = stored && (isNamed || (active && (await stillRuns(stored, active, context)))) ? stored : undefined;
     if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
-    const isReturn = !kept && (await isRenderedFrom(running, found, { ...this.#ports, ...term }));
+    const isReturn = !kept && (await isRenderedFrom(running, found, context));
     const render = isReturn ? await (await programs()).fromRevision(running, found, context) : kept;
     // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
     // restored the package's objects, but not what those hooks had set up.

@@ -197,9 +197,10 @@ export class Packages {
     return this.#isLoaded;
   }
 
-  /** Whether a user has paused the package. */
-  isPaused(name: string): boolean {
-    return this.#ports.live.isPaused(name);
+  /** Whether an installed package is a paused chart. Undefined if the package is not installed. */
+  installed(name: string): { readonly isPaused: boolean } | undefined {
+    const { isInstalled, active } = this.#installers.get(name)?.record ?? {};
+    return isInstalled ? { isPaused: active?.chart !== undefined && this.#ports.live.isPaused(name) } : undefined;
   }
 
   /** Whether the objects of a package are orphaned instead of deleted. */
@@ -383,7 +384,7 @@ export class Packages {
       isBeingWritten: found !== undefined && this.#changing.isBeingWritten(found, record && latestOf(record)),
       isArriving: this.#changing.isArriving(name),
       isRemoved: found === undefined && this.#ports.isRemoved(name),
-      isPaused: this.isPaused(name),
+      isPaused: this.#ports.live.isPaused(name),
       awaited: found?.kind === "valid" ? this.#ports.awaitedBy(found) : undefined,
       isListed: found !== undefined && this.#folders.get(name) === found.folder,
       requests: this.#requests?.get(name) ?? {},
