@@ -311,7 +311,7 @@ function runningAfter(
   { directory, isLagging }: { readonly directory: AddonSnapshot; readonly isLagging: boolean },
 ): Objects["running"] {
   const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
-  const still =
-    isLagging || source.length === 0 ? running : running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
+  const isEmpty = source.length === 0 && directory.addons.input.isEmptyMeant !== true;
+  const still = isLagging || isEmpty ? running : running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
   return still.length === 0 ? declared : [...new Set([...still, ...declared])];
 }
