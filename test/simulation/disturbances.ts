@@ -72,6 +72,15 @@ async function crash(world: World, n: number): Promise<void> {
   if (successor !== undefined) await world.elect(successor);
 }
 
+const heldIn = async (world: World): Promise<readonly string[]> =>
+  (await world.status())?.held.objects.map(({ object }) => `${object.kind}/${object.name}`) ?? [];
+
+/** Checks that a lagging leader reconciles the Deployments that ran before the other nodes lost their files. */
+async function requireReconciled(simulation: Simulation, world: World, before: readonly string[]): Promise<void> {
+  const dropped = (await heldIn(world)).filter((key) => key.startsWith("Deployment/") && !before.includes(key));
+  simulation.require(dropped.length === 0, "Writer/lagging", `the lagging leader does not reconcile ${dropped}`);
+}
+
 /**
  * Stops a follower node. If a node is already down, restarts that node instead and makes it the leader while it still has
  * its old files. It gets the new files later.
@@ -85,6 +94,7 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
     follower.isDown = true;
     return world.stop(follower);
   }
+  const held = await heldIn(world);
   if (n === 5) {
     // Make the other nodes lose their add-on files, as if a volume were unmounted.
     const overrides = Object.entries(world.checkout.files).filter(([path]) => path.startsWith("overrides/"));
@@ -94,6 +104,7 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
   world.start(node);
   await world.elect(node);
   await simulation.settle();
+  if (n === 5) await requireReconciled(simulation, world, held);
   if (n % 2 === 0) await world.elect(leader);
   node.isDown = false;
   world.deliver();

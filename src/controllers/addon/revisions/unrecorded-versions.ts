@@ -69,7 +69,7 @@ export class UnrecordedVersions {
       if (newest === undefined) return;
       this.#newest = newest.revision;
       this.#addons = new Set(unrecordedSince(newest.revision, this.#stored));
-      if (isLagging || newest.digest === setDigest(objectsOf(desired))) return;
+      if (isLagging || desired.isEmpty || newest.digest === setDigest(objectsOf(desired))) return;
       const members = await store.members(newest.revision, signal);
       this.#add(changedAddons(members, desired, addonOfEntry));
     });
@@ -82,9 +82,11 @@ export class UnrecordedVersions {
   }
 
   /** Call before a new desired set takes effect, with the result of {@link changedBy}. */
-  declaring(desired: DesiredSet, changed: ReadonlySet<string>): Promise<void> {
+  async declaring(desired: DesiredSet, changed: ReadonlySet<string>): Promise<void> {
+    // An empty source changes nothing. Listing its add-ons would stop a lagging leader from reverting their drift.
+    if (desired.isEmpty) return;
     this.#desired = desired;
-    return this.#update(async () => this.#add(changed));
+    await this.#update(async () => this.#add(changed));
   }
 
   /** Called once the desired set `recorded` is stored as the newest revision. */
