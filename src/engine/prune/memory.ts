@@ -37,7 +37,7 @@ export class PruneMemory {
   #errors: string | undefined;
   /** The keys of the objects that may be missing by accident, for example because their file is empty. */
   readonly #doubted: Set<string> = new Set();
-  /** The manifests that were not applied yet when Keelson began to ignore the source. See `RemovalPolicies.isSuspended`. */
+  /** The manifests that were not applied yet when Keelson began to ignore the source. See {@link isIgnored}. */
   #suspended: readonly Pending[] = [];
 
   constructor(situation: Situation, state: EngineState | undefined, isInitialSearch: boolean) {
@@ -65,7 +65,7 @@ export class PruneMemory {
     for (const key of unhidden) this.#doubted.delete(key);
     if (errors !== this.#errors || unhidden.length > 0) changes.includeHidden(removed);
     this.#errors = errors;
-    this.#suspended = desired.policies?.isSuspended === true ? this.#unapplied() : [];
+    this.#suspended = isIgnored(desired) ? this.#unapplied() : [];
     // If there is a `source`, hide its errors from the inventory. The source already tracks which missing objects each
     // error may explain, more precisely than the inventory and with less state.
     const declared = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
@@ -149,18 +149,23 @@ export class PruneMemory {
   }
 
   /**
-   * The manifests that are not applied yet. While Keelson ignores the source (see `RemovalPolicies.isSuspended`), this
+   * The manifests that are not applied yet. While Keelson ignores the source (see {@link isIgnored}), this
    * includes those that were not applied when it began to ignore the source.
    */
   #unapplied(): readonly Pending[] {
     const { objects, changes } = this.#situation;
     const found = unappliedIn(this.#situation);
-    if (objects.desired.policies?.isSuspended !== true) return [...found, ...behindPins(objects.desired, found)];
+    if (!isIgnored(objects.desired)) return [...found, ...behindPins(objects.desired, found)];
     const earlier = [...changes.earlier].map(
       ([key, { digest, addon }]): Pending => ({ key, digest, addon, state: "failed" }),
     );
     return [...new Map([...found, ...earlier, ...this.#suspended].map((each) => [each.key, each])).values()];
   }
+}
+
+/** Whether the desired set does not show what the source still has to apply: the source is empty, or not followed. */
+function isIgnored({ policies, isEmpty }: DesiredSet): boolean {
+  return isEmpty || policies?.isSuspended === true;
 }
 
 /**
