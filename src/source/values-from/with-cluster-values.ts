@@ -20,6 +20,8 @@ export type OptionalValues = Readonly<Record<string, string>>;
 
 /** A package, together with the chart values that its `valuesFrom` references provide. */
 export interface PackageWithValues extends ValidPackage {
+  /** The input digest without the values from the cluster. */
+  readonly filesInput?: Digest;
   readonly optionalValues?: OptionalValues;
   /** The values that came from Secrets. */
   readonly confidential?: readonly string[];
@@ -88,6 +90,7 @@ export function withClusterValues(
     // Add the key of each optional reference that has content to the input digest. Adding such a reference then always
     // triggers a new render, and that render stores the reference's content.
     ...withAdditions(found, additions, Object.keys(optionalValues)),
+    filesInput: found.input,
     clusterLayers,
     optionalValues,
     confidential: confidential.filter((value) => typeof value !== "boolean").map(String),

@@ -90,7 +90,7 @@ async function notYetReplaced(
   return digests;
 }
 
-/** What {@link isRenderedFrom} reads. */
+/** What {@link compareInput} reads. */
 export interface RevisionInputPorts {
   /** Reads the stored revisions. Undefined if no revisions are kept. */
   readonly revisions: RevisionReader | undefined;
@@ -99,19 +99,23 @@ export interface RevisionInputPorts {
 }
 
 /**
- * Whether the chart in `running` was rendered from the same files as `found`. Revisions stored by earlier Keelson releases
- * have no `inputs`, so the digest in `source` is compared instead. That digest also covers the overrides of that time.
+ * How far `found` is known to be the input from which the chart in `running` was rendered. Revisions stored by earlier
+ * Keelson releases have no `inputs`, so the digest in `source` is compared instead. That digest also covers the overrides of
+ * that time, but not the values of `valuesFrom`: with those, the result is at most `same-files`.
  */
-export async function isRenderedFrom(
+export async function compareInput(
   running: RevisionSummary,
   found: AliasedPackage,
   context: RevisionInputPorts & { readonly signal: AbortSignal },
-): Promise<boolean> {
+): Promise<"same" | "same-files" | "other"> {
   const { inputs, source } = await renderedIn(running, found.name, context);
   const key = inputs?.[found.name];
-  if (key !== undefined) return key === inputKey(mergedOf(found));
+  if (key !== undefined) return key === inputKey(mergedOf(found)) ? "same" : "other";
   const overrides = [undefined, ...(await context.overrideDigests(context.signal))];
-  return overrides.some((each) => withOverrides(found.input, each) === source?.packages[found.name]);
+  const isStored = (files: Digest): boolean =>
+    overrides.some((each) => withOverrides(files, each) === source?.packages[found.name]);
+  if (isStored(found.input)) return "same";
+  return found.filesInput !== undefined && isStored(found.filesInput) ? "same-files" : "other";
 }
 
 /**

@@ -5,8 +5,8 @@ import type { PackageRecord, Render, RenderStore } from "../../../history/index.
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
 import {
+  compareInput,
   isContradicted,
-  isRenderedFrom,
   type RevisionInputPorts,
   stillRuns,
   withLiveHookSecrets,
@@ -266,8 +266,8 @@ export class Installer {
     const stored = earlier && synced(await store.open(earlier, term.signal), found);
     const kept = stored && (isNamed || (active && (await stillRuns(stored, active, context)))) ? stored : undefined;
     if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
-    const isReturn = !kept && (await isRenderedFrom(running, found, context));
-    const render = isReturn ? await (await programs()).fromRevision(running, found, context) : kept;
+    const input = kept ? "other" : await compareInput(running, found, context);
+    const render = input === "other" ? kept : await (await programs()).fromRevision(running, found, context, input);
     // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
     // restored the package's objects, but not what those hooks had set up.
     return render && (record.isInstalled ? continuingWith : withRender)(record, render, randomUUID());

@@ -72,9 +72,15 @@ export class ProgramRenders {
 
   /**
    * Rebuilds the render of the running revision, when the files match that revision's input but the record no longer has its
-   * render. Renders the chart again, and copies the generated values from the revision.
+   * render. Renders the chart again, and copies the generated values from the revision. If only the files are known to be
+   * the same, the objects must show that the values are too; otherwise the result is undefined.
    */
-  async fromRevision(revision: Revision, found: AliasedPackage, context: DryRunContext): Promise<Render> {
+  async fromRevision(
+    revision: Revision,
+    found: AliasedPackage,
+    context: DryRunContext,
+    input: "same" | "same-files",
+  ): Promise<Render | undefined> {
     const stored = revision.contents.flatMap(({ manifest }) =>
       manifest.package?.name === found.name && manifest.package.isChart ? [manifest] : [],
     );
@@ -93,7 +99,8 @@ export class ProgramRenders {
     const distance = ({ objects }: Render): number => differences(stored, context.overridden(objects)).length;
     const upgrade = await rebuilt(true);
     const install = distance(upgrade) === 0 ? upgrade : await rebuilt(false);
-    return distance(install) < distance(upgrade) ? install : upgrade;
+    const closer = distance(install) < distance(upgrade) ? install : upgrade;
+    return input === "same" || distance(closer) === 0 ? closer : undefined;
   }
 
   /** Masks each field of the render that depends on the package's secret values. Nothing else changes. */
