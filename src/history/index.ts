@@ -24,7 +24,6 @@ export {
   compareVersions,
   describeChange,
   isNewVersion,
-  listed,
   type Members,
   type RevisionChanges,
   renamedAddons,
