@@ -240,5 +240,7 @@ function isDue(record: PackageRecord, situation: Situation, live: LiveObjects): 
   if (isSkipped(latestOf(record), run.event)) return true;
   if (isBackingOff(run, situation)) return false;
   if (isRemoval(run)) return run.event === "pre-delete" || live.isDeleted(name);
+  // Start no migration for a version that the files which are being written may replace.
+  if (situation.isBeingWritten && run.event.startsWith("pre-") && run.startedAt === undefined) return false;
   return live.isReadyFor(name, run);
 }
