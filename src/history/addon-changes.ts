@@ -1,5 +1,6 @@
 // Pure functions that derive the history of each add-on by comparing revisions. A revision covers all add-ons, and no
 // separate history is stored per add-on.
+import { addonOfFile } from "../manifest/index.ts";
 import { type Digest, digestOf } from "../object/index.ts";
 import type { RevisionSummary } from "./revision.ts";
 import { addonOfEntry, type IndexEntry } from "./revision-index.ts";
@@ -102,6 +103,13 @@ export function renamedAddons(before: Placement, after: Placement): ReadonlyMap<
     taken.add(addon);
   }
   return renamed;
+}
+
+/** The path of a plain manifest file after its add-on was renamed. `renamed` is a result of {@link renamedAddons}. */
+export function fileAfterRename(file: string, renamed: ReadonlyMap<string, string>): string {
+  const name = renamed.get(addonOfFile(file));
+  if (name === undefined) return file;
+  return name.endsWith("/") ? name + file.slice(file.indexOf("/") + 1) : name;
 }
 
 /** The names of a revision's add-ons. */

@@ -23,6 +23,7 @@ export {
   changesByAddon,
   compareVersions,
   describeChange,
+  fileAfterRename,
   isNewVersion,
   type Members,
   type RevisionChanges,

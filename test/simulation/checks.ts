@@ -84,10 +84,6 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
     simulation.require(false, "Comparison/effects", `${key}: undisturbed ${rest(first)}; disturbed ${rest(second)}`);
   }
   for (const addon of simulation.addons) {
-    // Skip a renamed add-on that has held prunes, because the status still lists those objects under the add-on's former
-    // name.
-    const isRenamed = simulation.worlds.some((world) => world.nameOf(addon) !== addon.id);
-    if (isRenamed && (entryOf(statuses[0], simulation.calm, addon)?.held ?? 0) > 0) continue;
     const [first, second] = simulation.worlds.map((world, at) =>
       comparableStatus(simulation, addon, entryOf(statuses[at], world, addon)),
     );

@@ -298,6 +298,11 @@ export class Inventory {
     return [...this.#entries].flatMap(([key, { sinceMs }]) => (sinceMs === undefined ? [] : key));
   }
 
+  /** The keys of the objects whose last files are known. */
+  withOrigin(): readonly string[] {
+    return [...this.#entries].flatMap(([key, { files }]) => (files?.length ? key : []));
+  }
+
   #update(key: string, change: Partial<InventoryEntry>): void {
     this.#entries.set(key, { ...this.#entries.get(key), ...change });
   }

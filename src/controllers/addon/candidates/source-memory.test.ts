@@ -71,6 +71,32 @@ async function begun(): Promise<Story> {
   return story;
 }
 
+describe("an object that is removed while its file is renamed", () => {
+  const kept = manifest("ConfigMap", "kept");
+  const before = { "dns.yaml": `${manifest("Deployment", "dns")}---\n${kept}` };
+
+  it("belongs to the new file, also after a restart", async () => {
+    const story = new Story();
+    await story.declare(before);
+    await story.declare({ "core.yaml": kept });
+    story.restart(DNS);
+
+    expect(story.memory.fileOf(dns)).toBe("core.yaml");
+  });
+
+  it.each([
+    ["at once", [], "dns.yaml"],
+    ["after it was missing", [{ "core.yaml": kept }], "core.yaml"],
+  ])("is protected if the former file is empty %s", async (_, between, file) => {
+    const story = new Story();
+    for (const files of [before, ...between]) await story.declare(files);
+    await story.declare({ "core.yaml": kept }, { blank: new Set(["dns.yaml"]) });
+
+    expect(story.memory.doubtOf(dns)).toContain("dns.yaml");
+    expect(story.memory.fileOf(dns)).toBe(file);
+  });
+});
+
 describe("an object that is missing", () => {
   it.each([
     ["its file was removed", rest],

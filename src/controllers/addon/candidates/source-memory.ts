@@ -7,6 +7,7 @@ import {
   type Origin,
   packageRef,
 } from "../../../engine/index.ts";
+import { fileAfterRename, renamedAddons } from "../../../history/index.ts";
 import { addonOf, addonOfFile } from "../../../manifest/index.ts";
 import { type ObjectRef, refKey } from "../../../object/index.ts";
 import type { SourceState } from "../state/saved-state.ts";
@@ -90,7 +91,9 @@ export class SourceMemory {
       this.#beforeChange = Math.max(this.#beforeChange, this.#since.get(lasting) ?? 0);
     this.#mounts = new Set([...this.#mounts, ...facts.mounts]);
     this.#source = facts.source;
+    const previous = this.#last?.desired;
     this.#last = { desired, facts };
+    if (previous !== undefined) this.#followRenames(previous, desired);
     for (const key of before.keys()) if (!this.#since.has(key)) return true;
     return false;
   }
@@ -272,6 +275,23 @@ export class SourceMemory {
     else for (const key of this.#lost) if (desired.objects.has(key)) this.#lost.delete(key);
   }
 
+  /**
+   * Assigns the removed objects of a renamed add-on to its new name. Their former files stay on record, because the rename
+   * may turn out to be an unfinished copy.
+   */
+  #followRenames(before: DesiredSet, desired: DesiredSet): void {
+    const keys = this.#inventory.withOrigin();
+    if (keys.length === 0) return;
+    // An add-on whose files are unreadable still exists, so it does not count as renamed.
+    const invalid = [...this.invalidFiles].map((file) => [file, { file }] as const);
+    const renamed = renamedAddons(plainFilesOf(before), new Map([...plainFilesOf(desired), ...invalid]));
+    for (const key of renamed.size === 0 ? [] : keys) {
+      const { files, set } = this.#inventory.of(key);
+      const moved = files.map((file) => fileAfterRename(file, renamed));
+      this.#inventory.setOrigin(key, { files: [...new Set([...moved, ...files])], set });
+    }
+  }
+
   #noteLeft(objects: DesiredSet["objects"]): void {
     if (this.#last !== undefined) {
       const { desired } = this.#last;
@@ -305,6 +325,10 @@ function restoredIn({ objects, isHeld, policies }: DesiredSet): readonly string[
     const { isReviewed = false, keepsData = false } = policies?.of(addon) ?? {};
     return isReviewed || keepsData;
   });
+}
+
+function plainFilesOf({ objects }: DesiredSet): ReadonlyMap<string, { readonly file: string }> {
+  return new Map([...objects].flatMap(([key, { manifest, origin }]) => (manifest.package ? [] : [[key, origin]])));
 }
 
 /** For each object that is declared more than once, the files that declare it. */

@@ -1,6 +1,6 @@
 import type { DesiredObject, DesiredSet, Engine } from "../../../engine/index.ts";
 import type { Members, RevisionObject, RevisionStore } from "../../../history/index.ts";
-import { addonOfEntry, addonsOf, renamedAddons } from "../../../history/index.ts";
+import { addonOfEntry, addonsOf, fileAfterRename, renamedAddons } from "../../../history/index.ts";
 import { addonOf, addonOfFile } from "../../../manifest/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import type { Decided } from "../versions/desired.ts";
@@ -90,11 +90,11 @@ function createdOnce(
 /** Moves an object from a plain manifest to its add-on's new folder or file, so that the former add-on does not live on. */
 function following(object: RevisionObject, renamed: ReadonlyMap<string, string>): RevisionObject {
   const { manifest } = object;
-  const [former, { file }] = [addonOf(manifest), manifest.origin];
-  const name = renamed.get(former);
-  if (name === undefined || manifest.package !== undefined) return object;
-  const moved = name.endsWith("/") ? name + file.slice(file.indexOf("/") + 1) : name;
-  return { ...object, manifest: { ...manifest, origin: { ...manifest.origin, file: moved } } };
+  if (manifest.package !== undefined) return object;
+  return {
+    ...object,
+    manifest: { ...manifest, origin: { ...manifest.origin, file: fileAfterRename(manifest.origin.file, renamed) } },
+  };
 }
 
 /**
