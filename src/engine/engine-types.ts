@@ -122,10 +122,10 @@ export interface EngineOptions {
   readonly isSearching?: boolean;
   /**
    * Restricts the engine to the actions in a reviewed plan. Return `leave` to skip an action, or `refuse` to fail it.
-   * Return `execute` to run it, provided that the object has not changed since the plan was created. Default: every action
-   * runs, even if the object has changed.
+   * Return `execute` to run it, provided that the object has not changed since the plan was created, or `exempt` to run it
+   * in any case. Default: every action is exempt.
    */
-  readonly admit?: (step: Step) => "execute" | "leave" | "refuse";
+  readonly admit?: (step: Step) => "execute" | "exempt" | "leave" | "refuse";
   /**
    * Delays objects that wait for a dependency: returns the desired set with those objects moved to `DesiredSet.delayed`.
    * Default: nothing waits.

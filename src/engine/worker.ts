@@ -160,9 +160,9 @@ export class Worker {
 
   /** Checks a step with `EngineOptions.admit`. Returns the step to execute, or undefined if it is not allowed. */
   #admitted(step: Step): Step | undefined {
-    const { admit } = this.#options;
-    const verdict = admit?.(step) ?? "execute";
-    if (verdict === "execute") return admit === undefined ? step : boundStep(step);
+    const verdict = this.#options.admit?.(step) ?? "exempt";
+    if (verdict === "exempt") return step;
+    if (verdict === "execute") return boundStep(step);
     const row = this.#ports.objects.get(step.key);
     if (verdict === "leave" || row?.failure?.error.code === "PlanStale") return undefined;
     const object = describeRef(refOfStep(step));

@@ -4,7 +4,7 @@ import { restoreState } from "./backups.ts";
 import { NEIGHBOUR } from "./effects.ts";
 import { deliveryOf, tinyAddon } from "./files.ts";
 import type { Machine } from "./machine/machine.ts";
-import { type Plan, requireApplied } from "./outputs.ts";
+import { type Plan, requireApplied, requireRolledBack } from "./outputs.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, type Flaw, isPackage, isSameSource, type Layout, VALUE_PLACES } from "./source.ts";
 import type { Node, World } from "./world.ts";
@@ -177,10 +177,11 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     const saved = how === "saved-plan" ? await savePlan(world, machine) : undefined;
     const flags = saved === undefined ? [] : [`--plan=${saved.path}`];
     const waits = n % 3 === 0 ? [] : ["--wait", "--timeout=30s"];
-    const { code, err } = await world.keelson(["apply", ...flags, "--yes", ...waits], world.leader);
+    const { code, out, err } = await world.keelson(["apply", ...flags, "--yes", ...waits], world.leader);
     // Without --wait, leave the daemons stopped for a while, so that nothing watches the cluster.
     if (waits.length === 0) await machine.sleep(7_000);
     else if (code === 0) requireApplied(simulation, world, saved?.plan);
+    requireRolledBack(simulation, world, out);
     for (const node of up) world.start(node);
     // `keelson apply` refuses a revert while the stopped daemons' entries name the newer files. The leader applies it once
     // two checks have found no node with those files.

@@ -63,6 +63,15 @@ export function requireApplied(simulation: Simulation, world: World, saved: Plan
   simulation.require(left.length === 0, "Prediction/saved-plan", `apply --wait exits with 0, but left ${left}`);
 }
 
+/** Checks that no add-on still has a missing image if the output of `keelson apply` says that it is rolled back. */
+export function requireRolledBack(simulation: Simulation, world: World, out: string): void {
+  for (const { id } of simulation.addons.filter(({ id }) => !simulation.beliefs.isHeld(id))) {
+    const running = world.cluster.effects.running(id) ?? "v0/good";
+    const isWrong = new RegExp(`add-on ${id}\\S* is rolled back`).test(out) && releaseOf(running).flaw === "image";
+    simulation.require(!isWrong, "Truth/apply", `apply says that ${id} is rolled back, but it runs ${running}`);
+  }
+}
+
 const ACTIONS: Readonly<Record<string, string>> = { create: "created", apply: "updated", delete: "deleted" };
 
 export async function checkPlan(

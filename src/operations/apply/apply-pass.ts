@@ -89,6 +89,7 @@ export function applyPass(ports: PassPorts, options: ApplyPassOptions, stop: Abo
 
 /**
  * Runs exactly the steps of a saved plan. A step runs only if its object is still at the version that the plan recorded.
+ * With `--wait`, an automatic rollback may follow.
  * The manifests in `--admission-controls-path` are not part of a plan.
  *
  * @throws KeelsonError `PlanStale`, `NotLeader` or `AnotherInstance`, with no object written
@@ -101,8 +102,11 @@ export function applyPlannedPass(
   const { plan, planFrom } = options;
   return withClaim(ports, options, stop, async (signal) => {
     const compared = new Set<string>();
-    const bound = { mode: modeOf(options), admit: admitPlanned(plan, compared), isBound: true };
-    const opened = await openLoop(ports, { ...options, ...bound }, signal);
+    const planned = admitPlanned(plan, compared);
+    // No plan foresees an automatic rollback, so its writes are exempt.
+    const admit: OpenOptions["admit"] = (step) => (isRolledBack(step.key) ? "exempt" : planned(step));
+    const opened = await openLoop(ports, { ...options, mode: modeOf(options), admit, isBound: true }, signal);
+    const isRolledBack = rolledBackFromNow(opened.parts);
     const moved = changesSince(plan, await reportPlan(opened, options, { client: ports.client, signal }));
     if (moved.length > 0) throw stalePlan(planFrom, moved);
     for (const { key } of opened.parts.engine.plan().steps) compared.add(key);
@@ -163,6 +167,16 @@ async function applyControls(
   controls.done.catch(() => {});
   const failed = await (admissionWait ? controls.done : controls.firstTry);
   return failed.map(({ file, error }) => ({ file, line: 0, message: `admission control: ${error.message}` }));
+}
+
+/** Returns a function that checks whether an object's add-on was rolled back automatically since this call. */
+function rolledBackFromNow({ engine, records }: OpenLoop["parts"]): (key: string) => boolean {
+  const before = records.pins;
+  return (key) => {
+    const addon = engine.addonOf(key) ?? "";
+    const pin = records.pins.get(addon)?.pin;
+    return pin?.rejected !== undefined && pin.at !== before.get(addon)?.pin.at;
+  };
 }
 
 interface Execution {
