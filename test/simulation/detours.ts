@@ -1,7 +1,10 @@
+import { isPlain } from "./backups.ts";
+import { describeEffect } from "./effects.ts";
 import { MISTYPED_NAMESPACE, TASK, taskFiles } from "./files.ts";
 import { fitsFlaw } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout, stampOf } from "./source.ts";
+import { change, edited } from "./source-steps.ts";
 
 /** The value of `release.note` in an add-on version that is published only in the disturbed run. */
 export const DETOUR = "detour";
@@ -13,7 +16,7 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
   if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
   const pauses = how.startsWith("paused") && !beliefs.paused.has(addon.id);
   const flaw = how === "render" || how.startsWith("pre-") ? (how as Flaw) : undefined;
-  const change: Partial<AddonSource> =
+  const edit: Partial<AddonSource> =
     how === "typo"
       ? { hasTypo: true }
       : how.endsWith("away")
@@ -22,7 +25,7 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
   const name = disturbed.nameOf(addon);
   if (pauses && (await disturbed.keelson(["pause", name])).code !== 0) return;
   if (pauses) await machine.sleep(1_000);
-  await simulation.publish(disturbed, changed(source, addon.id, change));
+  await simulation.publish(disturbed, changed(source, addon.id, edit));
   // Restore a removed add-on quickly: unless it is paused, it is uninstalled once --prune-settle has passed.
   await machine.sleep(how === "away" ? 1_000 : 7_000);
   await simulation.publish(disturbed);
@@ -101,15 +104,52 @@ async function packageJob(simulation: Simulation): Promise<void> {
   await simulation.both((world) => simulation.publish(world));
 }
 
+/**
+ * Upgrades an add-on, rolls the whole set back, reverts the files and resumes. In the disturbed run, the add-on's folder or the
+ * whole directory is missing during the resume. Checks that nothing happens after the rollback.
+ */
+async function undoSet(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  const { source, beliefs, disturbed, worlds, machine } = simulation;
+  if (!isPlain(simulation) || beliefs.hasBrokenNeighbour || beliefs.refreshing.size > 0) return;
+  const revisions = await simulation.both(async (world) => String((await world.status())?.revision));
+  await change(simulation, changed(source, addon.id, { release: edited(simulation, addon, "version") }), addon);
+  await simulation.settle();
+  const rollBack = (...flags: readonly string[]) =>
+    simulation.both((world) => world.keelson(["rollback", revisions[worlds.indexOf(world)]!, ...flags]));
+  if ((await rollBack("--dry-run")).some(({ code }) => code !== 0)) return;
+  await rollBack("--yes");
+  beliefs.lineage.clear();
+  await simulation.settle();
+  const marks = worlds.map(({ cluster }) => cluster.effects.all.length);
+  await change(simulation, source, addon);
+  await simulation.settle(4_000);
+  const isKept = (path: string): boolean =>
+    path.startsWith("overrides/") ||
+    (how === "away" && !path.startsWith(`addons/${disturbed.layoutOf(addon).folder}/`));
+  disturbed.deliver(Object.fromEntries(Object.entries(disturbed.checkout.files).filter(([path]) => isKept(path))));
+  await machine.sleep(how === "away" ? 400 : 4_000);
+  await simulation.command(["resume"]);
+  await machine.sleep(how === "away" ? 400 : 4_000);
+  disturbed.deliver();
+  await simulation.settle();
+  const effects = worlds.flatMap(({ cluster }, at) => cluster.effects.all.slice(marks[at]));
+  const own = effects.filter((effect) => effect.addon === addon.id);
+  simulation.require(
+    own.length === 0,
+    "Undo/set",
+    `the files were reverted, but: ${own.map(describeEffect).join(", ")}`,
+  );
+}
+
 async function withLayout(
   simulation: Simulation,
   addon: Addon,
-  change: Partial<Layout>,
+  edit: Partial<Layout>,
   meanwhile: () => Promise<void>,
 ): Promise<void> {
   const { disturbed } = simulation;
   const layout = disturbed.layoutOf(addon);
-  disturbed.layouts.set(addon.id, { ...layout, ...change });
+  disturbed.layouts.set(addon.id, { ...layout, ...edit });
   await simulation.publish(disturbed);
   await meanwhile();
   disturbed.layouts.set(addon.id, layout);
@@ -138,6 +178,12 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
     variants: ["override", "label"],
     fits: (addon, how) => how === "override" || !isPackage(addon),
     play: (simulation, addon, { how }) => mistype(simulation, addon, how!),
+  },
+  "undo-set": {
+    law: "Undo",
+    weight: 1,
+    variants: ["empty", "away"],
+    play: (simulation, addon, { how }) => undoSet(simulation, addon, how!),
   },
   "package-a-job": { weight: 1, play: packageJob },
   lend: { law: "Layout", weight: 2, fits: (addon) => !isPackage(addon), play: lend },

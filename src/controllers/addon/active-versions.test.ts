@@ -59,7 +59,7 @@ function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: La
     pauses: { suspend: (_, suspended) => Object.assign(state, { isSuspended: suspended !== undefined }) },
     names: namesOf(""),
     defaultNamespace: "default",
-    installed: () => undefined,
+    installed: () => new Map(),
     isSettled: () => true,
     onPinChange: ({ kind }) => changes.push(kind),
     onDeclared: () => {},

@@ -37,8 +37,8 @@ export interface ActiveVersionsPorts {
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
-  /** Describes an installed package without its files. Undefined for any other name. */
-  readonly installed: (name: string) => Pick<Candidate, "isPaused"> | undefined;
+  /** The installed packages, including those that are missing from the source. */
+  readonly installed: () => ReadonlyMap<string, Pick<Candidate, "isPaused">>;
   /** Whether the source has stopped changing. See `Facts.isSettled`. */
   readonly isSettled: () => boolean;
   /** Whether the engine's desired set is stored as a revision. Default: true. */
@@ -229,9 +229,11 @@ export class ActiveVersions {
     const { records, lag, isSettled } = this.#ports;
     const facts = { lag: lag.lag, isSettled: isSettled() };
     const packages = new Set(directory.packages.map(({ name }) => name));
+    const installed = this.#ports.installed();
     const names = new Set([
       "",
       ...packages,
+      ...installed.keys(),
       ...directory.staleOverrides,
       ...records.names,
       ...(lag.lag?.unrecorded ?? []),
@@ -248,7 +250,7 @@ export class ActiveVersions {
     const moves = this.#movesOf(new Map(rolledBack), objects);
     const decided = new Map(
       all.map(([addon, record]) => {
-        const away = packages.has(addon) ? undefined : this.#ports.installed(addon);
+        const away = packages.has(addon) ? undefined : installed.get(addon);
         const isAway = record.active.kind === "revision" && away !== undefined;
         return [addon, decide(record, { ...candidateOf(record, directory, moves), ...away, isAway }, facts)];
       }),

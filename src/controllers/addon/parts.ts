@@ -354,7 +354,7 @@ export class SetParts {
       ...this.#ports,
       ...this,
       defaultNamespace: this.#ports.client.defaultNamespace,
-      installed: (name) => this.packages.installed(name),
+      installed: () => this.packages.installed,
       guards: {
         holdOf: (name) => this.packages.holdOf(name),
         passwordsOf: (name) => this.packages.passwordsOf(name),

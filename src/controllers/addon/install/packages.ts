@@ -197,10 +197,11 @@ export class Packages {
     return this.#isLoaded;
   }
 
-  /** Whether an installed package is a paused chart. Undefined if the package is not installed. */
-  installed(name: string): { readonly isPaused: boolean } | undefined {
-    const { isInstalled, active } = this.#installers.get(name)?.record ?? {};
-    return isInstalled ? { isPaused: active?.chart !== undefined && this.#ports.live.isPaused(name) } : undefined;
+  /** The installed packages, and whether each is a paused chart. */
+  get installed(): ReadonlyMap<string, { readonly isPaused: boolean }> {
+    const { live } = this.#ports;
+    const all = [...this.#installers.values()].flatMap(({ record }) => (record.isInstalled ? record : []));
+    return new Map(all.map(({ name, active }) => [name, { isPaused: !!active?.chart && live.isPaused(name) }]));
   }
 
   /** Whether the objects of a package are orphaned instead of deleted. */
