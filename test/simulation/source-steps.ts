@@ -160,6 +160,14 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { replicas } = keepsOverride ? source.addons[id]! : calm.cluster.effects.live(`Deployment/${id}`)!.spec;
   await change(simulation, changed(source, id, { release, replicas, isRemoved: false, hasTypo: false }), addon);
   await simulation.settle(4_000);
+  const { waiting } = (await calm.status())?.pins?.find((pin) => pin.addon === id && !pin.automatic) ?? {};
+  const isAnnounced =
+    waiting?.packages?.includes(id) === true || waiting?.objects.some(({ object }) => object.kind === "Secret");
+  simulation.require(
+    addon.kind !== "chart" || !isAnnounced,
+    "Truth/waiting",
+    `${id} is reverted, but the status announces a change`,
+  );
   for (const verb of [beliefs.pinned.has(id) && "resume", beliefs.paused.has(id) && "unpause"].filter(
     (each) => each !== false,
   ))

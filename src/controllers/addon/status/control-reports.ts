@@ -27,11 +27,18 @@ export function loadedPinReport(
 ): PinReport {
   if (error !== undefined) return { ...pinReport(pin), refused: error.message };
   if (directory === undefined) return pinReport(pin);
+  // A chart whose files are the input of the pinned revision keeps that revision's render, so its newer render does not wait.
+  const reverted = directory.packages.flatMap(({ name, keys, renderId }) =>
+    keys !== undefined && keys.files === revision.inputs?.[name] && renderId !== revision.renders?.[name] ? name : [],
+  );
   const isOwn = (each: Parameters<typeof waitingReport>[0][number]): boolean =>
-    pin.addon === undefined || (moves?.get(each) ?? { addon: addonOf(each.manifest) }).addon === pin.addon;
+    !reverted.includes(addonOf(each.manifest)) &&
+    (pin.addon === undefined || (moves?.get(each) ?? { addon: addonOf(each.manifest) }).addon === pin.addon);
   const waiting = waitingReport(directory.addons.input.declared.filter(isOwn), revision.contents.filter(isOwn));
   const packages = directory.packages
-    .filter(({ name, input, rendered }) => name === (pin.addon ?? name) && input !== rendered)
+    .filter(
+      ({ name, input, rendered }) => name === (pin.addon ?? name) && input !== rendered && !reverted.includes(name),
+    )
     .map(({ name }) => name);
   return { ...pinReport(pin), waiting: packages.length === 0 ? waiting : { ...waiting, packages } };
 }
