@@ -24,7 +24,29 @@ describe("one add-on", () => {
       "3 rolled back",
       "4 active",
     ]);
-    expect((await run("rollback cni")).err).toContain("no earlier version");
+    expect((await run("rollback cni")).err).toContain(
+      "no earlier version of cni to return to: it is already pinned to revision 2",
+    );
+  });
+
+  it("that an error has hidden in every revision has an explanation instead of a history", async () => {
+    const { run, root, client } = await cluster();
+    await client.raw("DELETE", "/api/v1/namespaces/keelson-system/secrets/keelson-revision.1");
+    writeFiles(root, { "dns/core.yaml": "kind: [" });
+    await run("apply -R -f DIR");
+
+    expect((await run("history dns")).err).toContain("no add-on dns/, because an error hid its objects");
+  });
+
+  it("that is edited under a pin of the set stores no second rollback", async () => {
+    const { run, apply, json } = await cluster();
+    await apply(version("2"));
+    await run("rollback 1 --yes");
+    await apply();
+    await apply(version("1"));
+
+    const causes = (await json("history")).revisions.map(({ cause }: { cause: string }) => cause.split(" by ")[0]);
+    expect(causes.slice(2)).toEqual(["rollback to 1", "files changed, objects did not"]);
   });
 
   it("can be rolled back to a revision that lacks the hidden objects of another add-on, which cannot", async () => {
@@ -35,7 +57,7 @@ describe("one add-on", () => {
     await apply(version("3"));
 
     for (const line of ["rollback 1 --yes", "rollback dns 1 --yes", "rollback dns 1 --dry-run"])
-      expect((await run(line)).err).toContain("revision 1 lacks objects that an error in the source hid");
+      expect((await run(line)).err).toContain("revision 1 lacks objects of dns/ that an error in the source hid");
     expect((await run("rollback cni 1 --yes")).code).toBe(0);
     await apply();
     expect(await values()).toBe("1 3 3");

@@ -112,7 +112,9 @@ export function whyIncomplete(
   addon: string | undefined,
 ): string | undefined {
   if (incomplete === undefined || (addon !== undefined && !incomplete.includes(addon))) return undefined;
-  return `revision ${revision} lacks objects that an error in the source hid, so a rollback to it could delete them`;
+  const of =
+    incomplete.length === 0 ? "" : ` of ${incomplete.slice(0, 3).join(", ")}${incomplete.length > 3 ? ", …" : ""}`;
+  return `revision ${revision} lacks objects${of} that an error in the source hid, so a rollback to it could delete them`;
 }
 
 /**

@@ -1,4 +1,5 @@
 // Follows one add-on through the stored revisions, including renames.
+import { KeelsonError } from "../../errors/index.ts";
 import {
   type AddonChange,
   addonOfEntry,
@@ -55,7 +56,16 @@ export async function readLineage(
     changes: changesByAddon(read[at - 1]?.all ?? new Map(), each.all),
   }));
   const names = read.flatMap(({ all }) => [...addonsOf(all)]);
-  const named = findAddon(text, names) ?? requireAddon(await readListedName(ports, text), names, place);
+  const found = findAddon(text, names);
+  const hidden = findAddon(
+    text,
+    revisions.flatMap(({ incomplete = [] }) => incomplete),
+  );
+  if (found === undefined && hidden !== undefined) {
+    const message = `${place} has no add-on ${hidden}, because an error hid its objects: fix its files (keelson status ${hidden})`;
+    throw new KeelsonError("NotFound", message, { disposition: "user" });
+  }
+  const named = found ?? requireAddon(await readListedName(ports, text), names, place);
   let addon = named;
   for (const { changes } of steps.slice(read.findLastIndex(({ all }) => addonsOf(all).has(named)) + 1))
     addon = [...changes].find(([, { formerName }]) => formerName === addon)?.[0] ?? addon;

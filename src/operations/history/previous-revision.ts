@@ -65,10 +65,8 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
     throw new KeelsonError("Refused", message);
   }
   if (target !== undefined) return afterPrunes(stored, target);
-  throw new KeelsonError(
-    "Refused",
-    `the history has no earlier version of ${addon} to return to: fix or restore its files`,
-  );
+  const advice = pin === undefined ? "fix or restore its files" : `it is already pinned to revision ${pin.revision}`;
+  throw new KeelsonError("Refused", `the history has no earlier version of ${addon} to return to: ${advice}`);
 }
 
 /** Whether the add-on is neither in the newest revision nor in the status, which lists it while deletions are pending. */

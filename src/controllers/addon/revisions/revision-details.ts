@@ -28,15 +28,19 @@ export function describeVersions(desired: DesiredSet, decided: Decided, known: R
       charts.flatMap(([name]) => [activeRender(name, decided)[field] ?? []].flat().map((each) => [name, each])),
     );
   const isUnfinished = decided.decisions.some(isUnderWay) || (desired.delayed?.size ?? 0) > 0;
+  const rollbackTo = stage === "pinned" && version.kind === "revision" ? version.revision.revision : undefined;
   return {
-    cause: (difference: SetDifference, before: RevisionSummary | undefined) =>
-      decided.cause ?? causeOf(desired, difference, before),
+    cause: (difference: SetDifference, before: RevisionSummary | undefined) => {
+      // A revision that only records changed files under a pin of the set is not another rollback.
+      const isRepeated = rollbackTo !== undefined && before?.rollbackTo === rollbackTo && isUnchanged(difference);
+      return (isRepeated ? undefined : decided.cause) ?? causeOf(desired, difference, before);
+    },
     failedAddons: [...decided.decisions.in("failed")]
       .filter((name) => name !== "")
       .sort()
       .slice(0, MAX_FAILED_ADDONS),
     unserved: unservedOf(desired),
-    rollbackTo: stage === "pinned" && version.kind === "revision" ? version.revision.revision : undefined,
+    rollbackTo,
     charts: charts.length === 0 ? undefined : Object.fromEntries(charts),
     details: {
       ...known,
@@ -46,6 +50,10 @@ export function describeVersions(desired: DesiredSet, decided: Decided, known: R
     isRequested: decided.cause !== undefined,
     artifact: activeArtifact(decided),
   };
+}
+
+function isUnchanged({ added, changed, removed }: SetDifference): boolean {
+  return added.length + changed.length + removed.length === 0;
 }
 
 function unservedOf({ objects }: DesiredSet): readonly string[] {
