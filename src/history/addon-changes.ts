@@ -125,7 +125,10 @@ export function isNewVersion(change: AddonChange | undefined): change is AddonCh
 /** A revision, and how it differs from the previous one. */
 export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "unapplied"> {
   readonly changes: AddonChanges;
-  /** For each changed add-on, a digest of its objects in this revision. A removed add-on has none. */
+  /**
+   * For each changed add-on, a digest of its objects in this revision. A removed add-on has none. Neither has a package in
+   * EnsureExists mode, because no rollback goes to such a version.
+   */
   readonly contents: ReadonlyMap<string, Digest>;
 }
 
@@ -133,7 +136,9 @@ export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "una
 export function compareVersions(before: Members, after: Members): Pick<RevisionChanges, "changes" | "contents"> {
   const changes = changesByAddon(before, after);
   const digests = new Map([...changes.keys()].map((addon): [string, Digest[]] => [addon, []]));
-  for (const entry of after.values()) if (!entry.isLeaving) digests.get(addonOfEntry(entry))?.push(entry.digest);
+  for (const entry of after.values())
+    if (!entry.isLeaving && entry.package?.mode !== "EnsureExists")
+      digests.get(addonOfEntry(entry))?.push(entry.digest);
   const present = [...digests].filter(([, own]) => own.length > 0);
   return { changes, contents: new Map(present.map(([addon, own]) => [addon, digestOf(own.sort())])) };
 }
