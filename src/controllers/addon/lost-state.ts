@@ -122,13 +122,20 @@ export class LostState {
    * number. Numbering starts over.
    */
   async #renumbered({ newest }: Loss, { signal }: Term): Promise<number | undefined> {
-    const { store, revisions, engine, healthy } = this.#loop.parts;
+    const { store, revisions, engine, healthy, rollback } = this.#loop.parts;
     if (newest === undefined || revisions === undefined) return undefined;
     if ((await store.list(signal)).some(({ revision, time }) => revision === newest.revision && time === newest.time))
       return undefined;
+    const before = [...healthy];
     healthy.clear();
     await revisions.flush(signal);
-    return revisions.revisionOf(engine.desired) ?? NO_REVISION;
+    const revision = revisions.revisionOf(engine.desired);
+    if (revision === undefined) return NO_REVISION;
+    // A healthy version that still runs is in the new revision.
+    for (const [addon, known] of before)
+      if (known.version === rollback.facts.versionOf(addon))
+        healthy.set(addon, { ...known, revision, storedAs: undefined, previous: undefined });
+    return revision;
   }
 
   async #restoreControl(term: Term, loss: Loss, renumbered: number | undefined): Promise<void> {
