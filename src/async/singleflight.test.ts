@@ -4,7 +4,7 @@ import { Singleflight } from "./singleflight.ts";
 
 const never = new AbortController().signal;
 
-/** Calls that the test completes by hand. */
+/** A stub async function. Each call stays pending until the test resolves it through `ends`. */
 class Calls {
   readonly ends: ((answer: string) => void)[] = [];
   readonly call = (): Promise<string> => new Promise((resolve) => this.ends.push(resolve));

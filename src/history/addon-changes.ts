@@ -33,7 +33,7 @@ export type AddonChanges = ReadonlyMap<string, AddonChange>;
 export const VERSIONS_PER_ADDON = 5;
 const SHOWN = 3;
 
-/** Compares two revisions. */
+/** Compares two revisions, and groups the changes by add-on. */
 export function changesByAddon(before: Members, after: Members): AddonChanges {
   const renamed = renamedAddons(before, after);
   const changes = new Map<

@@ -86,8 +86,8 @@ describeWithControlPlane(
       await admin.delete(path("tuning"));
       await becomes(() => values("tuning"), ["second"]);
 
-      // Add another file before removing this one. Keelson never prunes if the directory is empty, which would make the
-      // check below meaningless.
+      // Add another file before removing this one. If the directory were empty, Keelson would prune nothing without a
+      // confirmation, so the check below would prove nothing.
       manager.write("other.yaml", map("other"));
       await becomes(() => values("other"), ["file"]);
       manager.process.remove("tuning.yaml");

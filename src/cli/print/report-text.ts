@@ -1,7 +1,10 @@
 import type { CliHost } from "../host.ts";
 import { escapeLines } from "../terminal/output-stream.ts";
 
-/** The report fields whose text Keelson writes itself. All other strings come from the user or the cluster. */
+/**
+ * The report fields whose text Keelson normally writes itself; `quotesUser` detects the exceptions. All other strings come
+ * from the user or the cluster.
+ */
 const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "advice",
   "commands",

@@ -6,7 +6,7 @@ import type { AddonSnapshot } from "./candidates/pipeline.ts";
 import { upgradeRules } from "./candidates/rules.ts";
 import type { KnownObjects } from "./status/status-files.ts";
 
-/** A snapshot of these files, as a directory source gives it. */
+/** Builds the snapshot that a directory source would return for these files. */
 export function snapshotOf(
   files: Readonly<Record<string, string>>,
   parts: Partial<ManifestSnapshot> = {},

@@ -98,7 +98,10 @@ function contentIfFrom(applied: Digest, { digest, manifest }: DesiredObject): Pi
 export class FinishedJobs {
   readonly #clock: Pick<Clock, "now" | "monotonic">;
   readonly #jobs: Map<string, FinishedJob>;
-  /** Running chart Jobs that have a TTL. If such a Job is gone after Keelson restarts, it counts as finished. */
+  /**
+   * Jobs from Helm charts that are still running and have a TTL. If such a Job is gone after Keelson restarts, it counts as
+   * finished.
+   */
   readonly #running: Map<string, FinishedJob> = new Map();
   /**
    * Job records from another Keelson process whose manifest digest differs from the one in our own record. If the desired

@@ -145,10 +145,12 @@ export function childFields(fields: FieldSet, step: PathStep): FieldSet | undefi
 export type Ownership = "none" | "below" | "owned";
 
 /**
- * Whether the field set owns the field at `path`. Returns `owned` if the set contains the field or an atomic parent of it,
- * and `below` if the set only contains something inside the field. A parent that is a leaf in `fields` counts as atomic,
- * unless it has children in `shape` (the union of all managers' field sets). In that case, the parent is a map or list that
- * this manager applied empty.
+ * Whether `fields` owns the field at `path`. Returns `owned` if it contains the field or an atomic ancestor, and `below` if
+ * it only contains something inside the field.
+ *
+ * An ancestor with no entries under it in `fields` is either atomic, or a map or list that this manager applied empty.
+ * `shape`, the union of all managers' field sets, tells them apart: if `shape` has entries under the ancestor, it was
+ * applied empty.
  */
 export function ownershipOf(fields: FieldSet | undefined, path: FieldPath, shape?: FieldSet): Ownership {
   // An empty `fieldsV1` owns nothing. Only below the root does an empty node mean that the field is owned.

@@ -6,8 +6,8 @@ import type { PlanReport, StepReport } from "../reports.ts";
 type Warnings = NonNullable<PlanReport["warnings"]>;
 
 /**
- * Collects the warnings for a plan: upgrades that automatic rollback would not cover, stuck Pods of StatefulSets, and
- * charts that test for an API which this plan adds.
+ * Collects the warnings for a plan: upgrades that automatic rollback would not cover, stuck StatefulSet Pods, and charts
+ * that may check for an API that this plan adds.
  */
 export async function planWarnings(
   parts: SetParts,

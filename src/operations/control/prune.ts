@@ -102,10 +102,11 @@ export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
 }
 
 /**
- * The digest that `--yes` confirms. This is the digest of the listed deletions, if there is one. If not, it is the digest of
- * the named add-on's changes that are blocked because they would lose stored values. Pure.
+ * Returns the digest that `--yes` confirms. If the report lists deletions, that is their digest. Otherwise it is the digest
+ * of the named add-on's blocked changes, such as a CRD update that would drop values stored in custom resources. Pure.
  *
- * @throws KeelsonError `Refused` if `--yes` could mean either those changes or the deletion of CRDs, Namespaces and volumes
+ * @throws KeelsonError `Refused` if `--yes` is ambiguous: the add-on has both blocked changes and CRDs, Namespaces or
+ * volumes to delete
  */
 export function unaskedDigest(held: HeldReport, addon: string | undefined): string | undefined {
   const { digest, addons, changes: [change] = [] } = held;

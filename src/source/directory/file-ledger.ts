@@ -6,8 +6,9 @@ import type { ScannedFile, ScanResult } from "./scan.ts";
 /** How long a file that shrank, disappeared or lost an object stays listed in {@link FileLedger.reduced}, in milliseconds. */
 const REMEMBER_REDUCED_MS = 600_000;
 /**
- * While another file is being written, a removed file's objects stay in snapshots, because they may be moving to the other
- * file. This is the maximum time that they stay, in milliseconds.
+ * While another file is being written, a removed file's objects stay in snapshots, because they may be moving to that file.
+ * They stay for at most this long, or for the settle time if that is longer. Also limits how long changes wait while a file
+ * in `_environments` is changing.
  */
 const VANISH_PATIENCE_MS = 10_000;
 

@@ -11,7 +11,9 @@ const TERM = "keelson.dev/term";
 const CHALLENGE = "keelson.dev/challenge";
 const ANSWER = "keelson.dev/answer";
 
-/** How long the instance that owns the add-ons has to respond to a challenge, which checks that it is running. */
+/**
+ * How long the instance that owns the add-ons has to prove that it is running, by responding to the challenge annotation.
+ */
 const ANSWER_WITHIN_MS = 5_000;
 /**
  * Replaces `ANSWER_WITHIN_MS` if the owner claimed the set in the same leadership term as this instance. Such an owner is

@@ -108,8 +108,8 @@ function heldGroup(members: readonly [Kept, ...Kept[]]): HeldGroup {
 }
 
 /**
- * The reasons not to delete that are shown for a group. Its objects match the same prune rules but may have different
- * messages, so only a few messages are kept as examples.
+ * Returns the reasons to show for why a group of objects is not pruned. The objects match the same prune rules, but their
+ * messages may differ, so only a few messages are kept as examples.
  */
 function groupFindings(members: readonly Kept[]): readonly Finding[] {
   const distinct = new Map(members.flatMap(({ findings = [] }) => findings.map((each) => [each.message, each])));

@@ -71,8 +71,9 @@ export function rejectedBy(
 /** The digests of the source's version of an add-on; undefined if the source has none. */
 export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, moves?: Moves): Candidate["digests"] {
   const view = packages.find(({ name }) => name === addon);
-  // Find the add-on whose digests include an object. Only moves between plain manifest files matter here. A package always
-  // consists of its rendered objects, and moving an object into or out of a package changes the object's digest.
+  // Returns the add-on that an object counts towards. If the object moved between plain manifest files while an add-on is
+  // rolled back, `moves` decides. Ignore `moves` for packages, because a package always consists of its rendered objects,
+  // and moving an object into or out of a package changes the object's digest.
   const ownerOf = (each: Declared): string | undefined => {
     const move = view === undefined && each.manifest.package === undefined ? moves?.get(each) : undefined;
     return move === undefined ? addonOf(each.manifest) : move.addon;
