@@ -283,8 +283,12 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
   "api-comes-or-goes": {
     weight: 4,
     play: (simulation) => {
-      for (const { id, traits } of simulation.addons)
-        if (traits.includes("capabilities")) simulation.beliefs.lineage.delete(id);
+      for (const { id } of simulation.addons.filter((each) => has(each, "capabilities"))) {
+        simulation.beliefs.lineage.delete(id);
+        // The new render may put a paused chart in sync, which ends the wait of its dependents.
+        const dependents = simulation.addons.filter(({ after }) => after === id && simulation.beliefs.paused.has(id));
+        simulation.touch(...dependents.map((each) => each.id));
+      }
       return simulation.both(async ({ cluster }) => {
         const path = `${CRDS}/monitors.${MONITORING}`;
         await ((await cluster.get(path)) ? cluster.delete(path) : cluster.apply(path, crdOf(MONITORING, "Monitor")));
