@@ -71,8 +71,9 @@ export class SourceMemory {
     const restored = restoredIn(desired);
     const behind = [...restored, ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
     const hidden = this.#hiddenSince(desired, restored);
+    // An add-on that is still behind when a pin of the set ends has been behind since that pin began.
     const setOf = (addon: string): number =>
-      Math.min(this.#behind.get(addon) ?? this.#beforeChange, hidden.get(addon) ?? Infinity);
+      Math.min(this.#behind.get(addon) ?? this.#behind.get("") ?? this.#beforeChange, hidden.get(addon) ?? Infinity);
     this.#behind = new Map(behind.map((addon) => [addon, setOf(addon)]));
     for (const [name, file] of this.#last?.facts.packages ?? [])
       if (!facts.packages?.has(name))
