@@ -41,15 +41,10 @@ export interface RevisionRecorderPorts extends SourcePorts {
   readonly onRevision: () => void;
 }
 
-/** A desired set, and its digest. */
-interface SeenSet {
-  readonly desired: DesiredSet;
-  readonly digest: Digest;
-  readonly decided: Decided;
-}
-
-/** The objects of a new revision. */
+/** What a new revision is made from. */
 interface Contents extends Pick<RevisionDraft, "objects"> {
+  readonly desired: DesiredSet;
+  readonly decided: Decided;
   readonly incomplete: RevisionSummary["incomplete"];
 }
 
@@ -251,7 +246,7 @@ export class RevisionRecorder {
     const lacking = desired.isHeld ? [] : [...hidden].filter((key) => !copied.has(key));
     const { lag } = this.#ports.lag;
     const incomplete = isLagging ? lag?.revision?.incomplete : addonsLacking(lacking, decided, this.#ports);
-    await this.#store(desired, { objects, incomplete, decided, isFirst: before === undefined }, signal);
+    await this.#store({ desired, decided, objects, incomplete }, before === undefined, signal);
     const revision = this.newest;
     this.#settled = { desired, hidden: keys, revision };
     this.#waitingSince = undefined;
@@ -259,11 +254,8 @@ export class RevisionRecorder {
   }
 
   /** Stores a revision. `isFirst` is true if no revision was stored for this desired set before. */
-  async #store(
-    desired: DesiredSet,
-    { objects, incomplete, decided, isFirst }: Contents & { readonly decided: Decided; readonly isFirst: boolean },
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #store(contents: Contents, isFirst: boolean, signal: AbortSignal): Promise<void> {
+    const { desired, decided, objects } = contents;
     const { packageInputs, packages } = decided.directory;
     const isWhole = isFirst && objects.length === desired.objects.size;
     // Include the objects that an error hides in the source's digest, so that an error alone creates no revision.
@@ -274,18 +266,7 @@ export class RevisionRecorder {
     const inputs = packages.map(({ name }) => activeRender(name, decided).input);
     const recorded = [digest, source.digest, layout, ...inputs].join(" ");
     if (recorded !== this.#recorded || this.#hasBeenApplied())
-      await this.#record(
-        {
-          desired,
-          decided,
-          digest,
-          layout,
-          objects,
-          incomplete,
-          source: source.digest === digest ? undefined : source,
-        },
-        signal,
-      );
+      await this.#record(contents, { digest, layout, source: source.digest === digest ? undefined : source }, signal);
     this.#recorded = recorded;
   }
 
@@ -337,15 +318,8 @@ export class RevisionRecorder {
   }
 
   async #record(
-    {
-      desired,
-      decided,
-      digest,
-      layout,
-      objects,
-      incomplete,
-      source,
-    }: SeenSet & Contents & Pick<RevisionDraft, "source"> & { readonly layout: Digest },
+    { desired, decided, objects, incomplete }: Contents,
+    digests: Pick<RevisionDraft, "digest" | "layout" | "source">,
     signal: AbortSignal,
   ): Promise<void> {
     const { store, engine, clock, log, instance, limit, retention, journal, onRevision } = this.#ports;
@@ -353,8 +327,7 @@ export class RevisionRecorder {
     const [{ failures, paused }, stuck] = [engine.status(), this.#stuck()];
     const draft = {
       ...describeVersions(desired, decided, { limit, ...(incomplete && { incomplete }) }),
-      digest,
-      layout,
+      ...digests,
       objects,
       now: clock.now(),
       instance,
@@ -362,7 +335,6 @@ export class RevisionRecorder {
       stuck,
       paused: paused.map(({ step }) => step.key).filter((key) => stuck.has(key)),
       unpruned: unprunedIn(objects, desired, this.#ports.evidence),
-      source,
       journal: journal?.state.tail,
     };
     const { summary, isNew, total } = await store.record(draft, signal);
