@@ -3,7 +3,7 @@
 import type { StoredOverrides } from "../../../history/index.ts";
 import { type Digest, digestOf } from "../../../object/index.ts";
 import { isForAddon, type Override, targetKey } from "./override.ts";
-import { parseOverrides } from "./parse.ts";
+import { type OverrideFile, parseOverrides } from "./parse.ts";
 
 const MAX_EARLIER = 20;
 
@@ -15,13 +15,18 @@ export function digestOfPatches(overrides: readonly Override[]): Digest | undefi
   return patches.length === 0 ? undefined : digestOf(patches);
 }
 
-/** The digest of the stored overrides, after the digests of their earlier versions. */
-export function storedDigestsOf({
-  files,
-  earlier = [],
-}: Pick<StoredOverrides, "files" | "earlier">): readonly Digest[] {
-  const current = digestOfPatches([...files].flatMap(([key, bytes]) => parseOverrides(bytes, key, "").overrides));
+/** The digests of `earlier` versions of the overrides, followed by the digest of these files. */
+export function withDigestOf(files: Iterable<OverrideFile>, earlier: readonly Digest[] = []): readonly Digest[] {
+  const current = digestOfPatches([...files].flatMap(({ overrides }) => overrides));
   return current === undefined ? earlier : [...earlier, current];
+}
+
+/** {@link withDigestOf} for stored overrides that are not parsed yet. */
+export function storedDigestsOf({ files, earlier }: Pick<StoredOverrides, "files" | "earlier">): readonly Digest[] {
+  return withDigestOf(
+    [...files].map(([key, bytes]) => parseOverrides(bytes, key)),
+    earlier,
+  );
 }
 
 /**

@@ -9,7 +9,7 @@ import { type Digest, digestOf } from "../../../object/index.ts";
 import { type FoundPackage, isEnvironmentPath, type PackageContent, withPackages } from "../../../source/index.ts";
 import { type HeldOverrides, isEmpty, type Presence, presenceOf, unreadLayers } from "./absence.ts";
 import { type OverriddenAddons, overrideAddons } from "./addons.ts";
-import { digestOfPatches, earlierDigests, storedDigestsOf } from "./digests.ts";
+import { digestOfPatches, earlierDigests, withDigestOf } from "./digests.ts";
 import { type ActiveFiles, isBeingWritten, type ReadOverrides, readOverrides } from "./last-good.ts";
 import { environmentLayer, fileOf, isLocal, type Layer, layersOf, placeOf } from "./layers.ts";
 import { type MergeCache, overrideObjects } from "./objects.ts";
@@ -87,7 +87,7 @@ export class OverrideStage {
   /** True if the overrides stored in the cluster were not read, because their digest matches the active files. */
   #isCopyCurrent = false;
   #storedDigest: string | undefined;
-  /** See {@link storedDigestsOf}. */
+  /** The digests of the stored overrides: see {@link withDigestOf}. */
   #patchDigests: readonly Digest[] = [];
   #isLoaded = false;
   #loadError: string | undefined;
@@ -241,9 +241,9 @@ export class OverrideStage {
       // version of the file.
       if (this.#lastGood === undefined || (!this.#isLoaded && this.#taken?.read.problems.length !== 0)) return;
       const { files, mounts } = this.#lastGood;
-      const patches = digestOfPatches([...files.values()].flatMap(({ overrides }) => overrides));
+      const patches = withDigestOf(files.values());
       const stored = {
-        earlier: earlierDigests(this.#patchDigests, patches),
+        earlier: earlierDigests(this.#patchDigests, patches[0]),
         files: new Map([...files].map(([path, { bytes }]) => [path, bytes])),
         mounts,
         generation: this.#generation,
@@ -253,7 +253,7 @@ export class OverrideStage {
       this.#storedDigest = undefined;
       await this.#ports.store.save(stored, withTimeout(signal, STORE_WITHIN_MS), isLost);
       [this.#saveError, this.#storedDigest] = [undefined, digest];
-      this.#patchDigests = [...stored.earlier, ...(patches === undefined ? [] : [patches])];
+      this.#patchDigests = [...stored.earlier, ...patches];
     };
     await this.#writes.run(write, signal).catch((error: unknown) => {
       if (!signal.aborted) this.#saveError = `cannot store a copy of the overrides: ${messageOf(error)}`;
@@ -310,9 +310,7 @@ export class OverrideStage {
       const stored = await this.#ports.store.load(withTimeout(signal, STORE_WITHIN_MS));
       this.#isLoaded = true;
       this.#loadError = undefined;
-      if (stored !== undefined) this.#patchDigests = storedDigestsOf(stored);
-      // Keep the files in memory if the last write failed: they are newer than the stored copy.
-      if (stored === undefined || this.#saveError !== undefined) return;
+      if (stored === undefined) return;
       const files = [...stored.files].map(([key, bytes]) => {
         const known = this.#lastGood?.files.get(key);
         return [
@@ -320,7 +318,11 @@ export class OverrideStage {
           known?.bytes.equals(bytes) === true ? known : parseOverrides(bytes, fileOf(key, layers), placeOf(key).id),
         ] as const;
       });
-      this.#lastGood = { files: new Map(files), mounts: stored.mounts };
+      const parsed = new Map(files);
+      this.#patchDigests = withDigestOf(parsed.values(), stored.earlier);
+      // Keep the files in memory if the last write failed: they are newer than the stored copy.
+      if (this.#saveError !== undefined) return;
+      this.#lastGood = { files: parsed, mounts: stored.mounts };
       this.#generation = stored.generation ?? "";
       this.#environment = stored.environment ?? [];
     } catch (error) {
