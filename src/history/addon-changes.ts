@@ -2,7 +2,7 @@
 // separate history is stored per add-on.
 import { addonOfFile } from "../manifest/index.ts";
 import { type Digest, digestOf } from "../object/index.ts";
-import type { RevisionSummary } from "./revision.ts";
+import type { RevisionObject, RevisionSummary } from "./revision.ts";
 import { addonOfEntry, type IndexEntry } from "./revision-index.ts";
 
 /** The objects of a revision, by key. */
@@ -103,6 +103,20 @@ export function renamedAddons(before: Placement, after: Placement): ReadonlyMap<
     taken.add(addon);
   }
   return renamed;
+}
+
+/**
+ * The files of the objects from plain manifests, as an argument of {@link renamedAddons}. An add-on with `invalidFiles` still
+ * exists, so those are included: it must not count as renamed.
+ */
+export function plainPlacement(
+  objects: Iterable<Pick<RevisionObject, "key" | "manifest">>,
+  invalidFiles: Iterable<string> = [],
+): Placement {
+  const placement = new Map<string, { readonly file: string }>();
+  for (const { key, manifest } of objects) if (manifest.package === undefined) placement.set(key, manifest.origin);
+  for (const file of invalidFiles) placement.set(file, { file });
+  return placement;
 }
 
 /** The path of a plain manifest file after its add-on was renamed. `renamed` is a result of {@link renamedAddons}. */

@@ -26,6 +26,7 @@ export {
   fileAfterRename,
   isNewVersion,
   type Members,
+  plainPlacement,
   type RevisionChanges,
   renamedAddons,
   revisionsOfVersions,

@@ -7,7 +7,7 @@ import {
   type Origin,
   packageRef,
 } from "../../../engine/index.ts";
-import { fileAfterRename, renamedAddons } from "../../../history/index.ts";
+import { fileAfterRename, plainPlacement, renamedAddons } from "../../../history/index.ts";
 import { addonOf, addonOfFile } from "../../../manifest/index.ts";
 import { type ObjectRef, refKey } from "../../../object/index.ts";
 import type { SourceState } from "../state/saved-state.ts";
@@ -283,9 +283,8 @@ export class SourceMemory {
   #followRenames(before: DesiredSet, desired: DesiredSet): void {
     const keys = this.#inventory.withOrigin();
     if (keys.length === 0) return;
-    // An add-on whose files are unreadable still exists, so it does not count as renamed.
-    const invalid = [...this.invalidFiles].map((file) => [file, { file }] as const);
-    const renamed = renamedAddons(plainFilesOf(before), new Map([...plainFilesOf(desired), ...invalid]));
+    const placed = plainPlacement(desired.objects.values(), this.invalidFiles);
+    const renamed = renamedAddons(plainPlacement(before.objects.values()), placed);
     for (const key of renamed.size === 0 ? [] : keys) {
       const { files, set } = this.#inventory.of(key);
       const moved = files.map((file) => fileAfterRename(file, renamed));
@@ -326,10 +325,6 @@ function restoredIn({ objects, isHeld, policies }: DesiredSet): readonly string[
     const { isReviewed = false, keepsData = false } = policies?.of(addon) ?? {};
     return isReviewed || keepsData;
   });
-}
-
-function plainFilesOf({ objects }: DesiredSet): ReadonlyMap<string, { readonly file: string }> {
-  return new Map([...objects].flatMap(([key, { manifest, origin }]) => (manifest.package ? [] : [[key, origin]])));
 }
 
 /** For each object that is declared more than once, the files that declare it. */

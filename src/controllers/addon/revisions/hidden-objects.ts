@@ -1,6 +1,6 @@
 import type { DesiredObject, DesiredSet, Engine } from "../../../engine/index.ts";
 import type { Members, RevisionObject, RevisionStore } from "../../../history/index.ts";
-import { addonOfEntry, addonsOf, fileAfterRename, renamedAddons } from "../../../history/index.ts";
+import { addonOfEntry, addonsOf, fileAfterRename, plainPlacement, renamedAddons } from "../../../history/index.ts";
 import { addonOf, addonOfFile } from "../../../manifest/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import type { Decided } from "../versions/desired.ts";
@@ -27,10 +27,7 @@ export async function withHidden(
   const faulty: ReadonlySet<string> = desired.isHeld ? new Set() : evidence.invalidFiles;
   if (hidden.size + faulty.size === 0) return objects;
   const lacking = new Set(hidden);
-  const plain = objects.filter(({ manifest }) => manifest.package === undefined);
-  const placed = new Map(plain.map(({ key, manifest }) => [key, manifest.origin]));
-  // An add-on whose files are unreadable still exists, so it does not count as renamed.
-  for (const file of faulty) placed.set(file, { file, line: 0 });
+  const placed = plainPlacement(objects, faulty);
   const revisions = (await store.list(signal)).filter(({ isImported }) => !isImported).toReversed();
   for (const [age, { revision }] of revisions.entries()) {
     const members = await store.members(revision, signal);
