@@ -81,7 +81,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     isTakingOver: isTakingOver || undefined,
     isUninstalled: record.isUninstalled,
     isReturning: returnsToChosen(record, situation),
-    isPaused: situation.isPaused && active?.chart !== undefined,
+    isPaused: situation.isPaused && active !== undefined,
     hook: startedHook(record),
     yieldsUntil: yieldsUntil(state),
     chart: (active ?? record.next)?.chart,

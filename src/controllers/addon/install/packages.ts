@@ -201,7 +201,7 @@ export class Packages {
   get installed(): ReadonlyMap<string, { readonly isPaused: boolean }> {
     const { live } = this.#ports;
     const all = [...this.#installers.values()].flatMap(({ record }) => (record.isInstalled ? record : []));
-    return new Map(all.map(({ name, active }) => [name, { isPaused: !!active?.chart && live.isPaused(name) }]));
+    return new Map(all.map(({ name, active }) => [name, { isPaused: !!active && live.isPaused(name) }]));
   }
 
   /** Whether the objects of a package are orphaned instead of deleted. */

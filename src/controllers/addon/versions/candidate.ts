@@ -13,16 +13,12 @@ const WAITS = { rejected: "waiting", dependency: "waiting", pause: "paused", orp
  * versions that were rolled back automatically, because computing them iterates over all objects.
  */
 export function candidateOf(
-  { addon = "", active, pin, rejected }: AddonRecord,
+  { addon = "", pin, rejected }: AddonRecord,
   directory: AddonSnapshot,
   moves: Moves,
 ): Candidate {
   const view = directory.packages.find(({ name }) => name === addon);
   const progress = view?.isPaused === true ? { ...progressOf(view), isPaused: true } : progressOf(view);
-  // If a paused package's active version is still a stored revision, report the source's version as not ready. That
-  // revision stays active until the pause ends, so the source's files must still be compared with it.
-  if (view?.isPaused === true && active.kind === "revision" && progress.isReady && pin === undefined)
-    return { stage: "paused", reason: "waiting for the end of its pause", isReady: false, isPaused: true };
   if (directory.staleOverrides.has(addon))
     return {
       stage: "failed",

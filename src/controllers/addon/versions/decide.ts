@@ -56,7 +56,7 @@ export interface Candidate {
   readonly isRefused?: boolean;
   /** The package is missing from the source but is not uninstalled yet, so it may return. */
   readonly isAway?: boolean | undefined;
-  /** True if the add-on is a chart that a user has paused. */
+  /** True if the add-on is a package that a user has paused. */
   readonly isPaused?: boolean | undefined;
 }
 
@@ -134,6 +134,8 @@ export const SOURCE: Version = { kind: "source" };
 /** A version that cannot be read. */
 export const UNKNOWN: Version = { kind: "unknown" };
 
+const PAUSED: Candidate = { stage: "paused", reason: "waiting for the end of its pause", isReady: false };
+
 /** Chooses the active version. Implements the table in docs/reference/versions.md, where the first matching row wins. */
 export function decide(record: AddonRecord, candidate: Candidate, facts: Facts): Decision {
   const overruled = overrule(record, facts);
@@ -141,8 +143,10 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   // being applied, so the previous version stays active.
   if (overruled !== undefined) return candidate.isPaused === true ? { ...overruled, activates: undefined } : overruled;
   const { active, pin } = record;
-  const { stage, reason, isReady, isRefused = false } = candidate;
   const isRejected = isRejectedIn(record, candidate);
+  // A revision stays active until the pause ends, because the source's version cannot be applied before that.
+  const isDeferred = candidate.isPaused === true && active.kind === "revision" && candidate.isReady && !isRejected;
+  const { stage, reason, isReady, isRefused = false } = isDeferred ? PAUSED : candidate;
   if (pin !== undefined && (!isReady || isRejected || candidate.digests === undefined || !facts.isSettled)) {
     const next =
       isReady || isRefused || reason === undefined
