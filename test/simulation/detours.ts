@@ -30,7 +30,8 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
   await machine.sleep(how === "away" ? 1_000 : 7_000);
   await simulation.publish(disturbed);
   if (!pauses) return;
-  await machine.sleep(4_000);
+  // Unpause before --prune-settle has passed, so that a package is not rendered again yet.
+  await machine.sleep(1_000);
   await disturbed.keelson(["unpause", name]);
 }
 

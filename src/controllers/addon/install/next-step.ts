@@ -186,8 +186,9 @@ export function obstacleOf(
     situation.running?.inputs?.[record.name] === inputKey(mergedOf(found));
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
   if ((!isKnown || isRefresh) && awaited !== undefined) return "dependency";
-  // Do not render a paused chart: that would replace the generated values of the version that is still running.
-  return isPaused && found.descriptor.spec.chart !== undefined && (!isKnown || isRefresh) ? "pause" : undefined;
+  // Run neither Helm nor kustomize during a pause. The render would become active without being applied, so a revert of the
+  // files would be another upgrade.
+  return isPaused && found.tree !== undefined && (!isKnown || isRefresh) ? "pause" : undefined;
 }
 
 /** Whether the hooks that remain in `record.run` no longer need to run. */
