@@ -1,49 +1,30 @@
 import { randomUUID } from "node:crypto";
 import { Backoff, type BackoffOptions, linkedController } from "../../../async/index.ts";
 import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
-import type { PackageRecord, Render, RenderStore } from "../../../history/index.ts";
+import type { PackageRecord, Render } from "../../../history/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import { renderManifests } from "../../../source/index.ts";
-import {
-  compareInput,
-  isContradicted,
-  type RevisionInputPorts,
-  stillRuns,
-  withLiveHookSecrets,
-} from "./applied-versions.ts";
 import { takeRelease } from "./helm-release.ts";
-import { advanceHooks, forget, type HookPorts } from "./hook-steps.ts";
-import { continuingNext, continuingWith, withHistory } from "./kept-versions.ts";
+import { advanceHooks, forget } from "./hook-steps.ts";
+import { withHistory } from "./kept-versions.ts";
+import { type RecordPorts, renderedRecord, syncedRecord, verifiedRecord } from "./next-record.ts";
 import {
   folderStep,
-  hasLostNamespace,
   isBackingOff,
-  isRefreshed,
   isUnmanaged,
   needsRender,
   needsSync,
   nextStep,
   obstacleOf,
   type PackageStep,
-  returnedTo,
-  returnsToChosen,
 } from "./next-step.ts";
 import { describeHook, type PackageState } from "./package-view.ts";
-import type { ProgramRenders } from "./program-renders.ts";
-import { type AliasedPackage, detailsOf, keepingAlias, needsMasking, synced } from "./record-sync.ts";
-import { isRemoval, latestOf, newRun, withRender } from "./records.ts";
-import type { TakeOverContext } from "./take-over.ts";
-
-/** How long a `keelson adopt` request stays valid. A prune confirmation is valid for the same time. */
-const ADOPTION_VALID_MS = 3_600_000;
+import { keepingAlias, needsMasking } from "./record-sync.ts";
+import { isRemoval, latestOf, newRun } from "./records.ts";
 
 /** The dependencies of an {@link Installer}. */
-export interface InstallerPorts extends HookPorts, RevisionInputPorts {
+export interface InstallerPorts extends RecordPorts {
   readonly retry: BackoffOptions;
   readonly isSinglePass: boolean;
-  readonly overridden: TakeOverContext["overridden"];
-  readonly store: Pick<RenderStore, "open" | "asEarlier">;
-  readonly programs: () => Promise<ProgramRenders>;
   /** Stores a record, or deletes the package's record. */
   readonly save: (record: PackageRecord | undefined, term: Term) => Promise<void>;
   /** Called when a step has ended. */
@@ -120,13 +101,15 @@ export class Installer {
     if (found?.kind !== "valid" || isUnmanaged(found) || !isFollowing || isBeingWritten) return;
     const inputs = this.#inputs;
     this.#isPlanned = true;
+    const context = { ports: this.#ports, term, isPlan: true };
     try {
-      if (this.#record.isRestored === true) this.#record = await this.#verified(term);
+      if (this.#record.isRestored === true) this.#record = await verifiedRecord(this.#record, context);
       // Render nothing if the upgrade is blocked. A pause is the exception, because a plan also shows paused changes.
       if ((obstacleOf(this.#record, situation) ?? "pause") !== "pause") return;
       if (needsRender(this.#record, situation))
-        this.#preview = { inputs, record: await this.#render(found, term, true) };
-      else if (needsMasking(this.#record.active, found)) this.#record = await this.#synced(found, term);
+        this.#preview = { inputs, record: await renderedRecord(this.#record, found, context) };
+      else if (needsMasking(this.#record.active, found))
+        this.#record = await syncedRecord(this.#record, found, context);
     } catch (error) {
       if (isAborted(error)) throw error;
       this.#fail({ kind: "render", found }, inputs, error);
@@ -183,20 +166,21 @@ export class Installer {
   async #execute(step: PackageStep, term: Term): Promise<void> {
     const record = this.#record;
     const { active } = record;
+    const context = { ports: this.#ports, term, isPlan: this.#isPlanned };
     const save = (changed: PackageRecord | undefined): Promise<void> =>
       this.#save(changed && "found" in step ? keepingAlias(changed, step.found) : changed, term);
     switch (step.kind) {
       case "render":
-        return save(this.#valid(this.#preview)?.record ?? (await this.#render(step.found, term, this.#isPlanned)));
+        return save(this.#valid(this.#preview)?.record ?? (await renderedRecord(record, step.found, context)));
       case "rerender":
         return save({
           ...record,
           active: active && (await (await this.#ports.programs()).automatic(active, step.found, term)),
         });
       case "sync":
-        return save(await this.#synced(step.found, term));
+        return save(await syncedRecord(record, step.found, context));
       case "verify":
-        return save(await this.#verified(term));
+        return save(await verifiedRecord(record, context));
       case "orphan":
         return save({ ...record, isOrphaning: true });
       case "migrate":
@@ -210,131 +194,6 @@ export class Installer {
       case "forget":
         return forget(record, { ...this.#ports, ...term, save });
     }
-  }
-
-  async #synced(found: AliasedPackage, term: Term): Promise<PackageRecord> {
-    const record = this.#record;
-    const sync = async (render: Render | undefined): Promise<Render | undefined> =>
-      synced(
-        render && needsMasking(render, found)
-          ? await (await this.#ports.programs()).masked(render, found, term)
-          : render,
-        found,
-      );
-    const namespaceUid = record.namespaceUid ?? (record.run ? undefined : this.#ports.situation().namespaceUid);
-    return {
-      ...record,
-      namespaceUid,
-      isOrphaning: undefined,
-      active: await sync(record.active),
-      next: await sync(record.next),
-    };
-  }
-
-  /**
-   * Checks a record that was restored from a backup against the live objects. If those objects come from another version,
-   * discards the record. The objects must then be adopted again, which compares the package's files with the cluster.
-   */
-  async #verified(term: Term): Promise<PackageRecord> {
-    const { situation, overridden, revisions, clock, store } = this.#ports;
-    const [{ name, active, earlier = [] }, { found, running, requests }] = [this.#record, situation()];
-    // Objects of an earlier render are harmless only if the files ask for the active render anyway.
-    const opened = found?.input === active?.input ? earlier.map((each) => store.open(each, term.signal)) : [];
-    const replaced = (await Promise.all(opened)).filter((each) => each !== undefined);
-    if (await isContradicted(this.#record, { running, replaced }, { ...term, overridden, revisions }))
-      return { name, isInstalled: true, refreshed: requests.refresh };
-    return { ...this.#record, isRestored: undefined, verifiedAt: clock.now() };
-  }
-
-  /**
-   * If the files were reverted to a stored version that is still running or partly installed, returns a record that
-   * continues with that version instead of upgrading. Otherwise returns undefined.
-   */
-  async #returned(found: AliasedPackage, term: Term): Promise<PackageRecord | undefined> {
-    const [record, situation, { store, programs }] = [this.#record, this.#ports.situation(), this.#ports];
-    const { active, next } = record;
-    if (isRefreshed(record, situation)) return undefined;
-    const [{ running }, context] = [situation, { ...this.#ports, ...term }];
-    if (!returnsToChosen(record, situation)) {
-      if (next?.input === found.input && next.progress !== undefined) return continuingNext(record);
-      if (active?.input === found.input) return continuingWith(record, active, randomUUID());
-    }
-    if (found.descriptor.spec.chart === undefined) return undefined;
-    // A revision names the render that it runs, unless an earlier Keelson release stored it. Otherwise the live objects tell.
-    const isNamed = running?.renders?.[record.name] !== undefined;
-    const earlier = isNamed ? returnedTo(record, situation) : record.earlier?.findLast((e) => e.input === found.input);
-    const stored = earlier && synced(await store.open(earlier, term.signal), found);
-    const kept = stored && (isNamed || (active && (await stillRuns(stored, active, context)))) ? stored : undefined;
-    if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
-    const input = kept ? "other" : await compareInput(running, found, context);
-    const render = input === "other" ? kept : await (await programs()).fromRevision(running, found, context, input);
-    // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
-    // restored the package's objects, but not what those hooks had set up.
-    return render && (record.isInstalled ? continuingWith : withRender)(record, render, randomUUID());
-  }
-
-  /**
-   * Reinstalls a package whose volumes and generated passwords were kept when it was uninstalled. If its files and values
-   * are unchanged, reuses the stored render.
-   */
-  async #reinstalled(found: AliasedPackage, term: Term, isPlan: boolean): Promise<PackageRecord> {
-    const { programs, overridden, situation } = this.#ports;
-    const { refresh = this.#record.refreshed } = situation().requests;
-    const record = { ...this.#record, isUninstalled: undefined, refreshed: refresh };
-    const { name, active } = record;
-    if (active?.input === found.input)
-      return withRender({ ...record, active: undefined }, await withLiveHookSecrets(active, term), randomUUID());
-    const accepted = this.#accepted;
-    if (accepted === undefined && active?.namespace === found.descriptor.metadata.namespace) {
-      const message = `the uninstall of package ${name} left its volumes and their generated passwords, and its input has changed since. Nothing was written: restore its earlier chart and values, delete the leftovers with keelson prune ${name}, or install it with new generated values with keelson adopt helm/${name}`;
-      throw new KeelsonError("Refused", message);
-    }
-    if (found.tree === undefined)
-      return withRender(
-        { ...record, active: undefined },
-        { ...detailsOf(found), objects: renderManifests(found), hooks: [] },
-        "",
-      );
-    const changed = await (await programs()).change(record, found, { ...term, accepted, isPlan, overridden });
-    return changed.active === active ? { ...changed, active: undefined } : changed;
-  }
-
-  /** The Helm revision that a recent `keelson adopt` has accepted. */
-  get #accepted(): string | undefined {
-    const { requests, now } = this.#ports.situation();
-    return requests.adopt !== undefined && now - requests.adopt.at < ADOPTION_VALID_MS
-      ? requests.adopt.release
-      : undefined;
-  }
-
-  async #render(found: AliasedPackage, term: Term, isPlan: boolean): Promise<PackageRecord> {
-    if (this.#record.isUninstalled === true) return this.#reinstalled(found, term, isPlan);
-    const returned = await this.#returned(found, term);
-    if (returned !== undefined) return returned;
-    const { live, programs, overridden } = this.#ports;
-    const situation = this.#ports.situation();
-    const { refresh = this.#record.refreshed } = situation.requests;
-    const { name, active, owesHooks } = this.#record;
-    const { namespace } = found.descriptor.metadata;
-    // If the record was lost, treat the package as installed when it has live objects: its install hooks have already run.
-    const wasInstalled =
-      this.#record.isInstalled || owesHooks === true || (latestOf(this.#record) === undefined && live.isRunning(name));
-    const record = { ...this.#record, next: undefined, run: undefined, refreshed: refresh, isInstalled: wasInstalled };
-    if (found.tree === undefined)
-      return withRender(record, { ...detailsOf(found), objects: renderManifests(found), hooks: [] }, "");
-    const accepted = this.#accepted;
-    const change = async (from: PackageRecord): Promise<PackageRecord> =>
-      (await programs()).change(from, found, { ...term, accepted, isPlan, overridden });
-    const isMoved = active !== undefined && active.namespace !== namespace;
-    // If the first installation's post-install hooks did not finish, install again: an upgrade would skip those hooks.
-    const isUnfinished = active?.input === found.input && owesHooks === true && active.isUpgrade !== true;
-    if (!isMoved && !isUnfinished && !hasLostNamespace(record, situation)) return change(record);
-    // Render as a fresh installation, but then restore `isInstalled`: the active render is still installed, and the change
-    // may be reverted.
-    const changed = await change({ ...record, isInstalled: false });
-    return changed.next === undefined || changed.isMigrating === true
-      ? changed
-      : { ...changed, isInstalled: wasInstalled };
   }
 
   async #save(changed: PackageRecord | undefined, term: Term): Promise<void> {

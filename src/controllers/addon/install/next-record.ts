@@ -1,0 +1,177 @@
+// Computes a package's next record for the steps `render`, `sync` and `verify`. The caller stores it.
+import { randomUUID } from "node:crypto";
+import { KeelsonError } from "../../../errors/index.ts";
+import type { PackageRecord, Render, RenderStore } from "../../../history/index.ts";
+import type { Term } from "../../../runtime/index.ts";
+import { renderManifests } from "../../../source/index.ts";
+import {
+  compareInput,
+  isContradicted,
+  type RevisionInputPorts,
+  stillRuns,
+  withLiveHookSecrets,
+} from "./applied-versions.ts";
+import type { HookPorts } from "./hook-steps.ts";
+import { continuingNext, continuingWith } from "./kept-versions.ts";
+import { hasLostNamespace, isRefreshed, returnedTo, returnsToChosen, type Situation } from "./next-step.ts";
+import type { ProgramRenders } from "./program-renders.ts";
+import { type AliasedPackage, detailsOf, needsMasking, synced } from "./record-sync.ts";
+import { latestOf, withRender } from "./records.ts";
+import type { TakeOverContext } from "./take-over.ts";
+
+/** How long a `keelson adopt` request stays valid. A prune confirmation is valid for the same time. */
+const ADOPTION_VALID_MS = 3_600_000;
+
+/** The dependencies of the functions that compute a record. */
+export interface RecordPorts extends HookPorts, RevisionInputPorts {
+  readonly overridden: TakeOverContext["overridden"];
+  readonly store: Pick<RenderStore, "open" | "asEarlier">;
+  readonly programs: () => Promise<ProgramRenders>;
+}
+
+interface ChangeContext {
+  readonly ports: RecordPorts;
+  readonly term: Term;
+  /** True to render as `keelson plan` does. */
+  readonly isPlan: boolean;
+}
+
+/** Updates a record for a change that needs no render. */
+export async function syncedRecord(
+  record: PackageRecord,
+  found: AliasedPackage,
+  { ports, term }: ChangeContext,
+): Promise<PackageRecord> {
+  const sync = async (render: Render | undefined): Promise<Render | undefined> =>
+    synced(
+      render && needsMasking(render, found) ? await (await ports.programs()).masked(render, found, term) : render,
+      found,
+    );
+  const namespaceUid = record.namespaceUid ?? (record.run ? undefined : ports.situation().namespaceUid);
+  return {
+    ...record,
+    namespaceUid,
+    isOrphaning: undefined,
+    active: await sync(record.active),
+    next: await sync(record.next),
+  };
+}
+
+/**
+ * Checks a record that was restored from a backup against the live objects. If those objects come from another version,
+ * discards the record. The objects must then be adopted again, which compares the package's files with the cluster.
+ */
+export async function verifiedRecord(record: PackageRecord, { ports, term }: ChangeContext): Promise<PackageRecord> {
+  const { situation, overridden, revisions, clock, store } = ports;
+  const [{ name, active, earlier = [] }, { found, running, requests }] = [record, situation()];
+  // Objects of an earlier render are harmless only if the files ask for the active render anyway.
+  const opened = found?.input === active?.input ? earlier.map((each) => store.open(each, term.signal)) : [];
+  const replaced = (await Promise.all(opened)).filter((each) => each !== undefined);
+  if (await isContradicted(record, { running, replaced }, { ...term, overridden, revisions }))
+    return { name, isInstalled: true, refreshed: requests.refresh };
+  return { ...record, isRestored: undefined, verifiedAt: clock.now() };
+}
+
+/**
+ * If the files were reverted to a stored version that is still running or partly installed, returns a record that
+ * continues with that version instead of upgrading. Otherwise returns undefined.
+ */
+async function returnedRecord(
+  record: PackageRecord,
+  found: AliasedPackage,
+  { ports, term }: ChangeContext,
+): Promise<PackageRecord | undefined> {
+  const [situation, { store, programs }] = [ports.situation(), ports];
+  const { active, next } = record;
+  if (isRefreshed(record, situation)) return undefined;
+  const [{ running }, context] = [situation, { ...ports, ...term }];
+  if (!returnsToChosen(record, situation)) {
+    if (next?.input === found.input && next.progress !== undefined) return continuingNext(record);
+    if (active?.input === found.input) return continuingWith(record, active, randomUUID());
+  }
+  if (found.descriptor.spec.chart === undefined) return undefined;
+  // A revision names the render that it runs, unless an earlier Keelson release stored it. Otherwise the live objects tell.
+  const isNamed = running?.renders?.[record.name] !== undefined;
+  const earlier = isNamed ? returnedTo(record, situation) : record.earlier?.findLast((e) => e.input === found.input);
+  const stored = earlier && synced(await store.open(earlier, term.signal), found);
+  const kept = stored && (isNamed || (active && (await stillRuns(stored, active, context)))) ? stored : undefined;
+  if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
+  const input = kept ? "other" : await compareInput(running, found, context);
+  const render = input === "other" ? kept : await (await programs()).fromRevision(running, found, context, input);
+  // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
+  // restored the package's objects, but not what those hooks had set up.
+  return render && (record.isInstalled ? continuingWith : withRender)(record, render, randomUUID());
+}
+
+/**
+ * Reinstalls a package whose volumes and generated passwords were kept when it was uninstalled. If its files and values
+ * are unchanged, reuses the stored render.
+ */
+async function reinstalledRecord(
+  before: PackageRecord,
+  found: AliasedPackage,
+  { ports, term, isPlan }: ChangeContext,
+): Promise<PackageRecord> {
+  const { programs, overridden, situation } = ports;
+  const { refresh = before.refreshed } = situation().requests;
+  const record = { ...before, isUninstalled: undefined, refreshed: refresh };
+  const { name, active } = record;
+  if (active?.input === found.input)
+    return withRender({ ...record, active: undefined }, await withLiveHookSecrets(active, term), randomUUID());
+  const accepted = acceptedRelease(ports.situation());
+  if (accepted === undefined && active?.namespace === found.descriptor.metadata.namespace) {
+    const message = `the uninstall of package ${name} left its volumes and their generated passwords, and its input has changed since. Nothing was written: restore its earlier chart and values, delete the leftovers with keelson prune ${name}, or install it with new generated values with keelson adopt helm/${name}`;
+    throw new KeelsonError("Refused", message);
+  }
+  if (found.tree === undefined)
+    return withRender(
+      { ...record, active: undefined },
+      { ...detailsOf(found), objects: renderManifests(found), hooks: [] },
+      "",
+    );
+  const changed = await (await programs()).change(record, found, { ...term, accepted, isPlan, overridden });
+  return changed.active === active ? { ...changed, active: undefined } : changed;
+}
+
+/** The Helm revision that a recent `keelson adopt` has accepted. */
+function acceptedRelease({ requests, now }: Situation): string | undefined {
+  return requests.adopt !== undefined && now - requests.adopt.at < ADOPTION_VALID_MS
+    ? requests.adopt.release
+    : undefined;
+}
+
+/** Installs or upgrades a package, or returns it to a stored render if the files match that render. */
+export async function renderedRecord(
+  before: PackageRecord,
+  found: AliasedPackage,
+  context: ChangeContext,
+): Promise<PackageRecord> {
+  const { ports, term, isPlan } = context;
+  if (before.isUninstalled === true) return reinstalledRecord(before, found, context);
+  const returned = await returnedRecord(before, found, context);
+  if (returned !== undefined) return returned;
+  const { live, programs, overridden } = ports;
+  const situation = ports.situation();
+  const { refresh = before.refreshed } = situation.requests;
+  const { name, active, owesHooks } = before;
+  const { namespace } = found.descriptor.metadata;
+  // If the record was lost, treat the package as installed when it has live objects: its install hooks have already run.
+  const wasInstalled =
+    before.isInstalled || owesHooks === true || (latestOf(before) === undefined && live.isRunning(name));
+  const record = { ...before, next: undefined, run: undefined, refreshed: refresh, isInstalled: wasInstalled };
+  if (found.tree === undefined)
+    return withRender(record, { ...detailsOf(found), objects: renderManifests(found), hooks: [] }, "");
+  const accepted = acceptedRelease(ports.situation());
+  const change = async (from: PackageRecord): Promise<PackageRecord> =>
+    (await programs()).change(from, found, { ...term, accepted, isPlan, overridden });
+  const isMoved = active !== undefined && active.namespace !== namespace;
+  // If the first installation's post-install hooks did not finish, install again: an upgrade would skip those hooks.
+  const isUnfinished = active?.input === found.input && owesHooks === true && active.isUpgrade !== true;
+  if (!isMoved && !isUnfinished && !hasLostNamespace(record, situation)) return change(record);
+  // Render as a fresh installation, but then restore `isInstalled`: the active render is still installed, and the change
+  // may be reverted.
+  const changed = await change({ ...record, isInstalled: false });
+  return changed.next === undefined || changed.isMigrating === true
+    ? changed
+    : { ...changed, isInstalled: wasInstalled };
+}
