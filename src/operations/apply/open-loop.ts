@@ -237,7 +237,7 @@ export async function openLoop(
   };
   for (const { file, line, message } of overridesReport(opened.directory).overrides?.warnings ?? [])
     log.warn("{file}: {problem}", { file: `${file}:${line}`, problem: message });
-  if (isPreview) await parts.packages.preview({ client, signal });
+  if (isPreview) await parts.packages.preview({ client, signal }, () => parts.pipeline.update());
   await parts.pipeline.update();
   await parts.engine.sync(signal);
   await untilSettled(parts, clock, signal);

@@ -94,16 +94,28 @@ export class Installer {
     return kind === "render" && step?.kind === "render" ? folderStep(this.#record, situation()) : undefined;
   }
 
+  /** For a plan: verifies a record that was restored from a backup, without storing it. Rejects only with `Aborted`. */
+  async previewVerification(term: Term): Promise<void> {
+    const [step, inputs] = [this.step, this.#inputs];
+    if (step?.kind !== "verify") return;
+    try {
+      this.#record = await verifiedRecord(this.#record, { ports: this.#ports, term, isPlan: true });
+    } catch (error) {
+      if (isAborted(error)) throw error;
+      this.#fail(step, inputs, error);
+    }
+  }
+
   /** For a plan: renders what has changed without storing it. Rejects only with `Aborted`. */
   async preview(term: Term): Promise<void> {
     const situation = this.#ports.situation();
     const { found, isFollowing, isBeingWritten } = situation;
     if (found?.kind !== "valid" || isUnmanaged(found) || !isFollowing || isBeingWritten) return;
+    if (this.#record.isRestored === true) return;
     const inputs = this.#inputs;
     this.#isPlanned = true;
     const context = { ports: this.#ports, term, isPlan: true };
     try {
-      if (this.#record.isRestored === true) this.#record = await verifiedRecord(this.#record, context);
       // Render nothing if the upgrade is blocked. A pause is the exception, because a plan also shows paused changes.
       if ((obstacleOf(this.#record, situation) ?? "pause") !== "pause") return;
       if (needsRender(this.#record, situation))

@@ -4,6 +4,7 @@ import { formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
 import { identityOf, type PackageState } from "./package-view.ts";
+import { synced } from "./record-sync.ts";
 import { hooksOf, isSkipped, latestOf, postEventOf } from "./records.ts";
 
 /** The steps that reconciling a chart would run, apart from applying its objects. */
@@ -56,6 +57,15 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
     generated: generatedIn(render),
     ...(replaced.length > 0 && { replaced }),
   };
+}
+
+/** A package's state once the hooks of its previewed record have succeeded. Unchanged if one of them has failed. Pure. */
+export function afterHooks(state: PackageState, previewed: PackageRecord): PackageState {
+  const { found } = state.situation;
+  if (found === undefined || previewed.run?.failure !== undefined) return state;
+  const { name, isRestored, earlier, refreshed } = previewed;
+  const active = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
+  return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active } };
 }
 
 function generatedIn({ objects }: Render, isMeant = (_object: ManifestObject, _field: string) => true): string[] {

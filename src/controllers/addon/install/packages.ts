@@ -23,11 +23,11 @@ import { Installer, type InstallerPorts } from "./installer.ts";
 import type { LiveObjects } from "./live-objects.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
 import { isOrphaned, type PackageStep, type Situation } from "./next-step.ts";
-import { type PackagePlan, planOf } from "./package-plan.ts";
+import { afterHooks, type PackagePlan, planOf } from "./package-plan.ts";
 import { holdOf, type PackageState, viewOf } from "./package-view.ts";
 import { passwordsOf } from "./passwords.ts";
 import type { ProgramRenders } from "./program-renders.ts";
-import { hasLegacyRender, synced, withAlias } from "./record-sync.ts";
+import { hasLegacyRender, withAlias } from "./record-sync.ts";
 import { hookKey, hookRefs, latestOf } from "./records.ts";
 
 const RETRY = { baseMs: 1_000, maxMs: 60_000 } as const;
@@ -197,7 +197,7 @@ export class Packages {
     return this.#isLoaded;
   }
 
-  /** The installed packages, and whether each is a paused chart. */
+  /** The installed packages, and whether each is paused. */
   get installed(): ReadonlyMap<string, { readonly isPaused: boolean }> {
     const { live } = this.#ports;
     const all = [...this.#installers.values()].flatMap(({ record }) => (record.isInstalled ? record : []));
@@ -216,8 +216,13 @@ export class Packages {
     return { reason: `package ${name} may have delete hooks, but ${this.#loadError}`, until: "they can be read" };
   }
 
-  /** Renders the changed packages without storing them. Until {@link endPreview}, views show the state after all hooks. */
-  async preview(term: Term): Promise<void> {
+  /**
+   * Renders the changed packages without storing them. Until {@link endPreview}, views show the state after all hooks.
+   * `declare` passes the views to the engine. As in the daemon, the engine must see a restored render before its successor.
+   */
+  async preview(term: Term, declare: () => Promise<void>): Promise<void> {
+    await Promise.all(this.#active.map((installer) => installer.previewVerification(term)));
+    await declare();
     await Promise.all(this.#active.map((installer) => installer.preview(term)));
     this.#isPreview = true;
   }
@@ -358,20 +363,7 @@ export class Packages {
         error: this.#loadError,
         warning: undefined,
       };
-    const { state, previewed } = installer;
-    const { found } = state.situation;
-    if (!this.#isPreview || found === undefined || previewed.run?.failure !== undefined) return state;
-    return {
-      ...state,
-      record: {
-        name,
-        isInstalled: true,
-        isRestored: previewed.isRestored,
-        earlier: previewed.earlier,
-        refreshed: previewed.refreshed,
-        active: found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed),
-      },
-    };
+    return this.#isPreview ? afterHooks(installer.state, installer.previewed) : installer.state;
   }
 
   #situationOf(name: string): Situation {
