@@ -5,12 +5,13 @@ import {
   HOOKS_FIRST,
   isData,
   isHeld,
+  type LiveRecord,
   type ObjectRow,
   type ObjectStatus,
 } from "../../../engine/index.ts";
 import type { HookRun } from "../../../history/index.ts";
-import { addonOf } from "../../../manifest/index.ts";
-import { holdsData, refKey } from "../../../object/index.ts";
+import { addonOf, namespaceOf } from "../../../manifest/index.ts";
+import { holdsData, type ObjectRef, refKey } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import type { Decided } from "../versions/desired.ts";
 
@@ -52,22 +53,19 @@ export function stageOf({ id, event, startedAt }: HookRun): string {
 
 /** Implements {@link LiveObjects} on an engine. */
 export function liveObjects(engine: Engine, enforced: () => Decided | undefined): LiveObjects {
+  const objectsOf = (name: string): readonly LiveRecord[] =>
+    [...engine.objects].flatMap(({ live }) =>
+      live?.package === name && !hasMovedOut(live.ref, name, enforced()?.moves) ? live : [],
+    );
   const statuses = (name: string): readonly ObjectStatus[] =>
-    [...engine.objects].filter(({ live }) => live?.package === name).map(({ key }) => engine.statusOfObject(key));
+    objectsOf(name).map(({ key }) => engine.statusOfObject(key));
   return {
     isRunning: (name) =>
-      [...engine.objects].some(
-        ({ live }) =>
-          live?.package === name &&
-          live.hasApplyEntry &&
-          live.terminating === undefined &&
-          !holdsData(live.ref) &&
-          !live.isPruneDisabled,
+      objectsOf(name).some(
+        (live) => live.hasApplyEntry && live.terminating === undefined && !holdsData(live.ref) && !live.isPruneDisabled,
       ),
     remainingKinds: (name) =>
-      [...engine.objects].flatMap(({ live }) =>
-        live?.package === name && live.terminating === undefined ? live.ref.kind : [],
-      ),
+      objectsOf(name).flatMap(({ terminating, ref }) => (terminating === undefined ? ref.kind : [])),
     exists(name, key) {
       const live = engine.object(key)?.live;
       return live?.package === name && live.terminating === undefined;
@@ -99,12 +97,25 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
     },
     isDeleted: (name) =>
       engine.health.isSynced &&
-      [...engine.objects].every(
-        ({ key, live }) =>
-          live?.package !== name || live.terminating !== undefined || staysForGood(engine.statusOfObject(key)),
+      objectsOf(name).every(
+        ({ key, terminating }) => terminating !== undefined || staysForGood(engine.statusOfObject(key)),
       ),
     isUninstalled: (name) => engine.health.isSynced && statuses(name).every(staysForGood),
   };
+}
+
+/**
+ * Whether an object has moved from the package into a pinned add-on. Until the pin ends, such an object stays as it was
+ * applied, so it still has the package's annotation.
+ */
+function hasMovedOut(ref: ObjectRef, name: string, moves: Decided["moves"] = new Map()): boolean {
+  return [...moves].some(
+    ([{ manifest }, { addon = addonOf(manifest) }]) =>
+      addon !== name &&
+      manifest.kind === ref.kind &&
+      manifest.name === ref.name &&
+      (namespaceOf(manifest) ?? ref.namespace) === ref.namespace,
+  );
 }
 
 function isDone({ key, desired, live, decision, failure }: ObjectRow, { event }: HookRun, engine: Engine): boolean {
