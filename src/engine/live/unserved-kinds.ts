@@ -8,7 +8,7 @@ export interface UnservedKindsPorts {
   readonly objects: Objects;
   /** Fires when the engine stops; undefined before it starts. */
   readonly signal: () => AbortSignal | undefined;
-  /** Called when a missing kind is now served, to rebuild the desired set. Resolves when the new set is active. */
+  /** Called when a kind has become served or unserved, to rebuild the desired set. Resolves when the new set is active. */
   readonly onServed: () => Promise<void>;
   /** Called shortly after a CRD or APIService changed, to refresh the served kinds and versions. */
   readonly onRefresh: () => void;
@@ -43,6 +43,8 @@ export class UnservedKinds {
       if (this.#port.signal()?.aborted === true) return;
       this.#cluster.client.discovery.invalidate();
       this.#port.onRefresh();
+      // Ignore a failure: the next apply or desired set notices the removal too.
+      this.#checkRemoved().catch(() => {});
     });
     this.checkUnserved();
   }
@@ -66,6 +68,16 @@ export class UnservedKinds {
       // running `declare` call, and this method may have been called from there.
       void this.#port.onServed().catch(() => this.#checkAfterFailure(RECHECK_MS.length));
       return;
+    }
+  }
+
+  /** Rebuilds the desired set if a kind is no longer served. A paused object sends no request that would reveal that. */
+  async #checkRemoved(): Promise<void> {
+    for (const { desired } of [...this.#port.objects.open]) {
+      if (desired?.resource === undefined) continue;
+      const kind = groupVersionKindOf(desired.manifest);
+      if ((await this.#cluster.client.discovery.find(kind, this.#port.signal())) === undefined)
+        return this.#port.onServed();
     }
   }
 
