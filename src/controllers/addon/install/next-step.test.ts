@@ -16,7 +16,11 @@ const render = (input: string, more: Partial<Render> = {}): Render => ({
 const files = (input: string, { spec = {}, ...more }: { spec?: object } & Record<string, unknown> = {}) =>
   ({
     ...{ kind: "valid", name: "db", folder: "db", input, legacyInput: `all of ${input}` },
-    ...{ descriptor: { metadata: { name: "db", namespace: "db" }, spec: { chart: "db.tgz", ...spec } }, ...more },
+    ...{
+      descriptor: { metadata: { name: "db", namespace: "db" }, spec: { chart: "db.tgz", ...spec } },
+      tree: new Map(),
+      ...more,
+    },
   }) as unknown as FoundPackage;
 const INVALID = { kind: "invalid", name: "db", folder: "db", input: "broken", problems: [] } as const;
 const failed = (event: HookRun["event"], retry?: number): HookRun => ({

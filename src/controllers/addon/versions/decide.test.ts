@@ -110,6 +110,18 @@ const ROWS: readonly Row[] = [
     result: [SOURCE, "rolled-back", "pin"],
   },
   {
+    name: "7: a revision stays active while the package is paused",
+    record: { active: at(3) },
+    candidate: { ...offered("new"), isPaused: true },
+    result: [at(3), "paused"],
+  },
+  {
+    name: "7: a new version ends no automatic pin while the package is paused",
+    record: { active: at(3, true), pin: AUTOMATIC },
+    candidate: { ...offered("new"), isPaused: true },
+    result: [at(3, true), "rolled-back", "activates"],
+  },
+  {
     name: "9: one resume is enough for it",
     record: { rejected: ["bad"], resumed: ["key"], healthy: "good" },
     candidate: { stage: "current", isReady: true, digests: { input: "bad", version: "bad", key: "key" } },
