@@ -155,6 +155,16 @@ export async function checkOutcome(simulation: Simulation): Promise<void> {
 const isUpgrade = ({ key, what }: Effect): boolean =>
   what === "succeeded" || (what !== "deleted" && /^(Secret|Deployment)\//.test(key));
 
+/**
+ * Whether a Deployment changed just as its add-on's hanging hook became ten minutes old. Keelson then applies the changes that
+ * waited for the hook, whichever step is being played.
+ */
+function endsWaitForHook({ cluster }: World, { key, addon, at }: Effect): boolean {
+  const hook = cluster.effects.all.findLast((each) => each.addon === addon && each.what === "started");
+  const hangs = key === `Deployment/${addon}` && hook !== undefined && releaseOf(hook.stamp ?? "").flaw === "pre-hangs";
+  return hangs && Math.abs(at - hook.at - 600_000) < 5_000;
+}
+
 /** Runs the checks whose failure is final, so that waiting longer cannot help. */
 export function checkEffects(simulation: Simulation): void {
   const { addons, beliefs, sources, source, touched } = simulation;
@@ -168,7 +178,7 @@ export function checkEffects(simulation: Simulation): void {
     forbid(
       "Independence/bystander",
       "the step does not concern this add-on, or it is pinned or paused",
-      (effect) => !touched.has(effect.addon) && isUpgrade(effect),
+      (effect) => !touched.has(effect.addon) && isUpgrade(effect) && !endsWaitForHook(world, effect),
     );
     forbid(
       "Undo/detour",

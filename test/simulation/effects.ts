@@ -16,6 +16,8 @@ export interface Effect {
   /** The object's stamp annotation, if any. It identifies the version of the add-on that the object came from. */
   readonly stamp: string | undefined;
   readonly content: string;
+  /** The simulated time in milliseconds. It is not compared between the runs. */
+  readonly at: number;
 }
 
 /** The name prefix of unrelated add-ons that exist in only one of the simulation's two runs. */
@@ -68,9 +70,10 @@ export class Effects {
     // Ignore the token Secret, because timers decide how often a hook recreates it. source-steps.ts checks its password.
     if (key.endsWith("-token")) return;
     const record = (what: Effect["what"], content = ""): void => {
-      const effect = { key, addon: object.metadata.annotations?.[ADDON] ?? "", what, stamp: stampIn(object), content };
-      this.all.push(effect);
       this.lastAt = this.#now();
+      const addon = object.metadata.annotations?.[ADDON] ?? "";
+      const effect = { key, addon, what, stamp: stampIn(object), content, at: this.lastAt };
+      this.all.push(effect);
       this.#log(describeEffect(effect));
     };
     if (object.kind === "Job") {
