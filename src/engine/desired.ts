@@ -181,8 +181,6 @@ export async function resolveDesired(
     for (const each of [key, ...others]) mentioned.add(each);
     remarks.push({ severity: "error", code: "OtherApplySet", message, origin: manifest.origin, key });
   }
-  const { isMissing, isSourceEmpty = input.declared.length === 0, isEmptyMeant = false } = input;
-  const isEmpty = isMissing || (isSourceEmpty && !isEmptyMeant);
   const reported = remarks.filter(({ code, key }) => code !== "NoMatch" || !isDefinedIn(objects, key));
   const { snapshot, broken, reduced, isHeld = false, cause, policies, releases, packages, pinned, rolledBack } = input;
   return {
@@ -191,7 +189,7 @@ export async function resolveDesired(
     ...(shadowed.size > 0 && { shadowed }),
     mentioned,
     broken,
-    isEmpty,
+    isEmpty: isEmptySource(input),
     reduced,
     isHeld,
     cause,
@@ -202,6 +200,12 @@ export async function resolveDesired(
     rolledBack,
     remarks: reported,
   };
+}
+
+/** Whether the source is missing, or has no objects without a known reason. Its objects then do not count as removed. */
+export function isEmptySource(input: DesiredInput): boolean {
+  const { isMissing, isSourceEmpty = input.declared.length === 0, isEmptyMeant = false } = input;
+  return isMissing || (isSourceEmpty && !isEmptyMeant);
 }
 
 /** Resolves the declared objects and returns them by key. Appends any problems to `remarks`. */

@@ -46,7 +46,7 @@ export type {
   RefusedObject,
   SetRemark,
 } from "./desired.ts";
-export { resolveDesired } from "./desired.ts";
+export { isEmptySource, resolveDesired } from "./desired.ts";
 export { desiredTree, initialTree } from "./desired-tree.ts";
 export { type Declaration, describeDuplicates } from "./duplicates.ts";
 export { Engine } from "./engine.ts";

@@ -1,5 +1,5 @@
 import { type Clock, Limiter } from "../../async/index.ts";
-import type { DesiredInput, Engine } from "../../engine/index.ts";
+import { type DesiredInput, type Engine, isEmptySource } from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import { addonOf } from "../../manifest/index.ts";
@@ -309,11 +309,11 @@ function isSame(a: Decisions, b: Decisions): boolean {
  */
 function runningAfter(
   declared: Objects["running"],
-  { source, running }: Objects,
+  { running }: Objects,
   { directory, isLagging }: { readonly directory: AddonSnapshot; readonly isLagging: boolean },
 ): Objects["running"] {
   const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
-  const isEmpty = source.length === 0 && directory.addons.input.isEmptyMeant !== true;
-  const still = isLagging || isEmpty ? running : running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
+  const isIgnored = isLagging || isEmptySource(directory.addons.input);
+  const still = isIgnored ? running : running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
   return still.length === 0 ? declared : [...new Set([...still, ...declared])];
 }

@@ -1,4 +1,4 @@
-import type { DesiredInput, DesiredSet } from "../../../engine/index.ts";
+import { type DesiredInput, type DesiredSet, isEmptySource } from "../../../engine/index.ts";
 import type { RevisionSource, RevisionStore } from "../../../history/index.ts";
 import type { Decided } from "../versions/desired.ts";
 import type { LagCheck } from "./lag.ts";
@@ -30,7 +30,7 @@ export async function sourceBesideRevisions(
   if (version.kind !== "revision") return ofFiles();
   // Record a revert even under a pin of the set, or it would look outdated beside a node that is down. If this directory is
   // outdated or empty, the newest one stays the same.
-  const isKept = lag.lag !== undefined || input.declared.length === 0;
+  const isKept = lag.lag !== undefined || isEmptySource(input);
   const newest = isKept ? ((await store.list(signal)).at(-1) ?? version.revision) : undefined;
   const { digest } = newest === undefined ? await ofFiles() : (newest.source ?? newest);
   return { digest, packages: version.revision.source?.packages ?? {} };
