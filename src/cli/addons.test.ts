@@ -53,9 +53,10 @@ describe("one add-on", () => {
     const { run, apply, root, client, values } = await cluster();
     await client.raw("DELETE", "/api/v1/namespaces/keelson-system/secrets/keelson-revision.1");
     writeFiles(root, { "dns/other.yaml": labelled("other"), "dns/core.yaml": "kind: [" });
-    await run("apply -R -f DIR");
+    expect((await run("apply -R -f DIR")).err).toContain("revision 1 lacks objects of dns/");
     await apply(version("3"));
 
+    expect((await run("history")).out).toMatch(/^1 .*; incomplete /m);
     for (const line of ["rollback 1 --yes", "rollback dns 1 --yes", "rollback dns 1 --dry-run"])
       expect((await run(line)).err).toContain("revision 1 lacks objects of dns/ that an error in the source hid");
     expect((await run("rollback cni 1 --yes")).code).toBe(0);

@@ -219,6 +219,16 @@ export function describeChange(
 /** The reason shown for a revision that has the same objects as the previous revision. */
 export const NO_CHANGE = "files changed, objects did not";
 
+/** Why a user cannot roll `addon`, or the whole set, back to a revision; undefined if the revision has all of its objects. */
+export function whyIncomplete(
+  { revision, incomplete }: RevisionSummary,
+  addon: string | undefined,
+): string | undefined {
+  if (incomplete === undefined || (addon !== undefined && !incomplete.includes(addon))) return undefined;
+  const of = incomplete.length === 0 ? "" : ` of ${listed(incomplete)}`;
+  return `revision ${revision} lacks objects${of} that an error in the source hid, so a rollback to it could delete them`;
+}
+
 /** Lists the first few names, and counts the rest. */
 export function listed(names: readonly string[], unit = ""): string {
   const more = names.length - SHOWN;

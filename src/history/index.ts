@@ -32,6 +32,7 @@ export {
   revisionsOfVersions,
   sourceName,
   VERSIONS_PER_ADDON,
+  whyIncomplete,
 } from "./addon-changes.ts";
 export { type Failure, FailureStore, type PodFailure } from "./failure-store.ts";
 export { importRevisions } from "./import-revisions.ts";
@@ -74,7 +75,6 @@ export {
   type SetDifference,
   type SetMember,
   setDigest,
-  whyIncomplete,
 } from "./revision.ts";
 export { contentOf, diffRevisions, type RevisionChange } from "./revision-diff.ts";
 export type { IndexEntry } from "./revision-index.ts";

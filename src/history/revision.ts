@@ -106,17 +106,6 @@ export interface Revision extends RevisionSummary {
   readonly contents: readonly RevisionObject[];
 }
 
-/** Why a user cannot roll `addon`, or the whole set, back to a revision; undefined if the revision has all of its objects. */
-export function whyIncomplete(
-  { revision, incomplete }: RevisionSummary,
-  addon: string | undefined,
-): string | undefined {
-  if (incomplete === undefined || (addon !== undefined && !incomplete.includes(addon))) return undefined;
-  const of =
-    incomplete.length === 0 ? "" : ` of ${incomplete.slice(0, 3).join(", ")}${incomplete.length > 3 ? ", …" : ""}`;
-  return `revision ${revision} lacks objects${of} that an error in the source hid, so a rollback to it could delete them`;
-}
-
 /**
  * The digest of a list of desired objects. It covers each object's key ({@link refKey}), mode and content digest. It does
  * not depend on the order of `objects`, or on the file and line that declare an object. Pure.

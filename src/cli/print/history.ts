@@ -89,10 +89,10 @@ function rowsOfAddon({ revisions }: HistoryReport): readonly TableRow[] {
   return [["REVISION", "AGE", "VERSION", "OUTCOME", "CHANGES", "CAUSE"], ...rows];
 }
 
-function resultOf({ result, failed, failedAddons: [first, ...others] = [] }: RevisionSummary): string {
+function resultOf({ result, failed, failedAddons: [first, ...others] = [], incomplete }: RevisionSummary): string {
   const except =
     first === undefined ? "" : `; ${first}${others.length === 0 ? "" : ` and ${others.length} more`} failed`;
-  return `${failed === 0 ? result : `${failed} failed`}${except}`;
+  return `${failed === 0 ? result : `${failed} failed`}${except}${incomplete === undefined ? "" : "; incomplete"}`;
 }
 
 /** Prints one revision and its objects. */

@@ -2,7 +2,7 @@ import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
 import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { Journal, RevisionDraft, RevisionStore, RevisionSummary } from "../../../history/index.ts";
-import { layoutDigest, setDigest } from "../../../history/index.ts";
+import { layoutDigest, setDigest, whyIncomplete } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { type Digest, equalJson } from "../../../object/index.ts";
@@ -345,6 +345,8 @@ export class RevisionRecorder {
     const { revision, added, changed, removed, cause } = summary;
     const message = "Revision {revision}: {added} added, {changed} changed, {removed} removed: {cause}";
     log.info(message, { revision, added, changed, removed, cause });
+    const lack = whyIncomplete(summary, undefined);
+    if (lack !== undefined) log.warn("{problem}: fix the error", { problem: lack });
     if (total > limit) await retention.prune(signal);
   }
 }
