@@ -256,6 +256,13 @@ describe("one add-on", () => {
     expect((await json("plan")).steps).toMatchObject([{ action: "delete", addon: "dns/" }]);
   });
 
+  it("whose file has an error is not called undeclared by fsck", async () => {
+    const { root, json } = await cluster();
+    writeFiles(root, { "dns/core.yaml": "kind: [" });
+
+    expect((await json("fsck")).findings).toMatchObject([{ message: expect.stringContaining("an error may hide") }]);
+  });
+
   it("that is a package counts as managed for fsck and --explain", async () => {
     const { json } = await cluster();
 

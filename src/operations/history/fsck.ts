@@ -282,12 +282,16 @@ function strayFindings({ client, opened, marked }: Compared, { prune }: FsckOpti
   } = opened;
   const plan = engine.plan();
   const steps = new Set([...plan.steps.map(({ key }) => key), ...plan.waiting.map(({ live }) => live.key)]);
-  const kept = new Set(plan.kept.map(({ live }) => live.key));
+  const kept = new Map(plan.kept.map((each) => [each.live.key, each]));
   return [...marked].flatMap(([key, { object, resource }]): readonly Finding[] => {
     const ref = refOf(object);
     if (engine.desired.objects.has(key) || engine.desired.mentioned.has(key) || steps.has(key)) return [];
     const labels = object.metadata.labels ?? {};
     if (isAppliedBy(object, identity)) {
+      if (kept.get(key)?.isHidden === true) {
+        const message = "applied by this set and not found in the directory, but an error may hide its manifest";
+        return [{ report: { kind: "leaked", object: ref, message, advice: "fix the error that keelson plan shows" } }];
+      }
       if (identity.classLabels(labels).length > 0 && (kept.has(key) || prune.allKinds)) {
         const message = "applied by this set and not declared any more; it is not pruned automatically";
         return [{ report: { kind: "leaked", object: ref, message, advice: "see keelson plan for the reason" } }];
