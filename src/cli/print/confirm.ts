@@ -16,7 +16,11 @@ export function printConfirm(confirmation: Confirmation, paint: Paint): string {
   if (reasons.length === 0) return "Nothing was held.\n";
   const confirmed = reasons.map(({ remedy: _, ...reason }) => ({ ...reason, outcomes: merged(reason.outcomes) }));
   const title = paint.strong("Confirmed; the daemon or the next apply deletes:");
-  return `${title}\n${printExplanation({ warnings, reasons: confirmed }, paint)}`;
+  const isPaused = objects.some(({ findings }) =>
+    findings?.some((at) => confirmation.findings?.[at]?.rule === "paused"),
+  );
+  const delay = isPaused ? "A paused object is deleted only when its pause ends.\n" : "";
+  return `${title}\n${printExplanation({ warnings, reasons: confirmed }, paint)}${delay}`;
 }
 
 function merged(outcomes: readonly ExplainedOutcome[]): readonly ExplainedOutcome[] {

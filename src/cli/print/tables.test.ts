@@ -87,6 +87,13 @@ describe("printConfirm", () => {
   ])("prints %j", (report, text) => {
     expect(printConfirm(report, plain)).toBe(text);
   });
+
+  it("says that a confirmed deletion still waits for the end of a pause", () => {
+    const released = [{ object: dns, uid: "1", reason: "", confirmable: true, findings: [0] }];
+    const findings = [{ rule: "paused", effect: "wait", message: "it is paused" }] as const;
+
+    expect(printConfirm({ digest: "d", released, findings }, plain)).toContain("only when its pause ends");
+  });
 });
 
 describe("tables", () => {
