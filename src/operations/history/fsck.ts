@@ -272,6 +272,13 @@ async function patchLive(
   await client.patch(resource, object, { type: "json", body }, { fieldManager: manager, signal });
 }
 
+function whyKept(isHidden: boolean | undefined): { readonly message: string; readonly advice: string } {
+  const state = isHidden
+    ? "not found; an error may hide its manifest"
+    : "not declared any more; it is not pruned automatically";
+  return { message: `applied by this set and ${state}`, advice: "see keelson plan for the reason" };
+}
+
 /**
  * Reports objects that have the set's labels but are not in the directory. Skips those that the engine already plans to
  * handle.
@@ -288,14 +295,8 @@ function strayFindings({ client, opened, marked }: Compared, { prune }: FsckOpti
     if (engine.desired.objects.has(key) || engine.desired.mentioned.has(key) || steps.has(key)) return [];
     const labels = object.metadata.labels ?? {};
     if (isAppliedBy(object, identity)) {
-      if (kept.get(key)?.isHidden === true) {
-        const message = "applied by this set and not found in the directory, but an error may hide its manifest";
-        return [{ report: { kind: "leaked", object: ref, message, advice: "fix the error that keelson plan shows" } }];
-      }
-      if (identity.classLabels(labels).length > 0 && (kept.has(key) || prune.allKinds)) {
-        const message = "applied by this set and not declared any more; it is not pruned automatically";
-        return [{ report: { kind: "leaked", object: ref, message, advice: "see keelson plan for the reason" } }];
-      }
+      if (identity.classLabels(labels).length > 0 && (kept.has(key) || prune.allKinds))
+        return [{ report: { kind: "leaked", object: ref, ...whyKept(kept.get(key)?.isHidden) } }];
       const message = "applied by this set and not declared any more, and it will never be pruned";
       const advice = `delete it (kubectl delete ${describeForKubectl(ref)}), or orphan it with --fix`;
       const fix = "remove this set's labels, annotations and field ownership; the object stays";
