@@ -24,6 +24,8 @@ function fixture(...newest: readonly string[]) {
   let status: EngineStatus = engineStatus({ kept: [hidden] });
   const summary = { revision: 1 } as RevisionSummary;
   const digests = new SetDigests();
+  const warnings: unknown[] = [];
+  const log = { ...silentLogger, warn: (_: string, fields: unknown) => warnings.push(fields) };
   let directory = "";
   const recorder = new RevisionRecorder({
     store: {
@@ -33,7 +35,7 @@ function fixture(...newest: readonly string[]) {
         directory = source?.digest ?? digest;
         const lacking = details?.incomplete?.map((addon) => `without ${addon}`) ?? [];
         stored.push([...objects.map(({ ref }) => ref.name), ...lacking].join(" "));
-        return { summary, isNew: false, total: 1 };
+        return { summary: { ...summary, ...details }, isNew: true, total: 1 };
       },
       members: async () =>
         new Map(
@@ -56,12 +58,12 @@ function fixture(...newest: readonly string[]) {
     enforced: () => ({ directory: directoryOf({}), decisions: new Decisions(), cause: undefined }),
     changeLog: new ChangeLog(silentLogger),
     lag: { lag: undefined },
-    ...{ digests, clock: new ManualClock(), log: silentLogger, instance: "test", limit: 10, onRevision: () => {} },
+    ...{ digests, clock: new ManualClock(), log, instance: "test", limit: 10, onRevision: () => {} },
   });
   const unblock = (): void => {
     status = engineStatus();
   };
-  return { recorder, stored, unblock, digest: () => directory };
+  return { recorder, stored, warnings, unblock, digest: () => directory };
 }
 
 describe("a revision of a directory with an error", () => {
@@ -80,10 +82,11 @@ describe("a revision of a directory with an error", () => {
   });
 
   it("names the add-on of a hidden object that is in no revision", async () => {
-    const { recorder, stored } = fixture();
+    const { recorder, stored, warnings } = fixture();
 
     await recorder.flush(signal);
 
     expect(stored).toEqual(["a without b.yaml"]);
+    expect(warnings).toEqual([{ problem: expect.stringContaining("revision 1 lacks objects of b.yaml") }]);
   });
 });
