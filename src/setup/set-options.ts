@@ -18,7 +18,7 @@ export function setOptions(
     source: sourceName(settings),
     set: settings.set,
     environment: settings.environment,
-    node: nodeOf(settings),
+    node: nodeOf(settings, io),
     isRemote: isArtifactPath(settings.addonPath),
     instance,
     intervalMs: settings.intervalMs,
@@ -33,11 +33,14 @@ export function setOptions(
 }
 
 /**
- * Returns this node's name if Keelson's leader follows the kube-controller-manager leader, and undefined otherwise. Only in
- * that mode is each control-plane node assumed to have its own local copy of the add-on directory.
+ * This host's name, if several hosts are assumed to have their own copies of the add-on directory. Pods that elect a leader
+ * with Keelson's own Lease are not: they share one source, and their names change with every rollout.
  */
-function nodeOf({ leaderElect, hostname: name }: Settings): string | undefined {
-  if (leaderElect !== "follow") return undefined;
+function nodeOf(
+  { leaderElect, hostname: name }: Settings,
+  { environment }: Pick<OperationIo, "environment">,
+): string | undefined {
+  if (leaderElect === "always" || (leaderElect === "lease" && environment.KUBERNETES_SERVICE_HOST)) return undefined;
   return name === "" ? hostname() : name;
 }
 

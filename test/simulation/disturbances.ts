@@ -101,6 +101,7 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
     world.deliver(Object.fromEntries(overrides));
     await simulation.machine.sleep(4_000);
   }
+  if (n === 1 || n === 3) await writeAlone(simulation, node, n === 1 ? "forced-apply" : "own-lease");
   world.start(node);
   await world.elect(node);
   await simulation.settle();
@@ -108,6 +109,20 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
   if (n % 2 === 0) await world.elect(leader);
   node.isDown = false;
   world.deliver();
+}
+
+/** Stops the other nodes for a while, and lets a node write without holding kube-controller-manager's Lease. */
+async function writeAlone(simulation: Simulation, node: Node, how: "forced-apply" | "own-lease"): Promise<void> {
+  const { disturbed: world } = simulation;
+  const up = world.nodes.filter(({ isDown }) => !isDown);
+  await Promise.all(up.map((each) => world.stop(each)));
+  if (how === "forced-apply") await world.keelson(["apply", "--yes", "--force-leader"], node);
+  else {
+    world.start(node, undefined, ["--leader-elect=lease"]);
+    await simulation.settle();
+    await world.stop(node);
+  }
+  for (const each of up) world.start(each);
 }
 
 /** Saves a plan on the leader's node. Undefined if the plan has errors. */

@@ -337,7 +337,7 @@ export class SetParts {
       digests: this.#digests,
       evidence: this.evidence,
       unrecorded: () => this.unrecorded.stored,
-      isReadOnly: this.#context.mode === "plan",
+      access: this.#context.mode === "plan" ? "read" : (this.#options.nodeAccess ?? "join"),
       isLeading: () => this.#context.term() !== undefined,
     };
     return new NodeSets({

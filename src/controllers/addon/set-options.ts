@@ -23,6 +23,8 @@ export interface SetOptions {
   readonly environment?: readonly string[] | undefined;
   /** The node whose local directory is the source; omitted for a ConfigMap or a checkout. */
   readonly node?: string | undefined;
+  /** See `NodeSetsPorts.access`. Default: `join`, or `read` for a plan. */
+  readonly nodeAccess?: "join" | "update" | "read";
   /**
    * True if all nodes pull the same remote source. Keelson then does not compare the nodes' copies, even though each copy
    * is only as new as that node's last poll.

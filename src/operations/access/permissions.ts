@@ -250,18 +250,19 @@ function ownPermissions({
   const configMaps = { group: "", resource: "configmaps" };
   const leases = { group: "coordination.k8s.io", resource: "leases" };
   const at = SYSTEM_NAMESPACE;
+  const ofDirectories = permissionsTo(configMaps, at, ["get", "patch"], [nodesConfigMap]);
   const ofElection = {
     follow: [
       ...permissionsTo(leases, KUBE_SYSTEM, ["get", "list", "watch"], ["kube-controller-manager"]),
-      // The next two permissions let a daemon find out which node has the newest add-on files, whether that node still
-      // exists, and whether it is the only node.
-      ...permissionsTo(configMaps, at, ["get", "patch"], [nodesConfigMap]),
+      ...ofDirectories,
+      // To find out whether the node with the newest add-on files still exists, and whether this is the only node.
       ...permissionsTo({ group: "", resource: "nodes" }, "", ["get", "list"]),
     ],
     // `create` is granted for all Leases, because RBAC cannot restrict that verb by resource name.
     lease: [
       ...permissionsTo(leases, KUBE_SYSTEM, ["get", "patch"], [`keelson-addon${set === "" ? "" : `-${set}`}`]),
       ...permissionsTo(leases, KUBE_SYSTEM, ["create"]),
+      ...ofDirectories,
     ],
     always: [],
   }[election];

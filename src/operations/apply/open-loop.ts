@@ -130,7 +130,10 @@ export function passOptions(settings: Settings, io: OperationIo): PassOptions {
   }
   const options = setOptions(isPartial ? { ...settings, revisions: 0 } : settings, instanceName(settings), io);
   const { forceLeader: isForced } = settings;
-  return { ...options, prune: { ...options.prune, isPartial }, isForced, node: isForced ? undefined : options.node };
+  // Only a host that holds kube-controller-manager's Lease is surely a node. A forced apply may run beside the node's daemon,
+  // whose entry it must not replace.
+  const nodeAccess = isForced ? "read" : settings.leaderElect === "follow" ? "join" : "update";
+  return { ...options, prune: { ...options.prune, isPartial }, isForced, nodeAccess };
 }
 
 /**

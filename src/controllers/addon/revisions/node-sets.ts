@@ -7,7 +7,7 @@ import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { SetNames } from "../state/identity.ts";
 import { releaseMark } from "../state/node-releases.ts";
-import { readOwn, writeOwn } from "../state/own-config-map.ts";
+import { type OwnConfigMap, readOwn, writeOwn } from "../state/own-config-map.ts";
 import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
 import { addKnown, appended, knownIn, shortened, withKnown } from "./known-directories.ts";
 import type { SetDigests } from "./set-digests.ts";
@@ -92,10 +92,10 @@ export interface NodeSetsPorts {
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly names: SetNames;
   /**
-   * True for `keelson plan`, which records nothing. It checks for an outdated directory only if its host has an entry in
-   * the nodes ConfigMap. Any other host is assumed to be a workstation.
+   * What this process may do with its host's entry in the nodes ConfigMap. Only `join` creates it. Otherwise a host without
+   * an entry is assumed to be a workstation, whose directory never lags.
    */
-  readonly isReadOnly: boolean;
+  readonly access: "join" | "update" | "read";
   readonly isLeading: () => boolean;
   readonly digests: SetDigests;
   readonly evidence: Pick<DirectoryEvidence, "mounts">;
@@ -138,9 +138,9 @@ export class NodeSets {
 
   /** Records this node's directory digest, and reports whether it lags behind the cluster now. */
   async findLag(snapshot: AddonSnapshot, signal: AbortSignal): Promise<Lag | undefined> {
-    const { client, store, names, node } = this.#ports;
-    const own = await readOwn(client, names.nodesConfigMap, signal);
-    if (this.#ports.isReadOnly && own?.data[node] === undefined) return undefined;
+    const { store, node } = this.#ports;
+    const own = await this.#read(signal);
+    if (!this.#isNode(own)) return undefined;
     const [stored, desired] = await Promise.all([
       store.list(signal),
       this.#ports.resolve(snapshot.addons.input, signal),
@@ -247,14 +247,15 @@ export class NodeSets {
   /** Writes once per change, and not at all if the ConfigMap already has the digest. */
   async #write(changed: NotedDirectory | undefined, signal: AbortSignal): Promise<void> {
     const [before, noted] = [this.#noted, changed ?? this.#noted];
-    if (noted === undefined || this.#ports.isReadOnly) return;
+    if (noted === undefined || this.#ports.access === "read") return;
     const directory = noted.digest;
     if (before?.digest === changed?.digest) {
       this.#noted = noted;
       return;
     }
     const { client, names, node } = this.#ports;
-    const own = await readOwn(client, names.nodesConfigMap, signal);
+    const own = await this.#read(signal);
+    if (!this.#isNode(own)) return;
     // If the directory is empty, keep the node's previous entry. Losing its files is not a revert, so this node must still
     // count as ahead of nodes with older directories.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
@@ -279,6 +280,18 @@ export class NodeSets {
     }
     this.#noted = noted;
     this.#known = appended(this.#known, [directory]);
+  }
+
+  /** Reads the nodes ConfigMap. A workstation or pipeline needs no permission for it. */
+  #read(signal: AbortSignal): Promise<OwnConfigMap | undefined> {
+    const { client, names, access } = this.#ports;
+    return readOwn(client, names.nodesConfigMap, signal).catch((error: unknown): undefined => {
+      if (access === "join" || !isKeelsonError(error, "Forbidden")) throw error;
+    });
+  }
+
+  #isNode(own: OwnConfigMap | undefined): boolean {
+    return this.#ports.access === "join" || own?.data[this.#ports.node] !== undefined;
   }
 
   /**
