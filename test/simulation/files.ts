@@ -119,6 +119,7 @@ export function chartOf(addon: Addon, source: Source): Record<string, string> {
     "templates/post.yaml":
       has(addon, "post-hook") && hook("post", "post-install,post-upgrade", flaw === "post-fails" ? "fails" : undefined),
     "templates/cleanup.yaml": has(addon, "delete-hook") && hook("cleanup", "pre-delete"),
+    "templates/farewell.yaml": has(addon, "delete-hook") && pre === "slow" && hook("farewell", "post-delete", pre),
     "templates/monitor.yaml":
       has(addon, "capabilities") &&
       `{{- if .Capabilities.APIVersions.Has "${MONITORING}/v1" }}\n${head(addon, `${MONITORING}/v1 Monitor`, id)}{{- end }}\n`,

@@ -5,6 +5,7 @@ import { DETOURS } from "./detours.ts";
 import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { RACE_STEPS } from "./races.ts";
+import { ROUND_TRIPS } from "./round-trips.ts";
 import { Simulation, type SimulationOptions, type StepKind, Violation } from "./simulation.ts";
 import { SOURCE_STEPS } from "./source-steps.ts";
 import { UPGRADE_STEPS } from "./upgrades.ts";
@@ -17,6 +18,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...DETOURS,
   ...DISTURBANCES,
   ...UPGRADE_STEPS,
+  ...ROUND_TRIPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */

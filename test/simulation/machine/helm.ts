@@ -54,7 +54,10 @@ export async function helm(args: readonly string[], cwd: string, around: Surroun
   const flag = (name: string) => args.find((arg) => arg.startsWith(`--${name}=`))?.slice(name.length + 3);
   const read = (path: string): string => files.read(join(cwd, path));
   const chart = load(read("chart/Chart.yaml")) as Values;
-  const Values: Values = { ...(load(read("chart/values.yaml")) as Values), ...JSON.parse(read(flag("values")!)) };
+  const Values: Values = {
+    ...(load(read("chart/values.yaml") || "{}") as Values),
+    ...JSON.parse(read(flag("values")!)),
+  };
   const IsUpgrade = args.includes("--is-upgrade");
   const Release = { Name: args[1], Namespace: flag("namespace"), IsUpgrade, IsInstall: !IsUpgrade };
   const kubeconfig = flag("kubeconfig");

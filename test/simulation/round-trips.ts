@@ -1,0 +1,97 @@
+// Steps that play a short sequence of operations, which single random steps would rarely put together. Each starts only if
+// all add-ons run the source's version.
+import { isPlain } from "./backups.ts";
+import type { Simulation, StepKind } from "./simulation.ts";
+import { type Addon, changed, has } from "./source.ts";
+import { change, edited } from "./source-steps.ts";
+
+const isIdle = (simulation: Simulation): boolean =>
+  isPlain(simulation) && !simulation.beliefs.hasBrokenNeighbour && simulation.beliefs.refreshing.size === 0;
+
+async function upgrade(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  await change(simulation, changed(simulation.source, addon.id, { release: edited(simulation, addon, how) }), addon);
+  await simulation.settle();
+}
+
+/** Truncates one of the add-on's files in the disturbed run, as a full disk would, and restores it later. */
+async function emptyFile(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { disturbed, machine } = simulation;
+  const { files } = disturbed.checkout;
+  const { folder, file } = disturbed.layoutOf(addon);
+  const paths = {
+    file: `${folder}.yaml`,
+    folder: `${folder}/${file}`,
+    manifests: `${folder}/objects.yaml`,
+    kustomize: `${folder}/objects.yaml`,
+    chart: `${folder}/chart/${how === "values" ? "values.yaml" : "templates/objects.yaml"}`,
+  };
+  disturbed.deliver({ ...files, [`addons/${paths[addon.kind]}`]: "" });
+  await machine.sleep(9_000);
+  disturbed.deliver();
+}
+
+/** Rolls an upgrade back, reverts the files, and runs `keelson refresh` before `keelson resume`. */
+async function refreshUnderPin(simulation: Simulation, addon: Addon): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { source, beliefs, calm } = simulation;
+  const password = (): string | undefined => calm.cluster.effects.live(`Secret/${addon.id}-generated`)?.data.password;
+  const before = password();
+  await upgrade(simulation, addon, "version");
+  await simulation.command(["rollback", "ADDON", "--yes"], addon);
+  await simulation.settle();
+  await change(simulation, source, addon);
+  for (const verb of ["refresh", "resume"]) {
+    await simulation.settle(4_000);
+    await simulation.command([verb, "ADDON"], addon);
+    beliefs.commanded(verb, addon.id);
+  }
+  await simulation.settle();
+  simulation.require(password() !== before, "Truth/refresh", `the refresh of ${addon.id} kept its password`);
+}
+
+/** Rolls back an upgrade whose hook fails. Checks that `keelson wait` accepts the pinned version. */
+async function rollBackFailedHook(simulation: Simulation, addon: Addon, flaw: string): Promise<void> {
+  if (!isIdle(simulation)) return;
+  await upgrade(simulation, addon, flaw);
+  if ((await simulation.command(["rollback", "ADDON", "--yes"], addon)).code !== 0) return;
+  simulation.beliefs.commanded("rollback", addon.id);
+  await simulation.settle();
+  const { code, err } = await simulation.command(["wait", "ADDON", "--timeout=4s"], addon);
+  simulation.require(code === 0, "Truth/pinned-wait", `the pinned version of ${addon.id} is ready, but: ${err}`);
+}
+
+/** Uninstalls a chart, and restores its folder while its post-delete hook runs. */
+async function returnDuringUninstall(simulation: Simulation, addon: Addon): Promise<void> {
+  const { id } = addon;
+  const isNeeded = simulation.addons.some(({ after }) => after === id);
+  if (!isIdle(simulation) || isNeeded) return;
+  await upgrade(simulation, addon, "slow-hook");
+  const { source } = simulation;
+  await change(simulation, changed(source, id, { isRemoved: true }), addon);
+  await simulation.settle();
+  await simulation.command(["prune", "ADDON", "--yes"], addon);
+  await simulation.machine.sleep(6_000);
+  await change(simulation, source, addon);
+}
+
+export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
+  "empty-file": {
+    law: "Undo",
+    weight: 2,
+    variants: ["manifests", "values"],
+    play: (simulation, addon, { how }) => emptyFile(simulation, addon, how!),
+  },
+  "refresh-under-pin": { weight: 1, fits: (addon) => has(addon, "generated"), play: refreshUnderPin },
+  "roll-back-failed-hook": {
+    weight: 1,
+    variants: ["pre-fails", "post-fails"],
+    fits: (addon, how) => has(addon, how === "pre-fails" ? "pre-hooks" : "post-hook") && !has(addon, "auto-rollback"),
+    play: (simulation, addon, { how }) => rollBackFailedHook(simulation, addon, how!),
+  },
+  "return-during-uninstall": {
+    weight: 1,
+    fits: (addon) => has(addon, "delete-hook") && has(addon, "pre-hooks"),
+    play: returnDuringUninstall,
+  },
+};
