@@ -249,7 +249,7 @@ describeWithControlPlane("packages of charts", (plane) => {
     expect(await generating.value("a")).toBe("false false false");
   });
 
-  it("looks Secrets up, masks them in errors, and holds the objects of an empty template", async () => {
+  it("looks Secrets up, masks them in errors, and fails on an emptied template", async () => {
     const { start, upgrade, has } = fixture("lookup");
     await admin.create("/api/v1/namespaces/default/secrets", {
       metadata: { name: "given" },
@@ -264,7 +264,8 @@ describeWithControlPlane("packages of charts", (plane) => {
     await reporting(daemon, "wrong: ***");
     writeFiles(daemon.path, { "p/chart/templates/all.yaml": "", "p/chart/templates/b.yaml": configMap("b") });
 
-    await daemon.holding("a", /all.yaml/);
+    await reporting(daemon, "chart/templates/all.yaml has become empty");
+    await has("a", "7 0");
     expect(daemon.log.join()).not.toContain("hunter2");
   });
 

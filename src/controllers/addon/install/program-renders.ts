@@ -15,6 +15,7 @@ import {
 import type { Term } from "../../../runtime/index.ts";
 import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
+import { rejectEmptiedFiles } from "./emptied-files.ts";
 import { byIdentity, identityOf } from "./package-view.ts";
 import { generatedSecrets, mayHavePasswords } from "./passwords.ts";
 import { type AliasedPackage, detailsOf } from "./record-sync.ts";
@@ -61,6 +62,7 @@ export class ProgramRenders {
     }
     const render = await renders.first(record.isInstalled);
     const { active, owesHooks, isInstalled } = record;
+    if (active !== undefined) rejectEmptiedFiles(active, render, found);
     const isSame =
       isInstalled &&
       active !== undefined &&
