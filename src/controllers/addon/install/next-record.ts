@@ -83,9 +83,10 @@ async function returnedRecord(
 ): Promise<PackageRecord | undefined> {
   const [situation, { store, programs }] = [ports.situation(), ports];
   const { active, next } = record;
-  if (isRefreshed(record, situation)) return undefined;
   const [{ running }, context] = [situation, { ...ports, ...term }];
+  // Return to the render that a user has rolled back to even before a refresh. In the other order, the return would undo it.
   if (!returnsToChosen(record, situation)) {
+    if (isRefreshed(record, situation)) return undefined;
     if (next?.input === found.input && next.progress !== undefined) return continuingNext(record);
     if (active?.input === found.input) return continuingWith(record, active, randomUUID());
   }
