@@ -223,7 +223,9 @@ function hasNew(objects: readonly ManifestObject[], active: Render | undefined):
 
 function problemsOf(found: FoundPackage, { record, situation, error }: PackageState): readonly Problem[] {
   if (found.kind === "invalid") return found.problems;
-  const message = error ?? (needsRender(record, situation) ? undefined : record.run?.failure?.message);
+  // A failed hook no longer matters if the files have changed, or if a user has pinned a version, which runs no hooks.
+  const isObsolete = needsRender(record, situation) || (!situation.isFollowing && situation.isReviewed === true);
+  const message = error ?? (isObsolete ? undefined : record.run?.failure?.message);
   if (message === undefined) return [];
   const problem = packageProblem(found.folder, { message });
   // The package's files are readable, so attribute the problem to this package only. A failed hook blocks no prune at all,
