@@ -23,6 +23,7 @@ import {
   isSkipped,
   latestOf,
   newRun,
+  uninstalled,
   withStart,
 } from "./records.ts";
 import { keelsonEntries, locate } from "./take-over-managers.ts";
@@ -113,9 +114,7 @@ export async function forget(record: PackageRecord, step: HookStep): Promise<voi
     isUnmanaged: isOrphaned(record, situation()),
     cause: `hook of the removed package ${record.name}`,
   });
-  if (!isRemoved || !keepsRender(record, live)) return save(undefined);
-  const ended = { next: undefined, run: undefined, owesHooks: false, isInstalled: false };
-  return save({ ...record, ...ended, active: render, isUninstalled: true });
+  return save(isRemoved && keepsRender(record, live) ? uninstalled(record) : undefined);
 }
 
 /**

@@ -14,10 +14,12 @@ import {
 import type { HookPorts } from "./hook-steps.ts";
 import { continuingNext, continuingWith } from "./kept-versions.ts";
 import { hasLostNamespace, isRefreshed, returnedTo, returnsToChosen, type Situation } from "./next-step.ts";
+import { dataObjectsOf } from "./passwords.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { type AliasedPackage, detailsOf, needsMasking, synced } from "./record-sync.ts";
 import { latestOf, withRender } from "./records.ts";
 import type { TakeOverContext } from "./take-over.ts";
+import { locate, mapInParallel } from "./take-over-managers.ts";
 
 /** How long a `keelson adopt` request stays valid. A prune confirmation is valid for the same time. */
 const ADOPTION_VALID_MS = 3_600_000;
@@ -105,20 +107,22 @@ async function returnedRecord(
 }
 
 /**
- * Reinstalls a package whose volumes and generated passwords were kept when it was uninstalled. If its files and values
- * are unchanged, reuses the stored render.
+ * Installs a package again after its uninstall. Reuses the stored render if the files and values are unchanged. Otherwise
+ * refuses while its volumes or generated passwords are left.
  */
 async function reinstalledRecord(
   before: PackageRecord,
   found: AliasedPackage,
-  { ports, term, isPlan }: ChangeContext,
+  context: ChangeContext,
 ): Promise<PackageRecord> {
+  const { ports, term, isPlan } = context;
   const { programs, overridden, situation } = ports;
   const { refresh = before.refreshed } = situation().requests;
-  const record = { ...before, isUninstalled: undefined, refreshed: refresh };
+  const record = { ...before, isUninstalled: undefined, run: undefined, refreshed: refresh };
   const { name, active } = record;
   if (active?.input === found.input)
     return withRender({ ...record, active: undefined }, await withLiveHookSecrets(active, term), randomUUID());
+  if (!(await hasLeftovers(record, term))) return renderedRecord({ ...record, active: undefined }, found, context);
   const accepted = acceptedRelease(ports.situation());
   if (accepted === undefined && active?.namespace === found.descriptor.metadata.namespace) {
     const message = `the uninstall of package ${name} left its volumes and their generated passwords, and its input has changed since. Nothing was written: restore its earlier chart and values, delete the leftovers with keelson prune ${name}, or install it with new generated values with keelson adopt helm/${name}`;
@@ -132,6 +136,15 @@ async function reinstalledRecord(
     );
   const changed = await (await programs()).change(record, found, { ...term, accepted, isPlan, overridden });
   return changed.active === active ? { ...changed, active: undefined } : changed;
+}
+
+/**
+ * Whether a volume or a Secret with a generated password still exists after an uninstall. Asks the API server, because the
+ * engine may not have listed the objects yet.
+ */
+async function hasLeftovers(record: PackageRecord, term: Term): Promise<boolean> {
+  const found = await mapInParallel(dataObjectsOf(record), (object) => locate(object, term));
+  return found.some(({ live }) => live !== undefined && live.metadata.deletionTimestamp === undefined);
 }
 
 /** The Helm revision that a recent `keelson adopt` has accepted. */

@@ -46,3 +46,12 @@ export function passwordsOf(record: PackageRecord): ReadonlySet<string> {
   if (render === undefined || !mayHavePasswords(render)) return new Set();
   return new Set(render.generatedSecrets ?? secretsOf(render).map((secret) => secretKey(secret, render)));
 }
+
+/** The Secrets of {@link passwordsOf} that are not hooks, and the claims that need them. Empty if there are no passwords. */
+export function dataObjectsOf(record: PackageRecord): readonly ManifestObject[] {
+  const [render, passwords] = [record.active, passwordsOf(record)];
+  if (render === undefined || passwords.size === 0) return [];
+  return render.objects.filter(
+    (each) => each.kind === "PersistentVolumeClaim" || (isSecret(each) && passwords.has(secretKey(each, render))),
+  );
+}

@@ -77,13 +77,25 @@ export function withStart(record: PackageRecord, run: HookRun, now: number): Pac
   const render = latestOf(record);
   const all = [...(record.hookObjects ?? []), ...hookRefs(render, hooksOf(render, run.event))];
   const hookObjects = [...new Map(all.map((each) => [hookKey(each), each])).values()].slice(-MAX_HOOK_OBJECTS);
-  return { ...record, hookObjects, run: { ...run, startedAt: now } };
+  // Post-delete hooks start once the objects are deleted. From then on, a return of the package is an installation.
+  return {
+    ...(run.event === "post-delete" ? uninstalled(record) : record),
+    hookObjects,
+    run: { ...run, startedAt: now },
+  };
+}
+
+/** The record of a package whose objects were deleted. It keeps the last render. */
+export function uninstalled(record: PackageRecord): PackageRecord {
+  const ended = { next: undefined, run: undefined, owesHooks: false, isInstalled: false };
+  return { ...record, ...ended, active: record.active ?? record.next, isUninstalled: true };
 }
 
 /** The record after all hooks of a run have succeeded. */
 export function afterHooks(record: PackageRecord, { id, event }: HookRun): PackageRecord {
   if (event === "pre-delete") return { ...record, run: newRun(id, "post-delete") };
-  if (event.startsWith("post-")) return { ...record, run: undefined, owesHooks: false, isInstalled: true };
+  if (event.startsWith("post-"))
+    return { ...record, run: undefined, owesHooks: false, isInstalled: record.isUninstalled !== true };
   const run = newRun(id, postEventOf(event));
   const activated = {
     ...record,
