@@ -84,13 +84,12 @@ async function returnedRecord(
   { ports, term }: ChangeContext,
 ): Promise<PackageRecord | undefined> {
   const [situation, { store, programs }] = [ports.situation(), ports];
-  const { active, next } = record;
-  const [{ running }, context] = [situation, { ...ports, ...term }];
+  const [{ active }, { running }, context] = [record, situation, { ...ports, ...term }];
   // Return to the render that a user has rolled back to even before a refresh. In the other order, the return would undo it.
   if (!returnsToChosen(record, situation)) {
     if (isRefreshed(record, situation)) return undefined;
-    if (next?.input === found.input && next.progress !== undefined) return continuingNext(record);
-    if (active?.input === found.input) return continuingWith(record, active, randomUUID());
+    const continued = continuedRecord(record, found);
+    if (continued !== undefined) return continued;
   }
   if (found.descriptor.spec.chart === undefined) return undefined;
   // A revision names the render that it runs, unless an earlier Keelson release stored it. Otherwise the live objects tell.
@@ -104,6 +103,13 @@ async function returnedRecord(
   // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
   // restored the package's objects, but not what those hooks had set up.
   return render && (record.isInstalled ? continuingWith : withRender)(record, render, randomUUID());
+}
+
+/** Continues with the record's pending or active render if the files match it. */
+function continuedRecord(record: PackageRecord, { input }: AliasedPackage): PackageRecord | undefined {
+  const { active, next } = record;
+  if (next?.input === input && next.progress !== undefined) return continuingNext(record);
+  return active?.input === input ? continuingWith(record, active, randomUUID()) : undefined;
 }
 
 /**
