@@ -10,6 +10,7 @@ import type { AddonSnapshot } from "./candidates/pipeline.ts";
 import type { Pauses } from "./control/pauses.ts";
 import { describePinChange, logPinChange, type PinChange, pinChanges } from "./control/pin-changes.ts";
 import { suspendedByUnknownVersions } from "./control/suspension.ts";
+import { followRejected } from "./health/renames.ts";
 import type { LagCheck } from "./revisions/lag.ts";
 import { type ActiveRevision, writeActiveRevisions } from "./state/active-revisions.ts";
 import { type Control, describeRollback } from "./state/control.ts";
@@ -28,7 +29,7 @@ export interface ActiveVersionsPorts {
   readonly engine: Pick<Engine, "declare" | "desired">;
   readonly records: AddonRecords;
   readonly lag: LagCheck;
-  readonly healthy: ReadonlyMap<string, HealthyVersion>;
+  readonly healthy: Map<string, HealthyVersion>;
   readonly guards: RemovalGuards;
   readonly evidence: Pick<DirectoryEvidence, "suspend">;
   readonly pauses: Pick<Pauses, "suspend">;
@@ -144,6 +145,7 @@ export class ActiveVersions {
     const { records, lag, guards, evidence, pauses } = this.#ports;
     const [directory, last] = [this.#directory, this.#latest];
     if (directory === undefined || this.#stored === undefined || !lag.isKnown) return;
+    if (lag.lag === undefined) followRejected(this.#ports.healthy, records.control, directory);
     const objects = this.#objectsOf(directory);
     const { decisions, moves } = this.#decide(directory, objects);
     const { stage, reason } = decisions.of();

@@ -3,8 +3,12 @@
 import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { addonOfEntry, type Members, type RevisionStore } from "../../../history/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
+import type { AddonSnapshot } from "../candidates/pipeline.ts";
+import type { Control } from "../state/control.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
+import { digestsOf } from "../versions/digests.ts";
 import { type DesiredRow, rowsByAddon } from "./addon-rows.ts";
 
 /** The dependencies of {@link Renames}. */
@@ -66,6 +70,25 @@ export class Renames {
       if (addon !== undefined) healthy.set(addon, { ...renamed(name, version), storedAs });
     }
     this.#read = desired;
+  }
+}
+
+/**
+ * Handles an add-on that was renamed in the change that also brought back a rejected version: copies its healthy version to
+ * the new name. Call it before choosing the active versions, because that version must not be applied even once.
+ */
+export function followRejected(
+  healthy: Map<string, HealthyVersion>,
+  { rejected = new Map() }: Pick<Control, "rejected">,
+  directory: AddonSnapshot,
+): void {
+  const { declared } = directory.addons.input;
+  for (const [name, { barred }] of rejected) {
+    const version = barred.length === 0 ? undefined : healthy.get(name);
+    if (version === undefined || declared.some(({ manifest }) => addonOf(manifest) === name)) continue;
+    const added = [...new Set(declared.map(({ manifest }) => addonOf(manifest)))].filter((each) => !healthy.has(each));
+    const addon = added.find((each) => barred.includes(digestsOf(each, directory)?.input ?? ""));
+    if (addon !== undefined) healthy.set(addon, { ...renamed(name, version), storedAs: version.storedAs ?? name });
   }
 }
 
