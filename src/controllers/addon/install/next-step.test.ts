@@ -59,6 +59,13 @@ const ROWS: readonly Row[] = [
   { name: "an upgrade waits for its dependency", found: files("2"), awaited: "cni", obstacle: "dependency" },
   { name: "an upgrade waits for the end of a pause", found: files("2"), isPaused: true, obstacle: "pause" },
   { name: "so does a refresh", requests: { refresh: 5 }, isPaused: true, obstacle: "pause" },
+  {
+    name: "a pause is awaited before a dependency",
+    found: files("2"),
+    isPaused: true,
+    awaited: "dns",
+    obstacle: "pause",
+  },
   { name: "a rejected input is not rendered", found: files("2"), barred: [inputKey("2")], obstacle: "rejected" },
   {
     name: "nor is it if its values have moved",

@@ -185,10 +185,11 @@ export function obstacleOf(
     returnedTo(record, situation) !== undefined ||
     situation.running?.inputs?.[record.name] === inputKey(mergedOf(found));
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
-  if ((!isKnown || isRefresh) && awaited !== undefined) return "dependency";
+  if (isKnown && !isRefresh) return undefined;
   // Run neither Helm nor kustomize during a pause. The render would become active without being applied, so a revert of the
-  // files would be another upgrade.
-  return isPaused && found.tree !== undefined && (!isKnown || isRefresh) ? "pause" : undefined;
+  // files would be another upgrade. Check the dependencies only afterwards, because they may break during the pause.
+  if (isPaused && found.tree !== undefined) return "pause";
+  return awaited === undefined ? undefined : "dependency";
 }
 
 /** Whether the hooks that remain in `record.run` no longer need to run. */
