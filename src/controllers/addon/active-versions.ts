@@ -196,10 +196,12 @@ export class ActiveVersions {
     const view = directory.packages.find(({ name }) => name === addon);
     if (action === "unpin" && pin !== undefined)
       await endAutomaticPin(term, names, { pin, at, tried: view?.keys?.rendered });
-    const { revision, storedAs = addon } = healthy.get(addon) ?? {};
+    const { revision, storedAs = addon, formerNames = [] } = healthy.get(addon) ?? {};
     if (action !== "pin" || revision === undefined) return;
     const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory);
     const inputs = [digests?.input ?? view?.keys?.files ?? []].flat();
+    const keysOf = (name: string): readonly string[] =>
+      [...engine.desired.objects].flatMap(([key, { manifest }]) => (addonOf(manifest) === name ? key : []));
     await writeAutomaticPin(term, names, {
       addon: storedAs,
       revision,
@@ -208,7 +210,8 @@ export class ActiveVersions {
       inputs,
       version: digests?.version,
       members: digests?.objects?.members,
-      objects: [...engine.desired.objects].flatMap(([key, { manifest }]) => (addonOf(manifest) === addon ? key : [])),
+      // The engine still has the objects under the former name if the add-on has just been renamed.
+      objects: [addon, ...formerNames].map(keysOf).find(({ length }) => length > 0) ?? [],
     });
   }
 
