@@ -207,7 +207,7 @@ function packageOfTree(
 function describeLostDescriptor(name: string, { state }: ManifestSnapshot, file: SourceFile | undefined): string {
   if (state.kind === "missing") return `package ${name} keeps its stored render while the directory cannot be read`;
   const what = file === undefined ? "is missing" : "is empty or has no Addon";
-  return `the descriptor of package ${name} ${what}: restore it, or remove the whole folder to uninstall the package`;
+  return `the descriptor of package ${name} ${what}: restore it, remove the whole folder to uninstall the package, or rename the folder to apply its labelled manifests as plain files`;
 }
 
 /** Whether a folder has files, or might have: also true if the folder or one of its parents cannot be listed. */
