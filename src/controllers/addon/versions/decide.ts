@@ -147,7 +147,9 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   // A revision stays active until the pause ends, because the source's version cannot be applied before that.
   const isDeferred = candidate.isPaused === true && active.kind === "revision" && candidate.isReady && !isRejected;
   const { stage, reason, isReady, isRefused = false } = isDeferred ? PAUSED : candidate;
-  if (pin !== undefined && (!isReady || isRejected || candidate.digests === undefined || !facts.isSettled)) {
+  // `mode: Unmanaged` has no objects, but it is a deliberate change, so it ends an automatic pin too.
+  const isVersion = candidate.digests !== undefined || stage === "orphaning" || stage === "unmanaged";
+  if (pin !== undefined && (!isReady || isRejected || !isVersion || !facts.isSettled)) {
     const next =
       isReady || isRefused || reason === undefined
         ? "fix its files or overrides, or retry without automatic rollback: keelson resume"
