@@ -1,4 +1,4 @@
-// Keeps a pause in effect after its folder or file is renamed. Pure.
+// Keeps a pause in effect after its add-on or file is renamed, or a folder becomes a package. Pure.
 import { addonOf, type ManifestObject } from "../../../manifest/index.ts";
 import { type Pause, type PauseTarget, targetId } from "../state/control.ts";
 
@@ -7,17 +7,14 @@ type Objects = Iterable<{ readonly key: string; readonly manifest: ManifestObjec
 /** Maximum number of object keys in one pause. All entries must fit into the control ConfigMap's 1 MiB. */
 const MAX_OBJECTS = 500;
 
-/**
- * Returns the keys of the objects that a paused folder or file declares. They identify it after a rename. Returns undefined
- * for a package, because moving a package does not change its name.
- */
+/** Returns the keys of the objects that a paused add-on or file declares. They identify it after a rename. */
 export function objectsOfTarget(target: PauseTarget, objects: Objects): readonly string[] | undefined {
   return keysByName(target, objects).get(targetId(target))?.slice(0, MAX_OBJECTS);
 }
 
 /**
- * Returns the current target of a pause. If the paused folder or file no longer declares anything, it may have been
- * renamed. Another folder or file then becomes the target if more than half of its objects were recorded in the pause.
+ * Returns the current target of a pause. If the paused add-on or file no longer declares anything, it may have been
+ * renamed. Another add-on or file then becomes the target if more than half of its objects were recorded in the pause.
  */
 export function currentTarget({ target, objects: paused }: Pause, objects: Objects): PauseTarget {
   if (paused === undefined) return target;
@@ -32,7 +29,6 @@ export function currentTarget({ target, objects: paused }: Pause, objects: Objec
 function keysByName({ kind }: PauseTarget, objects: Objects): ReadonlyMap<string, readonly string[]> {
   const byName = new Map<string, string[]>();
   for (const { key, manifest } of kind === "object" ? [] : objects) {
-    if (manifest.package !== undefined) continue;
     const name = kind === "file" ? manifest.origin.file : addonOf(manifest);
     if (byName.get(name)?.push(key) === undefined) byName.set(name, [key]);
   }

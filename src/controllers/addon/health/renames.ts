@@ -1,5 +1,5 @@
 // Keeps an add-on's healthy version when the add-on is renamed, even during an upgrade. An add-on of plain files is named
-// after its path, so moving the files renames it.
+// after its path, so moving the files, or making them a package, renames it.
 import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { addonOfEntry, type Members, type RevisionStore } from "../../../history/index.ts";
@@ -60,9 +60,7 @@ export class Renames {
     for (const [name, version] of [...healthy].filter(([addon]) => !rows.has(addon))) {
       // Find the add-ons that could be this one under a new name. Include those that already have an older healthy version:
       // the same rename may have happened before and been undone by a rollback.
-      const added = [...rows].filter(
-        ([addon, own]) => (healthy.get(addon)?.revision ?? 0) < version.revision && own.every(isPlain),
-      );
+      const added = [...rows].filter(([addon]) => (healthy.get(addon)?.revision ?? 0) < version.revision);
       if (added.length === 0) continue;
       const members = await store.members(version.revision, signal).catch(ifMissing);
       const storedAs = version.storedAs ?? name;
@@ -83,7 +81,7 @@ export function followRejected(
   directory: AddonSnapshot,
 ): void {
   const { declared } = directory.addons.input;
-  for (const [name, { barred }] of rejected) {
+  for (const [name, { barred = [] }] of rejected) {
     const version = barred.length === 0 ? undefined : healthy.get(name);
     if (version === undefined || declared.some(({ manifest }) => addonOf(manifest) === name)) continue;
     const added = [...new Set(declared.map(({ manifest }) => addonOf(manifest)))].filter((each) => !healthy.has(each));
@@ -107,10 +105,6 @@ function succeeds(addon: string, rows: readonly DesiredRow[], members: Members, 
   return (
     (addon === former || !owners.includes(addon)) && 2 * taken.length > owners.filter((each) => each === former).length
   );
-}
-
-function isPlain({ desired }: DesiredRow): boolean {
-  return desired.manifest.package === undefined;
 }
 
 function ifMissing(error: unknown): Members {

@@ -12,11 +12,10 @@ const WAITS = { rejected: "waiting", dependency: "waiting", pause: "paused", orp
  * Describes the source's version of an add-on. Its digests are computed only if the add-on is pinned to a revision or has
  * versions that were rolled back automatically, because computing them iterates over all objects.
  */
-export function candidateOf(
-  { addon = "", pin, rejected }: AddonRecord,
-  directory: AddonSnapshot,
-  moves: Moves,
-): Candidate {
+export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves: Moves): Candidate {
+  const { addon = "", pin, rejected } = record;
+  const successor = packageSucceeding(addon, moves);
+  if (successor !== undefined) return candidateOf({ ...record, addon: successor }, directory, new Map());
   const view = directory.packages.find(({ name }) => name === addon);
   const progress = view?.isPaused === true ? { ...progressOf(view), isPaused: true } : progressOf(view);
   if (directory.staleOverrides.has(addon))
@@ -48,6 +47,11 @@ export function candidateOf(
   // and end the rollback.
   const declared = pin === undefined || moves.size === 0 ? undefined : digestsOf(addon, directory)?.input;
   return { ...progress, digests: digests && { ...digests, declared } };
+}
+
+/** The package that a rolled-back add-on has become, by a rename or a conversion. Its version is the add-on's candidate. */
+function packageSucceeding(addon: string, moves: Moves): string | undefined {
+  return [...moves].find(([, move]) => move.addon === addon && move.isRenamed)?.[0].manifest.package?.name;
 }
 
 /**

@@ -23,7 +23,7 @@ export interface Move {
   readonly addon: string | undefined;
   /** True if the rollback keeps the object, because the reverted change did not introduce it or another add-on may need it. */
   readonly isKept: boolean;
-  /** True if the rolled-back add-on's folder or file was renamed, and the object is declared under the new name. */
+  /** True if the rolled-back add-on was renamed, and the object is declared under the new name. */
   readonly isRenamed?: true;
 }
 
@@ -74,7 +74,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
 }
 
 /**
- * Finds the new names of a renamed add-on. A folder or file qualifies if it is not in the revision, and either it has most
+ * Finds the new names of a renamed add-on. An add-on qualifies if it is not in the revision, and either it has most
  * of the add-on's objects or most of its own objects came from the add-on. `left` are the objects that moved out of the
  * add-on. `size` is the number of objects that the add-on has in the revision.
  */
@@ -83,11 +83,10 @@ function successors(
   { source, revision, size }: Objects & { readonly revision: Revision; readonly size: number },
 ): ReadonlySet<string> {
   const known = new Set(revision.contents.map(({ manifest }) => addonOf(manifest)));
-  const plain = left.filter(({ manifest }) => manifest.package === undefined);
   const count = (all: readonly Declared[], addon: string): number =>
     all.filter(({ manifest }) => addonOf(manifest) === addon).length;
-  const added = [...new Set(plain.map(({ manifest }) => addonOf(manifest)))].filter((addon) => !known.has(addon));
-  return new Set(added.filter((addon) => 2 * count(plain, addon) > Math.min(size, count(source, addon))));
+  const added = [...new Set(left.map(({ manifest }) => addonOf(manifest)))].filter((addon) => !known.has(addon));
+  return new Set(added.filter((addon) => 2 * count(left, addon) > Math.min(size, count(source, addon))));
 }
 
 /**

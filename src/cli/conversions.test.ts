@@ -1,0 +1,85 @@
+import { describe, expect, it } from "vitest";
+import { descriptorOf, type Files, labelled, writeFiles } from "../operations/files.case.ts";
+import { cluster } from "./addons.case.ts";
+
+const MAPS = "/api/v1/namespaces/default/configmaps";
+const AS_PACKAGE = { "site/keelson.yaml": descriptorOf("site").replace("site", "site, namespace: default") };
+
+/** The ConfigMap `page`, which is ready unless its value is `bad`. */
+function page(value: string, more = ""): Files {
+  const readyWhen = `jsonpath={.data.v}=${value === "bad" ? "good" : value}`;
+  const annotations = `  annotations: {keelson.dev/ready-when: "${readyWhen}"}\n`;
+  return { "site/release.yaml": labelled("page", value) + annotations + more };
+}
+
+/** A cluster in which the plain folder `site` is healthy at version 1. */
+async function site() {
+  const fixture = await cluster();
+  const { root, run, create, client } = fixture;
+  await create("/api/v1/nodes", {
+    metadata: { name: "n" },
+    status: { conditions: [{ type: "Ready", status: "True" }] },
+  });
+  const wait = async (files: Files = {}): Promise<number> => {
+    writeFiles(root, files);
+    return (await run("apply -R -f DIR --wait --timeout=20s --rollback-after=1s")).code;
+  };
+  const live = async (): Promise<string> => {
+    const { items } = JSON.parse((await client.raw("GET", MAPS)).body);
+    const own = items.filter(({ metadata }: (typeof items)[0]) => ["page", "added"].includes(metadata.name));
+    return own.map(({ metadata, data }: (typeof items)[0]) => `${metadata.name}=${data.v}`).join(" ");
+  };
+  expect(await wait(page("1"))).toBe(0);
+  return { ...fixture, wait, live };
+}
+
+describe("a folder that becomes a package", { timeout: 60_000 }, () => {
+  it("stays paused", async () => {
+    const { run, apply, live } = await site();
+    await run("pause site");
+
+    await apply({ ...AS_PACKAGE, ...page("2") });
+    expect(await live()).toBe("page=1");
+
+    await run("unpause site");
+    await apply();
+    expect(await live()).toBe("page=2");
+  });
+
+  it("loses the objects that the change added when it is rolled back", async () => {
+    const { run, apply, live } = await site();
+    await apply({ ...AS_PACKAGE, ...page("2", labelled("added")) });
+    expect(await live()).toBe("added=1 page=2");
+
+    await run("rollback site --yes");
+    await apply();
+
+    expect(await live()).toBe("page=1");
+  });
+
+  it("is rolled back if that change is unhealthy, until its files are fixed", async () => {
+    const { wait, live } = await site();
+
+    expect([await wait({ ...AS_PACKAGE, ...page("bad") }), await live()]).toEqual([1, "page=1"]);
+    expect([await wait(), await live()]).toEqual([1, "page=1"]);
+    expect([await wait(page("3")), await live()]).toEqual([0, "page=3"]);
+  });
+});
+
+describe("the automatic rollback of a package", { timeout: 60_000 }, () => {
+  it.each([
+    [
+      "a fix under a new name",
+      { ...page("3"), "site/keelson.yaml": AS_PACKAGE["site/keelson.yaml"].replace("site", "www") },
+      "page=3",
+    ],
+    ["mode: Unmanaged", { "site/keelson.yaml": `${AS_PACKAGE["site/keelson.yaml"]}  mode: Unmanaged\n` }, "page=1"],
+  ])("ends with %s", async (_, files, result) => {
+    const { wait, live, json } = await site();
+    await wait(AS_PACKAGE);
+    expect(await wait(page("bad"))).toBe(1);
+
+    expect([await wait(files), await live()]).toEqual([0, result]);
+    expect((await json("status")).pins).toBeUndefined();
+  });
+});
