@@ -142,7 +142,16 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   );
   // Omit a revision's object if it had moved to another add-on before the rollback. The other add-on's manifest is applied.
   const taken = byKey(following, objects);
-  return [...following, ...withNewestCrds(stored, objects).filter((each) => !taken.has(keysOf(each, objects)[0]))];
+  // An object that has moved in since the revision stays too if an error hides its manifest, or the source has dropped it.
+  const movedIn = [...running].flatMap(([key, ran]) => {
+    const revision = taken.has(key) || restored.has(key) ? undefined : revisionOf(addonOf(ran.manifest), ran);
+    return revision !== undefined && contents.get(revision)?.has(key) === true ? ran : [];
+  });
+  return [
+    ...following,
+    ...movedIn,
+    ...withNewestCrds(stored, objects).filter((each) => !taken.has(keysOf(each, objects)[0])),
+  ];
 }
 
 /**
