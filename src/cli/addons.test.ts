@@ -263,6 +263,13 @@ describe("one add-on", () => {
     expect((await json("fsck")).findings).toMatchObject([{ message: expect.stringContaining("an error may hide") }]);
   });
 
+  it("that is a package loses a removed object in the same apply, after --prune-settle", async () => {
+    const { root, run } = await cluster();
+    writeFiles(root, { "net/release.yaml": unlabelled("cni-with-a-new-name") });
+
+    expect((await run("apply -R -f DIR --prune-settle=3s")).out).toContain("ConfigMap default/cni deleted");
+  });
+
   it("that is a package counts as managed for fsck and --explain", async () => {
     const { json } = await cluster();
 

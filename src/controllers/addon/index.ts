@@ -34,5 +34,5 @@ export { AddonController, type AddonOptions, type AddonPorts } from "./reconcile
 export type { SetOptions } from "./set-options.ts";
 export * from "./state/index.ts";
 export * from "./status/index.ts";
-export { untilIdle } from "./until-idle.ts";
+export { SETTLES_WITHIN_MS, untilIdle } from "./until-idle.ts";
 export * from "./versions/index.ts";

@@ -21,6 +21,11 @@ export interface IdleOptions {
   readonly applied: () => number;
 }
 
+/**
+ * How long a command waits for the add-on directory to stop changing before it deletes objects. If the directory is still
+ * changing after this time, the deletions are left to the next run.
+ */
+export const SETTLES_WITHIN_MS = 10_000;
 /** The time limit for brief waits, such as for a new CRD to be served. */
 const BRIEF_MS = 30_000;
 const PASS_EVERY_MS = 500;
@@ -75,13 +80,15 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
 }
 
 async function isWaiting(parts: SetParts, options: IdleOptions, waitedMs: number): Promise<boolean> {
-  if (waitedMs < BRIEF_MS && (parts.versions.isDue || isAboutToChange(parts, options.clock))) return true;
+  if (waitedMs < BRIEF_MS && (parts.versions.isDue || isAboutToChange(parts, options.clock, waitedMs))) return true;
   if (options.awaitsReadiness) await readLostNodes(parts);
   return waitedMs < options.limitMs && isWorthWaiting(parts, options);
 }
 
-function isAboutToChange({ engine, rollback, packages }: SetParts, clock: Clock): boolean {
-  const soon = clock.monotonic() + 2 * PASS_EVERY_MS;
+function isAboutToChange({ engine, rollback, packages, evidence }: SetParts, clock: Clock, waitedMs: number): boolean {
+  // A render can remove objects after the command's first wait for `--prune-settle`, so wait for that time here too.
+  const settlesAt = Math.min(evidence.settlesAt(), clock.monotonic() + SETTLES_WITHIN_MS - waitedMs);
+  const soon = Math.max(clock.monotonic(), settlesAt) + 2 * PASS_EVERY_MS;
   return (
     engine.hasQuickRetries() ||
     awaitsOwnCrd(engine.desired) ||

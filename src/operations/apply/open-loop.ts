@@ -21,6 +21,7 @@ import {
   parseEnvironment,
   readFormer,
   readOwn,
+  SETTLES_WITHIN_MS,
   type SetOptions,
   type SetParts,
   STATE_KEY,
@@ -96,12 +97,6 @@ interface LoopInputs {
   readonly stored: OwnConfigMap | undefined;
   readonly control: OwnConfigMap | undefined;
 }
-
-/**
- * How long a command waits for the add-on directory to stop changing before it deletes objects. If the directory is still
- * changing after this time, the deletions are left to the next run.
- */
-const SETTLES_WITHIN_MS = 10_000;
 
 /** Creates the dependencies that a command needs to reconcile once, such as the manifest sources and the leader elector. */
 export function passPorts(settings: Settings, io: OperationIo, client: KubeClient): PassPorts {
