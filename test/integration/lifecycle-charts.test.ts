@@ -202,7 +202,7 @@ describeWithControlPlane("packages of charts", (plane) => {
   });
 
   it("runs delete hooks only after a confirmation, around the deletions", async () => {
-    const { start, restart, has, value, hook, finish, jobs } = fixture("removal");
+    const { start, restart, has, value, hook, finish, jobs, keelson } = fixture("removal");
     let daemon = await start(VALUE + job("before", "pre-delete") + job("after", "post-delete"));
     await has("a", "1");
     await daemon.stop();
@@ -215,8 +215,12 @@ describeWithControlPlane("packages of charts", (plane) => {
     await hook("before");
     expect(await value("a")).toBe("1");
     await finish("before");
-    await hook("after");
+    const failing = await hook("after");
     expect(await value("a")).toBeUndefined();
+    await finish("after", false);
+    await reporting(daemon, "to run it again now: keelson retry removal");
+    expect((await keelson("retry", "removal")).code).toBe(0);
+    await hook("after", failing);
     await finish("after");
 
     const renders =

@@ -1,6 +1,7 @@
 import type { Clock } from "../../async/index.ts";
 import { overridesName } from "../../history/index.ts";
 import { delayedAddons } from "./health/addon-rows.ts";
+import { isRemoval } from "./install/records.ts";
 import type { SetParts } from "./parts.ts";
 import { artifactReport } from "./revisions/artifacts.ts";
 import type { SetOptions } from "./set-options.ts";
@@ -50,7 +51,7 @@ export function loopStatus(
     revision: parts.revisions?.newest,
     pauses: parts.pauses.current.map(pauseReport),
     changingFile: parts.evidence.changingFile(),
-    errors: errorsOf(parts),
+    errors: [...errorsOf(parts), ...failedDeleteHooks(parts)],
     heldChanges: heldChangesOf(parts),
     lag: stage === "lagging" ? reason : undefined,
   });
@@ -91,6 +92,15 @@ export function errorsOf({ records, versions, applySet, names, pipeline }: SetPa
         `the control entry ${message}: correct or remove it in ConfigMap ${SYSTEM_NAMESPACE}/${names.controlConfigMap}`,
     );
   return [...new Set([applySet?.problem ?? [], pipeline.stored.error ?? [], decided, others].flat())];
+}
+
+/** The failed delete hooks of removed packages. Such a package has no file at which to report them. */
+function failedDeleteHooks({ packages }: SetParts): readonly string[] {
+  return packages.states.flatMap(({ record: { name, run }, situation }) =>
+    situation.found === undefined && isRemoval(run) && run?.failure !== undefined
+      ? `package ${name} is not uninstalled yet: ${run.failure.message}; to run it again now: keelson retry ${name}`
+      : [],
+  );
 }
 
 /** The changes that need a confirmation but that the engine does not track: the removal of all overrides. */
