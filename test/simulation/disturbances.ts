@@ -1,6 +1,7 @@
 // The simulation runs twice and compares the results. Disturbances, such as failovers, are steps that happen in only one of
 // the runs. docs/reference/laws.md guarantees that they do not change the result.
 import { restoreState } from "./backups.ts";
+import { pathOf, SYSTEM } from "./cluster.ts";
 import { NEIGHBOUR } from "./effects.ts";
 import { deliveryOf, tinyAddon } from "./files.ts";
 import type { Machine } from "./machine/machine.ts";
@@ -114,6 +115,9 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
 /** Stops the other nodes for a while, and lets a node write without holding kube-controller-manager's Lease. */
 async function writeAlone(simulation: Simulation, node: Node, how: "forced-apply" | "own-lease"): Promise<void> {
   const { disturbed: world } = simulation;
+  // If the node's entry was lost while it was down, a forced apply cannot tell it from a workstation that reverts a change.
+  const entries = (await world.cluster.get(pathOf("ConfigMap", "keelson-nodes", SYSTEM)))?.data;
+  if (how === "forced-apply" && entries?.[node.name] === undefined) return;
   const up = world.nodes.filter(({ isDown }) => !isDown);
   await Promise.all(up.map((each) => world.stop(each)));
   if (how === "forced-apply") await world.keelson(["apply", "--yes", "--force-leader"], node);
