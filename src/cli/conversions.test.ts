@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { descriptorOf, type Files, labelled, writeFiles } from "../operations/files.case.ts";
+import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./addons.case.ts";
 
 const MAPS = "/api/v1/namespaces/default/configmaps";
@@ -26,7 +27,7 @@ async function site() {
   };
   const live = async (): Promise<string> => {
     const { items } = JSON.parse((await client.raw("GET", MAPS)).body);
-    const own = items.filter(({ metadata }: (typeof items)[0]) => ["page", "added"].includes(metadata.name));
+    const own = items.filter(({ metadata }: (typeof items)[0]) => ["page", "added", "hook"].includes(metadata.name));
     return own.map(({ metadata, data }: (typeof items)[0]) => `${metadata.name}=${data.v}`).join(" ");
   };
   expect(await wait(page("1"))).toBe(0);
@@ -55,6 +56,26 @@ describe("a folder that becomes a package", { timeout: 60_000 }, () => {
     await apply();
 
     expect(await live()).toBe("page=1");
+  });
+
+  it.skipIf(LACKS_PROGRAMS)("runs no hook while it is pinned under its former name", async () => {
+    const { run, apply, live, wait } = await site();
+    const chart = (v: string): Files => {
+      const template = configMap("page", v) + configMap("hook", v, "helm.sh/hook: pre-upgrade");
+      return {
+        ...Object.fromEntries(Object.entries(chartOf(template)).map(([path, text]) => [`site/${path}`, text])),
+        "site/keelson.yaml": AS_PACKAGE["site/keelson.yaml"].replace(/manifests.*/, "chart: chart"),
+        "site/release.yaml": "# moved into the chart\n",
+      };
+    };
+    await apply(chart("1"));
+    expect((await run("rollback site 2 --yes")).out).toContain("site/ is pinned");
+    await apply();
+
+    expect([await wait(chart("2")), await live()]).toEqual([0, "page=1"]);
+
+    await run("resume site");
+    expect([await wait(), await live()]).toEqual([0, "hook=2 page=2"]);
   });
 
   it("is rolled back if that change is unhealthy, until its files are fixed", async () => {

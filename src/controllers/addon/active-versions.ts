@@ -17,7 +17,7 @@ import { type Control, describeRollback } from "./state/control.ts";
 import { endAutomaticPin, writeAutomaticPin } from "./state/control-writes.ts";
 import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
-import { candidateOf } from "./versions/candidate.ts";
+import { candidateOf, packageSucceeding } from "./versions/candidate.ts";
 import { type Moves, movesOf, type Objects } from "./versions/coverage.ts";
 import { type Candidate, Decisions, decide, overrule, type RevisionVersion } from "./versions/decide.ts";
 import { type Decided, desiredInput, type RemovalGuards } from "./versions/desired.ts";
@@ -97,9 +97,9 @@ export class ActiveVersions {
   isFollowing(addon: string): boolean {
     const { records, lag } = this.#ports;
     const isKnown = this.#stored !== undefined && lag.isKnown && this.#directory !== undefined;
-    // Return false while the engine applies a stored revision to the whole set, because the set is pinned or this node's
-    // source is outdated. A chart rendered now would read its values from that revision's objects instead of the source's.
-    const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of().stage ?? "");
+    // Return false until the engine no longer applies a pinned revision, or the newest one for an outdated source. A chart
+    // rendered now could read its values from that revision's objects instead of the source's.
+    const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of(addon).stage ?? "");
     return isKnown && !isOverruled && overrule(records.recordOf(addon, true), lag) === undefined;
   }
 
@@ -260,6 +260,12 @@ export class ActiveVersions {
         return [addon, decide(record, { ...candidateOf(record, directory, moves), ...away, isAway }, facts)];
       }),
     );
+    // A user's pin also stops the renders and hooks of the package that the add-on has become.
+    for (const [addon] of rolledBack) {
+      const [{ stage, reason } = {}, successor = ""] = [decided.get(addon), packageSucceeding(addon, moves)];
+      const own = packages.has(successor) ? decided.get(successor) : undefined;
+      if (stage === "pinned" && own !== undefined) decided.set(successor, { ...own, stage, reason });
+    }
     return { decisions: new Decisions(decided), moves };
   }
 

@@ -50,7 +50,7 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
 }
 
 /** The package that a rolled-back add-on has become, by a rename or a conversion. Its version is the add-on's candidate. */
-function packageSucceeding(addon: string, moves: Moves): string | undefined {
+export function packageSucceeding(addon: string, moves: Moves): string | undefined {
   return [...moves].find(([, move]) => move.addon === addon && move.isRenamed)?.[0].manifest.package?.name;
 }
 
