@@ -270,6 +270,22 @@ describe("one add-on", () => {
     expect((await run("apply -R -f DIR --prune-settle=3s")).out).toContain("ConfigMap default/cni deleted");
   });
 
+  it("that was restored after a confirmation needs a new one when it is removed again", async () => {
+    const { root, run, json, apply, values } = await cluster();
+    const empty = async (): Promise<void> => {
+      writeFiles(root, { "dns/core.yaml": "" });
+      await run("apply -R -f DIR");
+    };
+    await empty();
+    expect((await run(`prune --confirm ${(await json("prune")).digest}`)).code).toBe(0);
+    await apply(version("1"));
+
+    await empty();
+    await empty();
+
+    expect(await values()).toBe("1 1 1");
+  });
+
   it("that is a package counts as managed for fsck and --explain", async () => {
     const { json } = await cluster();
 

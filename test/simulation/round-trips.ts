@@ -75,6 +75,39 @@ async function returnDuringUninstall(simulation: Simulation, addon: Addon): Prom
   await change(simulation, source, addon);
 }
 
+/**
+ * Removes a package that has the claim, confirms all deletions during a pause, and restores it. Then removes it again, and
+ * confirms only the objects without data. Checks that the claim stays.
+ */
+async function abandonUninstall(simulation: Simulation, addon: Addon): Promise<void> {
+  const { source, addons, calm } = simulation;
+  if (!isIdle(simulation) || source.owners.claim !== addon.id || addons.some(({ after }) => after === addon.id)) return;
+  const remove = async (): Promise<void> => {
+    await change(simulation, changed(source, addon.id, { isRemoved: true }), addon);
+    await simulation.settle();
+  };
+  await simulation.command(["pause", "ADDON"], addon);
+  await remove();
+  const isOwn = (await calm.status())?.held.objects.every((each) => each.addon === addon.id) === true;
+  if (isOwn)
+    await simulation.both(async (world) =>
+      world.keelson(["prune", "--confirm", String((await world.status())?.held.digest)]),
+    );
+  await simulation.settle(4_000);
+  await change(simulation, source, addon);
+  await simulation.settle();
+  await simulation.command(["unpause", "ADDON"], addon);
+  await remove();
+  await simulation.command(["prune", "ADDON", "--yes"], addon);
+  await simulation.settle();
+  const isKept = simulation.worlds.every(({ cluster }) => cluster.effects.live("PersistentVolumeClaim/claim"));
+  simulation.require(
+    isKept,
+    "Truth/confirmation",
+    "the claim was deleted with the confirmation of an abandoned uninstall",
+  );
+}
+
 export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
   "empty-file": {
     law: "Undo",
@@ -89,6 +122,7 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
     fits: (addon, how) => has(addon, how === "pre-fails" ? "pre-hooks" : "post-hook") && !has(addon, "auto-rollback"),
     play: (simulation, addon, { how }) => rollBackFailedHook(simulation, addon, how!),
   },
+  "abandon-uninstall": { weight: 2, fits: (addon) => has(addon, "delete-hook"), play: abandonUninstall },
   "return-during-uninstall": {
     weight: 1,
     fits: (addon) => has(addon, "delete-hook") && has(addon, "pre-hooks"),

@@ -108,6 +108,8 @@ export class SetParts {
     this.confirmations = new Confirmations({
       ...ports,
       engine: this.engine,
+      inventory: this.evidence.inventory,
+      spent: state?.spentConfirmation,
       onPackage: (name) => this.evidence.confirmRemoval(name),
       heldOverrides: () => this.pipeline.current?.heldOverrides?.digest,
       removeOverrides: () => void this.pipeline.removeOverrides(signal).catch(() => {}),
@@ -163,6 +165,7 @@ export class SetParts {
       ]),
       dependencies: this.dependencies.state,
       statefulSets: this.stuckPods.state,
+      spentConfirmation: this.confirmations.spent,
       healthy: this.healthy.size === 0 ? undefined : [...this.healthy],
     };
   }

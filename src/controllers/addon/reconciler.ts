@@ -296,12 +296,13 @@ export class AddonController {
    * since this process started.
    */
   async #prepare(loop: AddonLoop, term: ManagedTerm): Promise<void> {
-    const { engine, rollback, evidence, lag, versions, dependencies, read } = loop.parts;
+    const { engine, rollback, evidence, lag, versions, dependencies, confirmations, read } = loop.parts;
     const signal = term.stopping;
     await this.#applyAdmissionControls({ client: term.client, signal });
     const stored = await this.#read(this.#names.statusConfigMap, signal);
     const state = decodeState(stored?.data[STATE_KEY]);
     rollback.restore(state?.healthy);
+    confirmations.spent = state?.spentConfirmation ?? confirmations.spent;
     loop.parts.stuckPods.restore(state?.statefulSets);
     await loop.restore(stored, parseControl(await this.#read(this.#names.controlConfigMap, signal)));
     // Adopt the record of removed objects only after the renders are reloaded. A follower's renders may be outdated, and

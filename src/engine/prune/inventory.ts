@@ -106,6 +106,7 @@ export class Inventory {
   #initialBroken: ReadonlySet<string> = NO_PROBLEMS;
   #wasEmpty = false;
   #startedMs = 0;
+  #returns = 0;
   #desired: DesiredSet | undefined;
   #isInitialSearch = false;
   #isPruned: (key: string) => boolean = () => true;
@@ -120,6 +121,11 @@ export class Inventory {
     for (const { key, knownBroken, isLeftOver = isInitialSearch, ...flags } of state?.missing ?? [])
       this.#update(key, { ...flags, knownBroken: new Set(knownBroken), isLeftOver, sinceMs: LONG_AGO });
     return this;
+  }
+
+  /** How often a removed object has become desired again in this process. */
+  get returns(): number {
+    return this.#returns;
   }
 
   /** Whether the one-time search of the whole cluster is still pending. */
@@ -154,7 +160,11 @@ export class Inventory {
       const since = { sinceMs: now, sinceEmpty: false, isLeftOver: false, knownBroken: this.#broken };
       this.#update(key, { files: [origin.file], ...known, ...since, changes: changesOf(addonOf(manifest), key) });
     }
-    for (const key of this.#entries.keys()) if (desired.objects.has(key)) this.#entries.delete(key);
+    for (const [key, { sinceMs }] of this.#entries) {
+      if (!desired.objects.has(key)) continue;
+      this.#entries.delete(key);
+      if (sinceMs !== undefined) this.#returns += 1;
+    }
     if (desired.isEmpty) {
       this.#wasEmpty = true;
       for (const key of this.keys()) this.#update(key, { sinceEmpty: true });

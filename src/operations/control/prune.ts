@@ -3,10 +3,12 @@ import type { Control, Covered, HeldReport, StatusReport } from "../../controlle
 import {
   confirmationOf,
   confirmedDigest,
+  decodeState,
   fullDigestOf,
   namesOf,
   parseControl,
   readOwn,
+  STATE_KEY,
   shortDigestOf,
   shownIn,
   staleConfirmation,
@@ -86,7 +88,9 @@ async function storedConfirmation(
     if (!isKeelsonError(error, "Forbidden")) throw error;
   });
   const control = parseControl(own);
-  return confirmedDigest(control, now) === undefined ? undefined : control.confirmation;
+  if (confirmedDigest(control, now) === undefined) return undefined;
+  const state = decodeState((await readOwn(client, namesOf(set).statusConfigMap, signal))?.data[STATE_KEY]);
+  return state?.spentConfirmation === control.confirmation?.at ? undefined : control.confirmation;
 }
 
 /**

@@ -15,7 +15,14 @@ function fixture(held: readonly ReturnType<typeof kept>[]) {
     status: () => engineStatus({ kept: held }),
     confirm: (uids: readonly string[]) => void confirmed.push(uids),
   };
-  const confirmations = new Confirmations({ engine, clock, log, changeLog: new ChangeLog(log), onConfirmed: () => {} });
+  const confirmations = new Confirmations({
+    engine,
+    inventory: { returns: 0 },
+    clock,
+    log,
+    changeLog: new ChangeLog(log),
+    onConfirmed: () => {},
+  });
   const confirmWith = (digest: string, at: number): void =>
     confirmations.onControl({ ...EMPTY_CONTROL, confirmation: { digest, at, by: "alice" } });
   return { clock, lines, confirmed, print: confirmWith };

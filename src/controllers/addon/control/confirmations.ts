@@ -1,5 +1,5 @@
 import type { Clock } from "../../../async/index.ts";
-import type { Engine } from "../../../engine/index.ts";
+import type { Engine, Inventory } from "../../../engine/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { type Authored, type Control, confirmedDigest } from "../state/control.ts";
 import { confirmedBy, digestsIn, reasonsShownBy } from "../status/held.ts";
@@ -12,6 +12,9 @@ export interface ConfirmationsPorts {
   readonly removeOverrides?: () => void;
   /** Called when the deletion of a package's objects is confirmed. */
   readonly onPackage?: (name: string) => void;
+  /** The stored value of `Confirmations.spent`. */
+  readonly spent?: number | undefined;
+  readonly inventory: Pick<Inventory, "returns">;
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
@@ -23,20 +26,23 @@ export interface ConfirmationsPorts {
 export class Confirmations {
   readonly #ports: ConfirmationsPorts;
   #control: Control | undefined;
-  /**
-   * The last accepted confirmation, kept so that it is not used twice. If an object returns to the directory and its prune
-   * is later held again, it needs a new confirmation.
-   */
+  /** The last accepted confirmation, kept so that it is not used twice. */
   #accepted: Control["confirmation"];
   readonly #since: number;
+  /** `Inventory.returns` when the current confirmation was first read. */
+  #returns = 0;
+  /** See `SavedState.spentConfirmation`. */
+  spent: number | undefined;
 
   constructor(ports: ConfirmationsPorts) {
     this.#ports = ports;
+    this.spent = ports.spent;
     this.#since = ports.clock.now();
   }
 
   /** Called with the content of the control ConfigMap. */
   onControl(control: Control): void {
+    if (control.confirmation?.at !== this.#control?.confirmation?.at) this.#returns = this.#ports.inventory.returns;
     this.#control = control;
     this.follow();
   }
@@ -46,13 +52,19 @@ export class Confirmations {
    * its digest identifies. If a prune is also held for a reason that the user did not see when confirming, it stays held.
    */
   follow(): void {
-    const { engine, clock, log, changeLog, onConfirmed } = this.#ports;
-    const control = this.#control;
-    if (control?.confirmation === undefined) return;
-    const { confirmation } = control;
-    if (confirmation.digest === this.#accepted?.digest && confirmation.at === this.#accepted.at) return;
-    const digest = confirmedDigest(control, clock.now());
-    if (digest === undefined) return;
+    const { engine, inventory, clock } = this.#ports;
+    const [confirmation, digest] = [
+      this.#control?.confirmation,
+      this.#control && confirmedDigest(this.#control, clock.now()),
+    ];
+    if (confirmation === undefined || digest === undefined || confirmation.at === this.spent) return;
+    if (confirmation.digest !== this.#accepted?.digest || confirmation.at !== this.#accepted.at)
+      this.#accept(confirmation);
+    if (inventory.returns > this.#returns && engine.status().isSynced) this.spent = confirmation.at;
+  }
+
+  #accept(confirmation: NonNullable<Control["confirmation"]>): void {
+    const [{ engine, log, changeLog, onConfirmed }, { digest }] = [this.#ports, confirmation];
     const status = engine.status();
     const ofOverrides = digestsIn(digest).filter((each) => each === this.#ports.heldOverrides?.());
     const uids = [...ofOverrides, ...confirmedBy(digest, status)];

@@ -21,6 +21,11 @@ export interface SavedState extends EngineState {
   readonly healthy?: readonly (readonly [addon: string, HealthyVersion])[] | undefined;
   readonly dependencies?: DependenciesState | undefined;
   readonly statefulSets?: readonly StatefulSetState[] | undefined;
+  /**
+   * The time of a prune confirmation after which a removed object has returned. That confirmation is not used again, because
+   * a second removal of the same objects has the same digest.
+   */
+  readonly spentConfirmation?: number | undefined;
 }
 
 /** The placeholder source name for state that was stored before sources had names. */
@@ -177,6 +182,7 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   passedOver: v.exactOptional(TEXTS),
   verified: v.exactOptional(TEXTS),
   isSearched: FLAG,
+  spentConfirmation: v.optional(v.number()),
   healthy: v.optional(v.array(v.tuple([v.string(), HEALTHY]))),
   statefulSets: v.optional(v.array(v.object({ key: v.string(), uid: v.string(), healthy: TEXTS, failed: TEXTS }))),
   dependencies: v.optional(
