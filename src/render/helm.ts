@@ -3,14 +3,16 @@ import { KeelsonError } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
 import { equalJson, type JsonObject, stringifyJson } from "../object/index.ts";
-import type { Descriptor, PackageFiles } from "../source/index.ts";
 import {
   type ChartVersion,
   chartFolder,
   chartValues,
   chartVersionOf,
+  type Descriptor,
+  isBlankFile,
   isFromCrds,
   isMacMetadata,
+  type PackageFiles,
   readChartArchive,
   withSubcharts,
 } from "../source/index.ts";
@@ -132,7 +134,7 @@ export async function renderChart(
     crds = new PromisedCrds(own);
     objects = await run(crds);
   }
-  const blank = [...loaded.files].filter(([, { length }]) => length === 0).map(([path]) => `${origin}/${path}`);
+  const blank = [...loaded.files].filter(([, bytes]) => isBlankFile(bytes)).map(([path]) => `${origin}/${path}`);
   const promised = [...crds.shown].filter(isApplied);
   return { objects, chart: loaded.chart, blank, traits: { readsCluster, usesRevision, looksUp, promised } };
 }

@@ -33,7 +33,7 @@ export {
 } from "./directory/file-rules.ts";
 export type { FileSystem } from "./directory/file-system.ts";
 export { nodeFileSystem } from "./directory/file-system.ts";
-export { MAX_PACKAGE_BYTES, type PackageFiles } from "./directory/package-tree.ts";
+export { isBlankFile, MAX_PACKAGE_BYTES, type PackageFiles } from "./directory/package-tree.ts";
 export { digestOfDirectory, digestOfVolume } from "./directory/read-digest.ts";
 export { readChartArchive, withSubcharts } from "./packages/chart-archive.ts";
 export { chartFolder } from "./packages/chart-folder.ts";

@@ -35,6 +35,11 @@ export interface PackageFile {
   derive<T>(compute: (bytes: Uint8Array) => T): T;
 }
 
+/** Whether a file has nothing but spaces, tabs and line breaks. */
+export function isBlankFile(bytes: Uint8Array): boolean {
+  return bytes.every((byte) => byte === 0x20 || byte === 0x09 || byte === 0x0a || byte === 0x0d);
+}
+
 /** The files of a package, keyed by their path relative to the package's folder. */
 export type PackageFiles = ReadonlyMap<string, PackageFile>;
 

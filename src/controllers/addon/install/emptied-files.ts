@@ -1,23 +1,56 @@
+// Helm and kustomize accept an empty file, but a full disk or a failed command leaves one too. Rendering it would replace
+// generated values and remove objects, so such an upgrade is rejected.
 import { posix } from "node:path";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
-import type { ValidPackage } from "../../../source/index.ts";
+import {
+  isBlankFile,
+  kustomizationFiles,
+  kustomizationIn,
+  type PackageFiles,
+  type ValidPackage,
+} from "../../../source/index.ts";
 
 /**
- * Rejects an upgrade in which the chart's `values.yaml`, or a template that had objects, has become empty. A full disk leaves
- * such files, and Helm accepts them. Files in a chart archive are not checked, because a user could not remove them.
+ * Rejects an upgrade of `active` if a file that it needs is empty, or if the chart has lost all of its templates. Files in a
+ * chart archive are not checked, because a user could not change them.
  *
  * @throws KeelsonError `InvalidTemplate`
  */
-export function rejectEmptiedFiles(active: Render, next: Render, { tree, descriptor }: ValidPackage): void {
-  const pathsIn = ({ folder }: Render, files: readonly string[] = []): readonly string[] =>
-    files.map((file) => posix.relative(folder, file));
-  const templates = [...active.objects, ...active.hooks].map(({ origin }) => origin.file);
-  const needed = new Set([posix.join(descriptor.spec.chart ?? "", "values.yaml"), ...pathsIn(active, templates)]);
-  const wereEmpty = pathsIn(active, active.blank);
-  const path = pathsIn(next, next.blank).find(
-    (each) => needed.has(each) && !wereEmpty.includes(each) && tree?.has(each),
+export function rejectEmptiedFiles(active: Render, { tree = new Map(), descriptor: { spec } }: ValidPackage): void {
+  const relative = (file: string): string => posix.relative(active.folder, file);
+  const templates = [...new Set([...active.objects, ...active.hooks].map(({ origin }) => relative(origin.file)))];
+  const wereEmpty = active.blank?.map(relative) ?? [];
+  const defaults = templates.flatMap(
+    (path) => /^(.*\/)?templates\//.exec(path)?.[0].replace(/templates\/$/, "values.yaml") ?? [],
   );
-  if (path !== undefined)
-    throw new KeelsonError("InvalidTemplate", `${path} has become empty: restore it, or remove it if that is intended`);
+  const needed = [
+    ...templates,
+    ...[...new Set([posix.join(spec.chart ?? "", "values.yaml"), ...defaults])].filter(
+      (path) => spec.chart && !wereEmpty.includes(path),
+    ),
+    ...(spec.valuesFiles ?? []).map((path) => posix.join(path, ".")),
+    ...resourcesOf(tree, spec.kustomize),
+  ];
+  const empty = needed.find((path) => tree.get(path)?.derive(isBlankFile));
+  if (empty !== undefined)
+    throw new KeelsonError(
+      "InvalidTemplate",
+      `${empty} has become empty: restore it, or put a comment in it if that is intended`,
+    );
+  const folder = `${posix.join(spec.chart ?? "", "templates")}/`;
+  const isInFolder = (path: string): boolean => path.startsWith(folder);
+  const isUnpacked = spec.chart !== undefined && tree.has(posix.join(spec.chart, "Chart.yaml"));
+  if (isUnpacked && templates.some(isInFolder) && ![...tree.keys()].some(isInFolder))
+    throw new KeelsonError(
+      "InvalidTemplate",
+      `${folder} is missing or empty: restore it, or put a NOTES.txt in it if that is intended`,
+    );
+}
+
+/** The files that a kustomization reads as YAML. */
+function resourcesOf(tree: PackageFiles, kustomize: string | undefined): readonly string[] {
+  const root = kustomize === undefined ? undefined : kustomizationIn(tree, kustomize);
+  const files = root === undefined ? [] : [...kustomizationFiles(tree, root)];
+  return files.flatMap(([path, reading]) => (reading === "yaml" ? path : []));
 }

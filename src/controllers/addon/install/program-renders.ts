@@ -60,9 +60,9 @@ export class ProgramRenders {
       const taken = await takeOver(record, found, { ...options, renders });
       if (taken !== undefined) return taken;
     }
+    if (record.active !== undefined) rejectEmptiedFiles(record.active, found);
     const render = await renders.first(record.isInstalled);
     const { active, owesHooks, isInstalled } = record;
-    if (active !== undefined) rejectEmptiedFiles(active, render, found);
     const isSame =
       isInstalled &&
       active !== undefined &&
