@@ -152,6 +152,8 @@ export async function renderedIn(
  * another namespace or `mode: EnsureExists`, because such a render never replaces the earlier objects.
  */
 export async function stillRuns(earlier: Render, active: Render, context: DryRunContext): Promise<boolean> {
+  // If the files still have that mode, no object is updated, so the earlier render's generated values are kept without harm.
+  if (active.isEnsureExists === true && earlier.isEnsureExists === true) return true;
   const own = context.overridden(earlier.objects.map((each) => inMode(each, "Reconcile")));
   const known = new Set([...own, ...context.overridden(earlier.objects)].map(({ digest }) => digest));
   const isBeside = active.namespace !== earlier.namespace || active.isEnsureExists === true;

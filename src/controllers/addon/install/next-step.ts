@@ -226,7 +226,8 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
  * Secrets that hooks created are not watched, so they are assumed to exist while the package has PersistentVolumeClaims.
  */
 export function keepsRender(record: PackageRecord, live: LiveObjects): boolean {
-  const passwords = [...passwordsOf(record)];
+  // An EnsureExists package loses no object, so it is taken over with its live values if it returns.
+  const passwords = record.active?.isEnsureExists === true ? [] : [...passwordsOf(record)];
   if (passwords.some((key) => live.exists(record.name, key))) return true;
   return passwords.length > 0 && live.remainingKinds(record.name).includes("PersistentVolumeClaim");
 }

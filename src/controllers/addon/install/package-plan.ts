@@ -41,7 +41,10 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
   const before = isMigrating === true ? previewed.active : record.active;
   const action = render.isUpgrade === true ? "upgrade" : "install";
   const events = run === undefined ? [] : [run.event, ...(next === undefined ? [] : [postEventOf(run.event)])];
-  const replaced = generatedIn(render, (object, field) => hasField(before, object, field));
+  const replaced = generatedIn(
+    render,
+    (object, field) => render.isEnsureExists !== true && hasField(before, object, field),
+  );
   return {
     name,
     action: isMigrating === true ? "migrate" : action,
