@@ -46,7 +46,7 @@ function transcriptOn(machine: Machine): Promise<Record<string, unknown>> {
       const upgraded = await apply(changed(INSTALLED, "db", { release: { version: 2, note: "n2", extra: true } }));
       const monitor = (await cluster.get(`/apis/${MONITORING}/v1/namespaces/${NAMESPACE}/monitors/db`))?.kind;
       const broken = await apply(changed(INSTALLED, "db", { release: { ...FIRST.release, flaw: "render" } }));
-      const effects = cluster.effects.all.map((effect) => Object.values(effect).join(" ")).sort();
+      const effects = cluster.effects.all.map(({ at: _, ...effect }) => Object.values(effect).join(" ")).sort();
       return { installed, rendered, upgraded, monitor, broken, effects };
     } finally {
       await world.close();
