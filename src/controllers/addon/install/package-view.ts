@@ -23,7 +23,7 @@ import {
   type Situation,
 } from "./next-step.ts";
 import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
-import { hooksOf, latestOf } from "./records.ts";
+import { hooksOf, isFromProgram, latestOf } from "./records.ts";
 
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
 const AWAITING_HOOKS = "the pre-delete hooks run first";
@@ -81,7 +81,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     isTakingOver: isTakingOver || undefined,
     isUninstalled: record.isUninstalled,
     isReturning: returnsToChosen(record, situation),
-    isPaused: situation.isPaused && active !== undefined,
+    isPaused: situation.isPaused && isFromProgram(active),
     hook: startedHook(record),
     yieldsUntil: yieldsUntil(state),
     chart: (active ?? record.next)?.chart,

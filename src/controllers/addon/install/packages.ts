@@ -28,7 +28,7 @@ import { holdOf, type PackageState, viewOf } from "./package-view.ts";
 import { passwordsOf } from "./passwords.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { hasLegacyRender, withAlias } from "./record-sync.ts";
-import { hookKey, hookRefs, latestOf } from "./records.ts";
+import { hookKey, hookRefs, isFromProgram, latestOf } from "./records.ts";
 
 const RETRY = { baseMs: 1_000, maxMs: 60_000 } as const;
 
@@ -197,11 +197,11 @@ export class Packages {
     return this.#isLoaded;
   }
 
-  /** The installed packages, and whether each is paused. */
+  /** The installed packages, and whether each is a paused chart or kustomization. */
   get installed(): ReadonlyMap<string, { readonly isPaused: boolean }> {
     const { live } = this.#ports;
     const all = [...this.#installers.values()].flatMap(({ record }) => (record.isInstalled ? record : []));
-    return new Map(all.map(({ name, active }) => [name, { isPaused: !!active && live.isPaused(name) }]));
+    return new Map(all.map(({ name, active }) => [name, { isPaused: isFromProgram(active) && live.isPaused(name) }]));
   }
 
   /** Whether the objects of a package are orphaned instead of deleted. */

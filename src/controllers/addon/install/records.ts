@@ -49,6 +49,11 @@ export function latestOf({ next, active }: PackageRecord): Render | undefined {
   return next ?? active;
 }
 
+/** Whether Helm or kustomize made a render. Earlier Keelson releases marked only a chart's. */
+export function isFromProgram(render: Render | undefined): boolean {
+  return (render?.chart ?? render?.files) !== undefined;
+}
+
 /** A new hook run for an event, with no hook started yet. */
 export function newRun(id: string, event: HookEvent): HookRun {
   return { id, event, done: 0, failures: 0 };

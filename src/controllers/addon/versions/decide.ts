@@ -56,7 +56,7 @@ export interface Candidate {
   readonly isRefused?: boolean;
   /** The package is missing from the source but is not uninstalled yet, so it may return. */
   readonly isAway?: boolean | undefined;
-  /** True if the add-on is a package that a user has paused. */
+  /** True if the add-on is a chart or kustomization that a user has paused. */
   readonly isPaused?: boolean | undefined;
 }
 
