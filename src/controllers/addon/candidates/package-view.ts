@@ -50,7 +50,7 @@ export interface PackageView extends PackageContent {
    * until a user resumes the add-on.
    */
   readonly waitsFor?: "rejected" | "dependency" | "pause" | "orphaning" | undefined;
-  /** True if the package is a chart that a user has paused. */
+  /** True if the package is a chart or kustomization that a user has paused. */
   readonly isPaused?: boolean;
   /**
    * True if the files match the rendered version that a rollback restored. That version is about to become the package's
