@@ -142,10 +142,14 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   );
   // Omit a revision's object if it had moved to another add-on before the rollback. The other add-on's manifest is applied.
   const taken = byKey(following, objects);
-  // An object that has moved in since the revision stays too if an error hides its manifest, or the source has dropped it.
+  // An object that has moved in stays too if an error hides its manifest, or the source has dropped it.
   const movedIn = [...running].flatMap(([key, ran]) => {
-    const revision = taken.has(key) || restored.has(key) ? undefined : revisionOf(addonOf(ran.manifest), ran);
-    return revision !== undefined && contents.get(revision)?.has(key) === true ? ran : [];
+    const addon = addonOf(ran.manifest);
+    const [revision, { version }] = [revisionOf(addon, ran), decisions.of(addon)];
+    if (revision === undefined || taken.has(key) || restored.has(key)) return [];
+    const covers = version.kind === "revision" ? version.covers : undefined;
+    const isUnlisted = keysOf(ran, objects).every((each) => covers?.includes(each) === false);
+    return isUnlisted || contents.get(revision)?.has(key) === true ? ran : [];
   });
   return [
     ...following,
