@@ -186,9 +186,9 @@ export function obstacleOf(
     situation.running?.inputs?.[record.name] === inputKey(mergedOf(found));
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
   if (isKnown && !isRefresh) return undefined;
-  // Run neither Helm nor kustomize during a pause. The render would become active without being applied, so a revert of the
-  // files would be another upgrade. Check the dependencies only afterwards, because they may break during the pause.
-  if (isPaused && found.tree !== undefined) return "pause";
+  // A render during a pause becomes active without being applied, and it would be applied at the unpause if the render of a
+  // revert is late. Only release manifests without dependencies are never late. Dependencies may also break during the pause.
+  if (isPaused && (found.tree !== undefined || awaited !== undefined)) return "pause";
   return awaited === undefined ? undefined : "dependency";
 }
 
