@@ -284,10 +284,17 @@ describe("the controllers", () => {
     await start({ simulateWorkloadsMs: 5 });
     const path = "/api/v1/namespaces/default/pods";
 
-    await call("POST", path, {
+    // As on a real server, a Pod is rejected until the controller has created the default ServiceAccount.
+    await eventually(
+      "the ServiceAccount",
+      async () => (await call("GET", "/api/v1/namespaces/default/serviceaccounts/default")).status === 200,
+    );
+    const created = await call("POST", path, {
       metadata: { name: "p" },
       spec: { restartPolicy, containers: [{ name: "c", image: "i" }] },
     });
+
+    expect(created.status, created.body.message).toBe(201);
 
     await eventually(phase, async () => (await call("GET", `${path}/p`)).body.status.phase === phase);
   });
