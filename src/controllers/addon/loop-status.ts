@@ -96,6 +96,8 @@ export function errorsOf({ records, versions, applySet, names, pipeline }: SetPa
 
 /** The failed delete hooks of removed packages. Such a package has no file at which to report them. */
 function failedDeleteHooks({ packages }: SetParts): readonly string[] {
+  // Every status calls this, and `states` recomputes the situation of every package.
+  if (packages.removed.length === 0) return [];
   return packages.states.flatMap(({ record: { name, run }, situation }) =>
     situation.found === undefined && isRemoval(run) && run?.failure !== undefined
       ? `package ${name} is not uninstalled yet: ${run.failure.message}; to run it again now: keelson retry ${name}`
