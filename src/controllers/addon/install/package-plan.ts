@@ -63,7 +63,7 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
 }
 
 /** A package's state once the hooks of its previewed record have succeeded. Unchanged if one of them has failed. Pure. */
-export function afterHooks(state: PackageState, previewed: PackageRecord): PackageState {
+export function stateAfterHooks(state: PackageState, previewed: PackageRecord): PackageState {
   const { found } = state.situation;
   if (found === undefined || previewed.run?.failure !== undefined) return state;
   const { name, isRestored, earlier, refreshed } = previewed;

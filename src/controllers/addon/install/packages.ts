@@ -23,7 +23,7 @@ import { Installer, type InstallerPorts } from "./installer.ts";
 import type { LiveObjects } from "./live-objects.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
 import { isOrphaned, type PackageStep, type Situation } from "./next-step.ts";
-import { afterHooks, type PackagePlan, planOf } from "./package-plan.ts";
+import { type PackagePlan, planOf, stateAfterHooks } from "./package-plan.ts";
 import { holdOf, type PackageState, viewOf } from "./package-view.ts";
 import { passwordsOf } from "./passwords.ts";
 import type { ProgramRenders } from "./program-renders.ts";
@@ -363,7 +363,7 @@ export class Packages {
         error: this.#loadError,
         warning: undefined,
       };
-    return this.#isPreview ? afterHooks(installer.state, installer.previewed) : installer.state;
+    return this.#isPreview ? stateAfterHooks(installer.state, installer.previewed) : installer.state;
   }
 
   #situationOf(name: string): Situation {
