@@ -1,4 +1,4 @@
-import type { Digest } from "../object/index.ts";
+import type { Digest, ObjectRef } from "../object/index.ts";
 
 /** How to treat the objects that one add-on no longer declares. With an empty policy, the prune rules alone decide. */
 export interface RemovalPolicy {
@@ -63,6 +63,11 @@ export interface PendingVersion {
   readonly digest: Digest;
   /** The version may add objects, so an object that was removed from another add-on may have moved into this one. */
   readonly isNew: boolean;
+  /**
+   * Whether the version's files name an object. If another add-on removes that object, its prune waits for this version,
+   * whichever change removed it. Default: the files name no object.
+   */
+  readonly mayDeclare?: ((ref: ObjectRef) => boolean) | undefined;
   /** The version is waiting for a dependency. */
   readonly isDelayed: boolean;
   /**

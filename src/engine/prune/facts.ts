@@ -48,8 +48,8 @@ export interface PruneFacts {
   readonly policies?: Pick<RemovalPolicies, "of">;
   readonly order?: RemovalOrder | undefined;
   /**
-   * Returns the objects that are not applied yet and were edited in the same source change that removed `object`. Default:
-   * none.
+   * Returns the objects that are not applied yet and were edited in the same source change that removed `object`, and the
+   * pending versions of other add-ons whose files name it. Default: none.
    */
   readonly unappliedWith?: (object: Removed) => readonly Unapplied[];
   /** Returns the sequence number of the source change that removed an object. */

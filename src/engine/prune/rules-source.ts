@@ -117,7 +117,7 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
   {
     name: "package-not-rendered",
     doc: [
-      "Its package has neither a stored nor a new render. Or it may have moved into a package of the same change whose new objects are not known.",
+      "Its package has neither a stored nor a new render. Or it may have moved into a package whose new version is not applied: that package changed in the same change, or its files name the object.",
       "deleted when that package renders (held if it fails)",
     ],
     find: doubt(ofUnknownAddon),

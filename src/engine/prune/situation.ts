@@ -106,12 +106,14 @@ function unappliedWith(situation: Situation, isExecuting: boolean): (object: Rem
     ({ state, file }) => isExecuting || state === "failed" || file === undefined,
   );
   const known = new Map<string, readonly Unapplied[]>();
-  return ({ live: { key }, addon, entry }) => {
+  const growing = all.filter(({ isNew, mayDeclare }) => isNew && mayDeclare !== undefined);
+  return ({ live: { key, ref }, addon, entry }) => {
     if (all.length === 0) return all;
     const id = `${addon} ${entry.changes}`;
     const found = known.get(id) ?? all.filter(sameChangeAs({ key, addon }, situation.changes));
     known.set(id, found);
-    return found;
+    const naming = growing.filter((each) => each.addon !== addon && !found.includes(each) && each.mayDeclare?.(ref));
+    return naming.length === 0 ? found : [...found, ...naming];
   };
 }
 

@@ -4,6 +4,7 @@ import type { ObjectFacts } from "../decide.ts";
 import type { DesiredObject, DesiredSet } from "../desired.ts";
 import type { NotedFailure } from "../failures.ts";
 import { takenAddress } from "../live/service-addresses.ts";
+import type { PendingVersion } from "../removal-policy.ts";
 import type { Decision } from "../step.ts";
 import { type Changes, isWholePackage, packageKey, type Version } from "./changes.ts";
 import { LASTING, type RemovalEvidence } from "./removal-source.ts";
@@ -12,7 +13,7 @@ import { LASTING, type RemovalEvidence } from "./removal-source.ts";
  * An object or package in the source that is not applied yet. Until it is applied, Keelson does not prune the objects that
  * were removed in the same source change.
  */
-export interface Unapplied extends Version {
+export interface Unapplied extends Version, Pick<PendingVersion, "mayDeclare"> {
   /** The object or package does not exist in the cluster yet, so it may be the replacement of any removed object. */
   readonly isNew: boolean;
   /** The object or package is not applied because it is waiting for a dependency. */

@@ -45,6 +45,8 @@ export interface PackageView extends PackageContent {
    * add-on may then have moved to this package.
    */
   readonly isGrowing?: boolean;
+  /** See `PendingVersion.mayDeclare`. */
+  readonly mayDeclare?: ((ref: ObjectRef) => boolean) | undefined;
   /**
    * Why the package's files are not rendered yet. `rejected` means that this version was rolled back before, and waits
    * until a user resumes the add-on.

@@ -7,6 +7,7 @@ import {
   type FoundPackage,
   isFromCrds,
   keptValuesOf,
+  namesObject,
   packageProblem,
   renderManifests,
 } from "../../../source/index.ts";
@@ -88,6 +89,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     nextChart: (active && record.next?.chart) ?? (active?.input === input ? undefined : chartOfPackage(found)),
     annotations: found.kind === "valid" ? found.annotations : undefined,
     isGrowing: mayGrow(found, record),
+    mayDeclare: (ref: ObjectRef) => mayDeclare(found, record, ref),
     blank: active?.blank,
     expiresAt: active?.expiry?.at,
     warnings: warningsOf(active, state),
@@ -214,6 +216,14 @@ function mayGrow(found: FoundPackage, { active, next }: PackageRecord): boolean 
   if (active?.input === found.input) return false;
   if (next?.input === found.input) return hasNew(next.objects, active);
   return found.kind === "invalid" || found.tree !== undefined || hasNew(renderManifests(found), active);
+}
+
+/** Whether the version in the files has an object of this kind and name, as far as is known without a render. */
+function mayDeclare(found: FoundPackage, { active, next }: PackageRecord, ref: ObjectRef): boolean {
+  if (found.kind === "invalid") return false;
+  const render = [next, active].find((each) => each?.input === found.input);
+  if (render === undefined && found.tree !== undefined) return namesObject(found.tree, ref);
+  return (render?.objects ?? renderManifests(found)).some(({ kind, name }) => kind === ref.kind && name === ref.name);
 }
 
 function hasNew(objects: readonly ManifestObject[], active: Render | undefined): boolean {

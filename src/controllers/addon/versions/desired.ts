@@ -149,17 +149,18 @@ function policyOfRevision({ revision, isAutomatic, covers }: RevisionVersion, st
 }
 
 function pendingOf(view: PackageView, { version, stage, reason: why }: Decision): readonly PendingVersion[] {
-  const { name: addon, input: digest, state, message = "it is being rendered", waitsFor } = view;
+  const { name: addon, input: digest, state, message = "it is being rendered", waitsFor, mayDeclare } = view;
   if (state === "current" || state === "unmanaged" || waitsFor === "orphaning") return [];
   // Assume that an unrendered package has new objects, because any object may have moved into it.
   const isNew =
     view.rendered === undefined || view.isGrowing === true || (state === "rendering" && version.kind === "source");
   if (version.kind !== "source" && !isNew) return [];
+  const pending = { addon, digest, isNew, mayDeclare };
   // Report a pinned package as failed instead of in progress, because it stays pinned until a user acts.
   if (stage === "pinned" || waitsFor === "rejected")
-    return [{ addon, digest, isNew, isDelayed: false, state: "failed", reason: `package ${addon} is ${why}` }];
+    return [{ ...pending, isDelayed: false, state: "failed", reason: `package ${addon} is ${why}` }];
   const reason = `package ${addon} ${state === "failed" ? "failed" : "is in progress"}: ${message}`;
-  return [{ addon, digest, isNew, isDelayed: waitsFor === "dependency", state: PROGRESS[state], reason }];
+  return [{ ...pending, isDelayed: waitsFor === "dependency", state: PROGRESS[state], reason }];
 }
 
 /** A snapshot of the source, with the version that was chosen for each add-on. */

@@ -1,0 +1,41 @@
+import { expect, test } from "vitest";
+import { FileError } from "../directory/file-system.ts";
+import type { PackageFile } from "../directory/package-tree.ts";
+import { namesObject } from "./named-objects.ts";
+
+const SETTINGS = { kind: "ConfigMap", name: "settings" };
+
+function treeOf(read: () => Uint8Array, path = "chart/templates/a.yaml") {
+  const file: PackageFile = { size: 0, digest: "", read, derive: (compute) => compute(read()) };
+  return new Map([[path, file]]);
+}
+
+test.each([
+  ["a block mapping", "kind: ConfigMap\nmetadata:\n  namespace: a\n  name: settings\n", true],
+  ["a flow mapping", "kind: ConfigMap\nmetadata: {namespace: a, name: settings}\n", true],
+  ["quotes, a comment, a BOM and CRLF", '\uFEFFkind: "ConfigMap"\r\nmetadata:\r\n\r\n  name: "settings" # a\r\n', true],
+  [
+    "template actions",
+    "{{- if .a }}\nkind: ConfigMap\nmetadata:\n{{ include `b` . }}\n  name: settings\n{{- end }}",
+    true,
+  ],
+  ["a second document", "kind: Secret\nmetadata: {name: a}\n---\nmetadata: {name: settings}\nkind: ConfigMap", true],
+  ["another kind", "kind: Secret\nmetadata: {name: settings}\n---\nkind: ConfigMap\nmetadata: {name: a}", false],
+  ["a name that a template continues", "kind: ConfigMap\nmetadata:\n  name: settings{{ .a }}\n", false],
+  ["the name outside metadata", "kind: ConfigMap\nmetadata:\n  name: a\ndata:\n  name: settings\n", false],
+])("namesObject reads %s", (_, text, isNamed) => {
+  expect(
+    namesObject(
+      treeOf(() => Buffer.from(text)),
+      SETTINGS,
+    ),
+  ).toBe(isNamed);
+});
+
+test("a file that has changed since the snapshot may name any object", () => {
+  const read = (): never => {
+    throw new FileError("ENOENT", "gone");
+  };
+  expect(namesObject(treeOf(read), SETTINGS)).toBe(true);
+  expect(namesObject(treeOf(read, "chart/README.md"), SETTINGS)).toBe(false);
+});
