@@ -5,7 +5,7 @@ import type { RevisionSummary } from "../../history/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
 import { Burst, type Term } from "../../runtime/index.ts";
 import type { AddonLoop } from "./loop.ts";
-import { writeActiveRevisions } from "./state/active-revisions.ts";
+import { NOT_ROLLED_BACK, writeActiveRevisions } from "./state/active-revisions.ts";
 import { parseControl, subjectOf } from "./state/control.ts";
 import { SYSTEM_NAMESPACE } from "./state/identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn, writeOwn } from "./state/own-config-map.ts";
@@ -141,7 +141,8 @@ export class LostState {
   async #restoreControl(term: Term, loss: Loss, renumbered: number | undefined): Promise<void> {
     const { records, names, versions } = this.#loop.parts;
     const stored = records.activeRevisions.map(
-      ([addon, revision, isAutomatic]) => [addon, renumbered ?? revision, isAutomatic] as const,
+      ([addon, revision, isAutomatic]) =>
+        [addon, revision === NOT_ROLLED_BACK ? revision : (renumbered ?? revision), isAutomatic] as const,
     );
     if (stored.length > 0) await writeActiveRevisions(term, names, stored);
     // Until a new revision is stored, keep the active versions in memory: their objects are needed to create it.

@@ -2,7 +2,7 @@ import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import { type Revision, type RevisionStore, whyIncomplete } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
-import type { ActiveRevision } from "../state/active-revisions.ts";
+import { type ActiveRevision, NOT_ROLLED_BACK } from "../state/active-revisions.ts";
 import { type Control, EMPTY_CONTROL, type InvalidEntry, isAbout, isSamePin, type Pin } from "../state/control.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { type AddonRecord, type Decisions, SOURCE, UNKNOWN, type Version } from "./decide.ts";
@@ -36,7 +36,8 @@ interface Rollback {
 /** An add-on's active revision, both as stored in the status ConfigMap and as a loaded `Version`. */
 interface Active {
   readonly stored: ActiveRevision;
-  readonly version: Version;
+  /** Undefined for `NOT_ROLLED_BACK`. */
+  readonly version?: Version | undefined;
 }
 
 /** Builds the `AddonRecord` of each add-on from the control ConfigMap, the status ConfigMap and the stored revisions. */
@@ -115,8 +116,11 @@ export class AddonRecords {
       );
     }
     const active = new Map<string, Active>();
-    for (const each of stored ?? [])
-      active.set(each[0], { stored: each, version: versionOf(await load(each[1]), each[2]) });
+    for (const each of stored ?? []) {
+      const [addon, revision, isAutomatic] = each;
+      const version = revision === NOT_ROLLED_BACK ? undefined : versionOf(await load(revision), isAutomatic);
+      active.set(addon, { stored: each, version });
+    }
     const hasError = control.invalid.some(concernsVersions) || [...pins.values()].some(({ error }) => error);
     const newest = hasError
       ? ((stored === undefined ? this.#newest : undefined) ?? (await this.#loadNewest()))
@@ -174,9 +178,13 @@ export class AddonRecords {
       if (before !== undefined) active.set(addon, { ...before, stored: [addon, before.stored[1], before.stored[2]] });
       else if (activates && version.kind === "revision")
         active.set(addon, { version, stored: [addon, version.revision.revision, version.isAutomatic] });
+      else active.set(addon, { stored: [addon, NOT_ROLLED_BACK, false] });
     }
-    const ofSet = active.get("")?.stored[1];
-    this.#active = new Map([...active].filter(([addon, { stored }]) => addon === "" || stored[1] !== ofSet));
+    // Leave out the entries that equal their default: the entry "" for an add-on, and no rollback for the entry "".
+    const ofSet = active.get("")?.stored[1] ?? NOT_ROLLED_BACK;
+    this.#active = new Map(
+      [...active].filter(([addon, { stored }]) => stored[1] !== (addon === "" ? NOT_ROLLED_BACK : ofSet)),
+    );
   }
 
   #activeOf(addon: string): Active | undefined {
