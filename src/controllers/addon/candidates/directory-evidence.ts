@@ -51,6 +51,8 @@ export class DirectoryEvidence implements RemovalSource {
   #changingSince = Number.NEGATIVE_INFINITY;
   /** Counts the changes to the source. A burst of file edits counts as one change: see `SourceFacts.change`. */
   #change = 0;
+  /** The digest of the files of the last desired set. */
+  #declaredFiles: string | undefined;
   /** Why all deletions are suspended, if they are. */
   #suspended: string | undefined;
 
@@ -78,7 +80,12 @@ export class DirectoryEvidence implements RemovalSource {
     const facts = this.#facts.get(snapshot);
     if (facts === undefined) return;
     for (const older of this.#facts.keys()) if (older < snapshot) this.#facts.delete(older);
-    if (this.#memory.advance(desired, facts)) this.#endedAt = this.#ports.clock.monotonic();
+    const now = this.#ports.clock.monotonic();
+    // If settled files take effect again, the cause is something else, such as a rollback. That is a change of its own.
+    const isSeparate =
+      facts.files === this.#declaredFiles && now >= this.settlesAt() && !this.#snapshot?.unsettled.size;
+    this.#declaredFiles = facts.files;
+    if (this.#memory.advance(desired, isSeparate ? { ...facts, change: undefined } : facts)) this.#endedAt = now;
   }
 
   /** Suspends all deletions for this reason. Undefined ends the suspension. */

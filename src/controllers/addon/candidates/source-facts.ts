@@ -40,7 +40,7 @@ export interface SourceFacts {
    * Identifies the change that this snapshot belongs to. All snapshots taken during one change, such as copying several
    * files, have the same number. If omitted, the snapshot is a separate change.
    */
-  readonly change?: number;
+  readonly change?: number | undefined;
 }
 
 /** Identifies a source by its name and its default namespace. */
