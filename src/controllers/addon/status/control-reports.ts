@@ -28,9 +28,10 @@ export function loadedPinReport(
   if (error !== undefined) return { ...pinReport(pin), refused: error.message };
   if (directory === undefined) return pinReport(pin);
   // A chart whose files are the input of the pinned revision keeps that revision's render, so its newer render does not wait.
-  const reverted = directory.packages.flatMap(({ name, keys, renderId }) =>
-    keys !== undefined && keys.files === revision.inputs?.[name] && renderId !== revision.renders?.[name] ? name : [],
-  );
+  const reverted = directory.packages.flatMap(({ name, keys, renderId }) => {
+    const isPinnedRender = renderId === revision.renders?.[name] && keys?.rendered === keys?.files;
+    return keys !== undefined && keys.files === revision.inputs?.[name] && !isPinnedRender ? name : [];
+  });
   const isOwn = (each: Parameters<typeof waitingReport>[0][number]): boolean =>
     !reverted.includes(addonOf(each.manifest)) &&
     (pin.addon === undefined || (moves?.get(each) ?? { addon: addonOf(each.manifest) }).addon === pin.addon);
