@@ -123,7 +123,7 @@ export class SetParts {
       ...this,
       nodes: this.nodes,
       usesRevisions: mode === "daemon" && Boolean(revisions?.limit),
-      onEnd: () => void this.versions.declare(),
+      onEnd: () => void this.versions.declare().then(() => this.#updatePackages()),
       signal,
     });
     this.versions = this.#buildVersions();
@@ -289,14 +289,18 @@ export class SetParts {
         !prune.isOff,
       awaitedBy: (found) => this.dependencies.awaitedBy(found),
       onChange: () => {
-        // Run an engine pass even if the desired set is unchanged, because a held prune may be allowed now.
-        this.pipeline
-          .update()
-          .then(() => this.engine.pass())
-          .catch(() => {});
+        this.#updatePackages();
         this.#context.onChange();
       },
     });
+  }
+
+  /** Passes the packages' new state on. The engine pass runs even if no object changed: a held prune may be allowed now. */
+  #updatePackages(): void {
+    this.pipeline
+      .update()
+      .then(() => this.engine.pass())
+      .catch(() => {});
   }
 
   #buildPipeline(): Pipeline {
