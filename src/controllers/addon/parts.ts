@@ -9,7 +9,6 @@ import {
   packageRef,
   resolveDesired,
 } from "../../engine/index.ts";
-import { isAborted, messageOf } from "../../errors/index.ts";
 import { FailureStore, OverrideStore, RenderStore, RevisionStore } from "../../history/index.ts";
 import { refKey } from "../../object/index.ts";
 import { untilAnswered } from "../../runtime/index.ts";
@@ -30,6 +29,7 @@ import { StuckPods } from "./health/stuck-pods.ts";
 import { liveObjects } from "./install/live-objects.ts";
 import { Packages } from "./install/packages.ts";
 import { confirmationEntry, type Entry, pauseEntry, pinEntry } from "./journal-entries.ts";
+import { noteDirectory } from "./revisions/directory-note.ts";
 import { LagCheck, NodeSets, Retention, RevisionRecorder, SetDigests, UnrecordedVersions } from "./revisions/index.ts";
 import type { PartsContext, SetOptions, SetPorts } from "./set-options.ts";
 import { ApplySetKeeper } from "./state/applyset-keeper.ts";
@@ -175,9 +175,9 @@ export class SetParts {
     return isSettled({ ...this.#ports, ...this });
   }
 
-  /** Records this node's directory digest, so the next leader can tell if its own directory is older. Never rejects. */
+  /** Records the digest of the directory that the engine applies. Never rejects. */
   noteDirectory(signal: AbortSignal): Promise<void> {
-    return this.#note(this.versions.enforced, this.engine.desired, signal);
+    return noteDirectory(this.versions.enforced, this.engine.desired, { ...this.#ports, ...this, signal });
   }
 
   /** Stores the state that the next leader needs if this process exits while it is applying `desired`. */
@@ -187,26 +187,12 @@ export class SetParts {
     const isNewFiles = decided.directory.filesSequence !== this.versions.enforced?.directory.filesSequence;
     await this.revisions.declaring(desired, decided, signal);
     if (isNewFiles && this.unrecorded.addons?.size)
-      await this.#note(decided, desired, withTimeout(signal, NOTE_WITHIN_MS));
+      await noteDirectory(decided, desired, { ...this.#ports, ...this, signal: withTimeout(signal, NOTE_WITHIN_MS) });
   }
 
   async #keepFailures(after: Decided | undefined): Promise<void> {
     const [term, before] = [this.#context.term(), this.versions.enforced];
     if (term && before && after) await this.#failures.beforeRollbacks(term, { before, after, pins: this.records.pins });
-  }
-
-  async #note(decided: Decided | undefined, resolved: DesiredSet, signal: AbortSignal): Promise<void> {
-    const { directory, decisions } = decided ?? {};
-    if (directory === undefined || decisions === undefined) return;
-    // Record the directory's digest even while all add-ons are rolled back: this node may go down in the meantime.
-    const { version, stage } = decisions.of();
-    if (version.kind !== "source" && (stage !== "pinned" || this.lag.lag !== undefined)) return;
-    const desired = decisions.some(({ version }) => version.kind === "revision") ? undefined : resolved;
-    await this.nodes?.note(directory, desired, signal).catch((error: unknown) => {
-      if (isAborted(error)) return;
-      const message = "cannot record the state of this node's directory: {error}";
-      this.#ports.changeLog.report({ key: "nodes", level: "warn", message, fields: { error: messageOf(error) } });
-    });
   }
 
   #noteChange(entry: Entry): void {
