@@ -33,7 +33,7 @@ export interface RemovalPolicy {
    * The keys of the Secrets with generated values, such as passwords, that the add-on's remaining volumes need. Like the
    * volumes, these Secrets are deleted only after a confirmation.
    */
-  readonly passwords?: ReadonlySet<string> | undefined;
+  readonly passwords?: Pick<ReadonlySet<string>, "has"> | undefined;
   readonly hold?: RemovalHold | undefined;
   readonly wait?: RemovalWait | undefined;
 }

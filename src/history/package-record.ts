@@ -29,6 +29,8 @@ export interface PackageRecord<R = Render> {
    * uninstall left behind.
    */
   readonly isUninstalled?: boolean | undefined;
+  /** The Secrets with generated values that an upgrade removed together with a volume: see `RenderDetails.generatedSecrets`. */
+  readonly leftPasswords?: readonly string[] | undefined;
   /** The record's Secret was restored from a backup, and may be older than the objects. This flag is never stored. */
   readonly isRestored?: boolean | undefined;
   /** The time at which a restored record was verified against the live objects, in milliseconds since the epoch. */

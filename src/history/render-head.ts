@@ -84,6 +84,7 @@ const HEAD: v.GenericSchema<string, Head> = v.pipe(
     ),
     isOrphaning: FLAG,
     isUninstalled: FLAG,
+    leftPasswords: v.optional(TEXTS),
     verifiedAt: v.optional(v.number()),
     isInstalled: v.boolean(),
     owesHooks: FLAG,

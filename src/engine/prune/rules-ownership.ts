@@ -135,11 +135,11 @@ export const OWNERSHIP_RULES: readonly Rule[] = [
   {
     name: "package-data",
     doc: [
-      "It is a Secret with generated values, and its removed chart has a volume claim or a StatefulSet with claim templates.",
+      "It is a Secret with generated values, and was removed together with a volume claim of its chart, or with a StatefulSet that has claim templates.",
       "needs confirmation (leftover)",
     ],
     find: ({ live, policy }) =>
-      policy.passwords?.has(live.key) === true
+      live.ref.kind === "Secret" && policy.passwords?.has(live.key) === true
         ? { ...leftOver(`the volumes of package ${live.package} may need its generated values`), isData: true }
         : undefined,
   },

@@ -1,6 +1,7 @@
 // Keeps earlier versions in a package's record. If the files are reverted to such a version, its render and hook progress
 // are reused. Does no I/O.
 import { type EarlierRender, type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
+import { passwordsLeftBy } from "./passwords.ts";
 import { isRemoval, newRun } from "./records.ts";
 
 /** A record keeps up to five applied versions: the active one and four earlier ones. */
@@ -16,8 +17,8 @@ export interface HistoryContext {
 }
 
 /**
- * Returns the `changed` record with an updated history. Adds the active render of `before` if it was replaced, and the
- * pending upgrade of `before` if it was abandoned.
+ * Returns the `changed` record with an updated history. Adds the active render of `before` if it was replaced, the
+ * passwords that it leaves behind, and the pending upgrade of `before` if it was abandoned.
  */
 export function withHistory(changed: PackageRecord, before: PackageRecord, context: HistoryContext): PackageRecord {
   const identified = (render: Render | undefined): Render | undefined =>
@@ -40,8 +41,10 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
     ...(before.attempts ?? []),
     ...(dropped ? [{ at: context.now, chart: dropped.chart, failure }] : []),
   ];
+  const leftPasswords = passwordsLeftBy(before, record.active?.objects ?? []);
   return {
     ...record,
+    leftPasswords: leftPasswords.length === 0 ? undefined : leftPasswords,
     earlier: earlier.length === 0 ? undefined : earlier,
     attempts: attempts.length === 0 ? undefined : attempts.slice(-MAX_ATTEMPTS),
   };

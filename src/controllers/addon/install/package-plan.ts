@@ -4,6 +4,7 @@ import { formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
 import { identityOf, type PackageState } from "./package-view.ts";
+import { passwordsLeftBy } from "./passwords.ts";
 import { synced } from "./record-sync.ts";
 import { hooksOf, isSkipped, latestOf, postEventOf } from "./records.ts";
 
@@ -68,7 +69,8 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
   if (found === undefined || previewed.run?.failure !== undefined) return state;
   const { name, isRestored, earlier, refreshed } = previewed;
   const active = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
-  return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active } };
+  const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);
+  return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords } };
 }
 
 function generatedIn({ objects }: Render, isMeant = (_object: ManifestObject, _field: string) => true): string[] {

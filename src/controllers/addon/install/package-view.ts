@@ -1,6 +1,6 @@
 import { type RemovalHold, UNTIL_RESUMED } from "../../../engine/index.ts";
 import { type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
-import { type ManifestObject, namespaceOf, type Problem } from "../../../manifest/index.ts";
+import { addonOf, type ManifestObject, namespaceOf, type Problem } from "../../../manifest/index.ts";
 import { groupVersionKindOf, type ObjectRef } from "../../../object/index.ts";
 import {
   chartOfPackage,
@@ -23,6 +23,7 @@ import {
   returnsToChosen,
   type Situation,
 } from "./next-step.ts";
+import { passwordsLeftBy, passwordsOf } from "./passwords.ts";
 import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
 import { hooksOf, isFromProgram, latestOf } from "./records.ts";
 
@@ -176,6 +177,13 @@ export function holdOf({ record, situation: { found, isFollowing }, error }: Pac
         reason: `package ${name} was rendered while the API group ${group} was unavailable`,
         until: `${name} is rendered with all APIs`,
       };
+}
+
+/** The keys of the Secrets with generated values that are kept like the volumes that the package no longer declares. Pure. */
+export function keptPasswords({ record, situation: { found, running } }: PackageState): ReadonlySet<string> {
+  const restored = running?.contents.flatMap(({ manifest }) => (addonOf(manifest) === record.name ? manifest : []));
+  const left = passwordsLeftBy(record, restored ?? record.active?.objects ?? []);
+  return new Set([...left, ...(found === undefined || record.isUninstalled === true ? passwordsOf(record) : [])]);
 }
 
 /** Describes a run's current hook, for example `the pre-upgrade hook Job migrate`. */

@@ -24,8 +24,7 @@ import type { LiveObjects } from "./live-objects.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
 import { isOrphaned, type PackageStep, type Situation } from "./next-step.ts";
 import { type PackagePlan, planOf, stateAfterHooks } from "./package-plan.ts";
-import { holdOf, type PackageState, viewOf } from "./package-view.ts";
-import { passwordsOf } from "./passwords.ts";
+import { holdOf, keptPasswords, type PackageState, viewOf } from "./package-view.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { hasLegacyRender, withAlias } from "./record-sync.ts";
 import { hookKey, hookRefs, isFromProgram, latestOf } from "./records.ts";
@@ -160,11 +159,9 @@ export class Packages {
     return [...new Set([...this.#installers.keys(), ...this.#folders.keys()])].filter((name) => !present.has(name));
   }
 
-  /** The keys of a removed package's Secrets that are kept because they contain generated passwords. */
-  passwordsOf(name: string): ReadonlySet<string> | undefined {
-    const record = this.#installers.get(name)?.record;
-    const isGone = record?.isUninstalled === true || !this.#found.some((found) => found.name === name);
-    return record !== undefined && isGone ? passwordsOf(record) : undefined;
+  /** See {@link keptPasswords}. */
+  passwordsOf(name: string): ReadonlySet<string> {
+    return keptPasswords(this.#stateOf(name));
   }
 
   /** The package steps that are running or can start now. */

@@ -1,5 +1,5 @@
-// Finds the Secrets with generated passwords that an uninstall must keep. Volumes survive an uninstall, and their data is
-// useless without the password. Pure.
+// Finds the Secrets with generated passwords that must be kept. Volumes survive an uninstall, an upgrade or a rollback that
+// removes them, and their data is useless without the password. Pure.
 import type { PackageRecord, Render } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
 import { fieldOf, parseJson, refKey } from "../../../object/index.ts";
@@ -17,18 +17,23 @@ function secretsOf(render: Pick<Render, "objects" | "hooks">): readonly Manifest
   return [...render.objects, ...render.hooks].filter(isSecret);
 }
 
+function isWithClaimTemplates({ kind, body }: ManifestObject): boolean {
+  const templates = kind === "StatefulSet" && fieldOf(fieldOf(parseJson(body), "spec"), "volumeClaimTemplates");
+  return Array.isArray(templates) && templates.length > 0;
+}
+
+function isVolume(object: ManifestObject): boolean {
+  return object.kind === "PersistentVolumeClaim" || isWithClaimTemplates(object);
+}
+
 /** Whether a render has a StatefulSet with `volumeClaimTemplates`. Keelson neither watches nor deletes the resulting PVCs. */
 export function hasClaimTemplates(render: Render | undefined): boolean {
-  return (render?.objects ?? []).some(({ kind, body }) => {
-    const templates = kind === "StatefulSet" && fieldOf(fieldOf(parseJson(body), "spec"), "volumeClaimTemplates");
-    return Array.isArray(templates) && templates.length > 0;
-  });
+  return render?.objects.some(isWithClaimTemplates) === true;
 }
 
 /** Whether a chart has both volumes and Secrets. Only then does it matter which Secrets are generated. */
 export function mayHavePasswords(render: Render): boolean {
-  if (render.chart === undefined || secretsOf(render).length === 0) return false;
-  return render.objects.some(({ kind }) => kind === "PersistentVolumeClaim") || hasClaimTemplates(render);
+  return render.chart !== undefined && secretsOf(render).length > 0 && render.objects.some(isVolume);
 }
 
 /** The keys of the Secrets that differ between two renders of the same input. */
@@ -45,6 +50,20 @@ export function passwordsOf(record: PackageRecord): ReadonlySet<string> {
   const render = record.active ?? latestOf(record);
   if (render === undefined || !mayHavePasswords(render)) return new Set();
   return new Set(render.generatedSecrets ?? secretsOf(render).map((secret) => secretKey(secret, render)));
+}
+
+/**
+ * The keys of the Secrets to keep if `objects` replace those of the active render. If they lack one of its volumes, these
+ * are the generated Secrets that they lack too. Secrets that earlier upgrades left are included.
+ */
+export function passwordsLeftBy(record: PackageRecord, objects: readonly ManifestObject[]): readonly string[] {
+  const { active, leftPasswords = [] } = record;
+  if (active === undefined || active.objects === objects) return leftPasswords;
+  const stays = (old: ManifestObject): boolean =>
+    objects.some((each) => each.kind === old.kind && each.name === old.name && namespaceOf(each) === namespaceOf(old));
+  const added = active.objects.some((each) => isVolume(each) && !stays(each)) ? passwordsOf(record) : [];
+  const declared = new Set(objects.filter(isSecret).map((secret) => secretKey(secret, active)));
+  return [...new Set([...leftPasswords, ...added])].filter((key) => !declared.has(key));
 }
 
 /** The Secrets of {@link passwordsOf} that are not hooks, and the claims that need them. Empty if there are no passwords. */

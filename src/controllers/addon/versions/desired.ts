@@ -110,7 +110,8 @@ function policiesOf(
       isPresent: view !== undefined,
       input: view?.input ?? pinned.get(addon),
       hold,
-      passwords: isPackage ? guards.passwordsOf?.(addon) : undefined,
+      // Compute the keys only when a rule asks, because a policy is also built for each desired object.
+      passwords: isPackage ? { has: (key: string) => guards.passwordsOf?.(addon)?.has(key) === true } : undefined,
     };
     if (stage === "control-error") return { ...always, keep: reason };
     if (version.kind === "revision") return { ...always, ...policyOfRevision(version, stage) };

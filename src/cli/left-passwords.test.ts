@@ -1,0 +1,84 @@
+import { describe, expect, it } from "vitest";
+import { descriptorOf, type Files, writeFiles } from "../operations/files.case.ts";
+import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { cluster } from "./addons.case.ts";
+
+const CLAIM = "{accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}";
+const VOLUMES = {
+  "a claim": `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: db}, spec: ${CLAIM}}`,
+  "claim templates": `{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {serviceName: db,
+  selector: {matchLabels: {app: db}}, volumeClaimTemplates: [{metadata: {name: data}, spec: ${CLAIM}}],
+  template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: example.test/db}]}}}}`,
+};
+
+/** A chart whose values switch its volume and its Secret on. The Secret keeps its password for as long as it exists. */
+function db(volume: string, values: string): Files {
+  const template = `${configMap("a", "1")}---
+{{ if .Values.secret }}{{ $old := lookup "v1" "Secret" "default" "db" }}
+{apiVersion: v1, kind: Secret, metadata: {name: db}, data: {password: "{{ if $old }}{{ $old.data.password }}{{ else }}{{ randAlphaNum 12 | b64enc }}{{ end }}"}}
+{{ end }}
+---
+{{ if .Values.volume }}
+${volume}
+{{ end }}
+`;
+  return {
+    ...Object.fromEntries(Object.entries(chartOf(template)).map(([path, text]) => [`db/${path}`, text])),
+    "db/keelson.yaml": descriptorOf("db, namespace: default").replace(
+      /manifests.*/,
+      `{chart: chart, values: {${values}}}`,
+    ),
+  };
+}
+
+async function database() {
+  const fixture = await cluster();
+  const password = async (): Promise<string | undefined> => {
+    const { items } = JSON.parse((await fixture.client.raw("GET", "/api/v1/namespaces/default/secrets")).body);
+    return items[0]?.data.password;
+  };
+  return { ...fixture, password };
+}
+
+const ON = "secret: true, volume: true";
+
+describe.skipIf(LACKS_PROGRAMS).each(Object.entries(VOLUMES))(
+  "the password of a chart with %s",
+  { timeout: 60_000 },
+  (_, volume) => {
+    it("survives an upgrade that switches the database off, as the plan says", async () => {
+      const { root, apply, run, password } = await database();
+      await apply(db(volume, ON));
+      const before = await password();
+      expect(before).toBeDefined();
+
+      writeFiles(root, db(volume, ""));
+      expect((await run("plan DIR")).out).toContain("may need its generated values");
+      for (const values of ["", "other: 1", ON]) {
+        await apply(db(volume, values));
+        expect(await password()).toBe(before);
+      }
+    });
+
+    it("survives a rollback to a version without the database", async () => {
+      const { apply, run, password } = await database();
+      await apply(db(volume, ""));
+      await apply(db(volume, ON));
+      const before = await password();
+
+      expect((await run("rollback db --yes")).code).toBe(0);
+      expect((await run("apply -R -f DIR")).out).toContain("may need its generated values");
+
+      expect(await password()).toBe(before);
+    });
+
+    it("is deleted if the volume stays in use without it", async () => {
+      const { apply, password } = await database();
+      await apply(db(volume, ON));
+
+      await apply(db(volume, "volume: true"));
+
+      expect(await password()).toBeUndefined();
+    });
+  },
+);
