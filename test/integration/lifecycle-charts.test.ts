@@ -208,7 +208,7 @@ describeWithControlPlane("packages of charts", (plane) => {
     await daemon.stop();
     daemon.remove("p");
     daemon = await restart(daemon, WITHOUT_HELM);
-    const { held } = await daemon.holding("a", /has delete hooks/);
+    const { held } = await daemon.holding("a", /has delete hooks.*\(pre-delete Job before, post-delete Job after\)/);
     expect(await admin.list(jobs)).toEqual([]);
 
     await daemon.confirm(held.digest);

@@ -28,6 +28,7 @@ import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
 import { hooksOf, isFromProgram, latestOf } from "./records.ts";
 
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
+const DELETE_EVENTS = ["pre-delete", "post-delete"] as const;
 const AWAITING_HOOKS = "the pre-delete hooks run first";
 /** After this time, a hook is reported as slow. If its Pod has still not started, Keelson also resumes reverting drift. */
 const SLOW_HOOK_MS = 10 * 60_000;
@@ -154,8 +155,11 @@ export function holdOf({ record, situation: { found, isFollowing }, error }: Pac
   if (found === undefined) {
     if (record.isOrphaning === true || !hasDeleteHooks(record) || run?.event === "post-delete") return undefined;
     const failure = error ?? run?.failure?.message;
+    const hooks = DELETE_EVENTS.flatMap((event) =>
+      hooksOf(active, event).map((each) => `${event} ${each.kind} ${each.name}`),
+    );
     return {
-      reason: `package ${name} has delete hooks, which can destroy data: confirming runs them`,
+      reason: `package ${name} has delete hooks, which can destroy data: confirming runs them (${hooks.join(", ")})`,
       waitsFor:
         failure === undefined
           ? AWAITING_HOOKS
