@@ -30,33 +30,41 @@ import { type AliasedPackage, inMode, mergedOf } from "./record-sync.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
 import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
 
+/** See {@link isContradicted}. */
+interface RecordSurroundings {
+  readonly running: Revision | undefined;
+  readonly replaced: readonly Render[];
+  readonly isWanted: boolean;
+}
+
 /**
  * Checks a package record that was restored from a backup. Returns true if the live objects come from a version that the
  * record does not contain, so that applying the record would downgrade them. Missing objects are ignored, because the user
  * may have restored the record into an empty cluster to keep the package's generated passwords. `replaced` are the earlier
- * renders whose objects may still be live, because the API server rejected their update.
+ * renders, whose objects may still be live because the API server rejected their update. Such objects are harmless if the
+ * files ask for the active render anyway (`isWanted`), or if other objects show that the active render was applied.
  */
 export async function isContradicted(
   { name, active, next }: PackageRecord,
-  { running, replaced }: { readonly running: Revision | undefined; readonly replaced: readonly Render[] },
+  { running, replaced, isWanted }: RecordSurroundings,
   context: DryRunContext & { readonly revisions: RevisionReader | undefined },
 ): Promise<boolean> {
   if (active === undefined) return false;
   const rendered = [...active.objects, ...(next?.objects ?? [])];
   const objects = context.overridden(rendered);
+  const earlier = new Set(replaced.flatMap((each) => context.overridden(each.objects)).map(({ digest }) => digest));
+  const applied = (await mapInParallel(objects.filter(isReconciled), (object) => locate(object, context))).flatMap(
+    ({ live }) => (live?.metadata.labels?.[PACKAGE_LABEL] === name ? (appliedOf(live) ?? []) : []),
+  );
   // Also accept the objects without overrides: an override may have been added after the live objects were applied.
-  const ran = [
-    ...(running?.contents.map(({ manifest }) => manifest) ?? []),
-    ...replaced.flatMap((each) => context.overridden(each.objects)),
-  ];
-  const known = new Set([...rendered, ...objects, ...ran].map(({ digest }) => digest));
-  const reconciled = objects.filter(isReconciled);
-  const others = (await mapInParallel(reconciled, (object) => locate(object, context)))
-    .flatMap(({ live }) => (live?.metadata.labels?.[PACKAGE_LABEL] === name ? (appliedOf(live) ?? []) : []))
-    .filter((applied) => !known.has(applied));
+  const own = new Set([...rendered, ...objects].map(({ digest }) => digest));
+  const isEarlierHarmless = isWanted || applied.some((digest) => own.has(digest) && !earlier.has(digest));
+  const pinned = running?.contents.map(({ manifest }) => manifest.digest) ?? [];
+  const known = new Set([...own, ...pinned, ...(isEarlierHarmless ? earlier : [])]);
+  const others = applied.filter((digest) => !known.has(digest));
   if (others.length === 0 || context.revisions === undefined) return others.length > 0;
   const older = await notYetReplaced({ name, id: renderId(active) }, context.revisions, context.signal);
-  return others.some((applied) => !older.has(applied));
+  return others.some((digest) => !older.has(digest));
 }
 
 /** The part of the revision store that lists revisions and the objects in each. */

@@ -66,10 +66,9 @@ export async function syncedRecord(
 export async function verifiedRecord(record: PackageRecord, { ports, term }: ChangeContext): Promise<PackageRecord> {
   const { situation, overridden, revisions, clock, store } = ports;
   const [{ name, active, earlier = [] }, { found, running, requests }] = [record, situation()];
-  // Objects of an earlier render are harmless only if the files ask for the active render anyway.
-  const opened = found?.input === active?.input ? earlier.map((each) => store.open(each, term.signal)) : [];
-  const replaced = (await Promise.all(opened)).filter((each) => each !== undefined);
-  if (await isContradicted(record, { running, replaced }, { ...term, overridden, revisions }))
+  const opened = await Promise.all(earlier.map((each) => store.open(each, term.signal)));
+  const [replaced, isWanted] = [opened.filter((each) => each !== undefined), found?.input === active?.input];
+  if (await isContradicted(record, { running, replaced, isWanted }, { ...term, overridden, revisions }))
     return { name, isInstalled: true, refreshed: requests.refresh };
   return { ...record, isRestored: undefined, verifiedAt: clock.now() };
 }
