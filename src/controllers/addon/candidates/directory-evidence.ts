@@ -81,7 +81,8 @@ export class DirectoryEvidence implements RemovalSource {
     if (facts === undefined) return;
     for (const older of this.#facts.keys()) if (older < snapshot) this.#facts.delete(older);
     const now = this.#ports.clock.monotonic();
-    // If settled files take effect again, the cause is something else, such as a rollback. That is a change of its own.
+    // If the files are the same as last time and have stopped changing, something else caused this desired set, such as a
+    // rollback. Count it as a separate change, not as part of the last file change.
     const isSeparate =
       facts.files === this.#declaredFiles && now >= this.settlesAt() && !this.#snapshot?.unsettled.size;
     this.#declaredFiles = facts.files;

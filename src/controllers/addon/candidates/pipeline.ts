@@ -195,7 +195,7 @@ export class Pipeline {
     return this.#overrides?.mergeInto(objects) ?? objects;
   }
 
-  /** The digests of the active overrides of objects, and of the earlier ones that the cluster remembers. */
+  /** Digests of the overrides that target objects: first the active version, then the versions stored in the cluster. */
   async overrideDigests(signal: AbortSignal): Promise<readonly (Digest | undefined)[]> {
     const stored = await this.#ports.overrides.store.read(signal);
     const earlier = stored === undefined ? [] : (await loadOverrides()).storedDigestsOf(stored.overrides);
@@ -302,7 +302,7 @@ function sourceDigest({ state, input, rendered, filesInput }: PackageView, overr
   return withOverrides(filesInput ?? (state === "failed" ? (rendered ?? input) : input), overrides);
 }
 
-/** The digest of a package in a revision's `source`. */
+/** Combines the digests of a package's files and of the overrides. A revision stores the result in its `source` field. */
 export function withOverrides(files: Digest, overrides: Digest | undefined): Digest {
   return overrides === undefined ? files : digestOf([files, overrides]);
 }

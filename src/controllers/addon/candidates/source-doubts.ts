@@ -189,9 +189,12 @@ function unresolvedByName({ facts, desired }: Seen, note: Note): ReadonlyMap<str
 }
 
 /**
- * Whether a YAML document that cannot be applied could be the object's manifest with a typo. The names are known to match.
- * True if the kind and namespace match too. If the document appeared after the object was last declared, less is required:
- * either it has the same kind (in any group, version or namespace), or it is in a file that may have declared the object.
+ * Whether a YAML document that cannot be applied could be the object's manifest with a typo. The caller has checked that
+ * their names match. True if the kind and namespace match too.
+ *
+ * If the document appeared after the object was last declared, either of these is enough:
+ * - It has the same kind, in any group, version or namespace.
+ * - It is in a file that may have declared the object.
  */
 function mayMean(document: Named, ref: ObjectRef, { files, set }: LastDeclared): boolean {
   const isKind = document.kind === ref.kind;

@@ -85,8 +85,8 @@ export function factsOf(
 }
 
 /**
- * Returns the readable manifests of a failed package that its last successfully rendered version lacks. The objects that
- * they name are not pruned, because a user may have moved those manifests into the package since the failure.
+ * For a failed package, returns the manifests that are in its folder but not in its last successful render. Their objects
+ * are not pruned, because a user may have moved those manifests into the package since the failure.
  */
 function waitingIn({ name: addon, folder, objects }: PackageView, written: readonly ManifestObject[]): Unresolved[] {
   const rendered = new Set(objects.map(({ kind, name }) => `${kind} ${name}`));

@@ -43,11 +43,11 @@ export class SourceMemory {
    * `SourceState.behind`.
    */
   #behind: ReadonlyMap<string, number> = new Map();
-  /** `#behind` as the restored state had it. */
+  /** The value of `#behind` in the restored state. */
   #wasBehind: ReadonlyMap<string, number> = new Map();
   /**
-   * The keys that this process's own source lost by becoming empty, and has not declared again since. Has "" if the source
-   * was empty from the start, because then the keys are unknown.
+   * The keys of the objects that disappeared when this process saw its source become empty. A key is removed once its object
+   * is declared again. Contains "" if the source was empty from the start, because the keys are then unknown.
    */
   readonly #lost: Set<string> = new Set();
   #last: { readonly desired: DesiredSet; readonly facts: SourceFacts } | undefined;
@@ -71,7 +71,8 @@ export class SourceMemory {
     const restored = restoredIn(desired);
     const behind = [...restored, ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
     const hidden = this.#hiddenSince(desired, restored);
-    // An add-on that is still behind when a pin of the set ends has been behind since that pin began.
+    // An add-on without its own entry inherits the entry "", which stands for a pin of the whole set. If the add-on is still
+    // out of date when that pin ends, it has been out of date since the pin began.
     const setOf = (addon: string): number =>
       Math.min(this.#behind.get(addon) ?? this.#behind.get("") ?? this.#beforeChange, hidden.get(addon) ?? Infinity);
     this.#behind = new Map(behind.map((addon) => [addon, setOf(addon)]));
@@ -103,7 +104,8 @@ export class SourceMemory {
   remember(state: SourceState): void {
     const last = this.#last;
     this.#restore(state);
-    // The other process does not know that this source was empty, which matters until everything is back.
+    // The stored state comes from another process, which did not see this source become empty. Record that again, because it
+    // can explain missing objects until all of them are declared again.
     if (this.#lost.size > 0) this.#since = new Map([...this.#since, ["was empty", this.#set + 1]]);
     if (last !== undefined) this.advance(last.desired, last.facts);
   }
@@ -224,9 +226,9 @@ export class SourceMemory {
   }
 
   /**
-   * The last desired sets in which the object's add-ons were up to date, according to the restored state. The process that
-   * stored it may have stopped before it applied a newer version, which lacks some of the objects. An object whose `files`
-   * are unknown may belong to any add-on.
+   * Looks up the object's add-on in `#wasBehind`, and returns the numbers of the desired sets in which it was last up to
+   * date. The previous process may have stopped before it applied a newer version that removes this object. If `files` is
+   * empty, the object may belong to any add-on, so all entries match.
    */
   #behindAtRestore(key: string, files: readonly string[]): readonly number[] {
     const isOf = (addon: string): boolean => {
@@ -238,9 +240,9 @@ export class SourceMemory {
   }
 
   /**
-   * Finds the objects that an error was hiding, and that a rollback now restores. Returns, for each of the `restored`
-   * add-ons, the earliest desired set that last declared such an object. The inventory forgets an object once it is desired
-   * again, but the error must still protect it when the rollback ends.
+   * Handles objects that were missing from the source because of an error, and that a rollback now restores. For each add-on
+   * in `restored`, finds the desired set that last declared each such object, and returns the lowest number. The inventory
+   * forgets an object once it is desired again, but the error must still block its prune when the rollback ends.
    */
   #hiddenSince({ objects, isHeld }: DesiredSet, restored: readonly string[]): ReadonlyMap<string, number> {
     const earliest = new Map<string, number>();
@@ -255,8 +257,8 @@ export class SourceMemory {
   }
 
   /**
-   * The problems to carry over to this desired set. If an empty source has got back exactly the files that it had, nothing
-   * was lost, so its emptiness no longer explains a missing object.
+   * The source problems to carry over to this desired set. Drops the problem "was empty" if the source again has exactly the
+   * files that it had before it became empty. Nothing was lost then, so that problem cannot explain a missing object.
    */
   #withoutUndoneEmptiness({ isEmpty }: DesiredSet, facts: SourceFacts): Since {
     if (isEmpty && !this.#since.has("is empty")) {
