@@ -29,7 +29,9 @@ export class Confirmations {
   /** The last accepted confirmation, kept so that it is not used twice. */
   #accepted: Control["confirmation"];
   readonly #since: number;
-  /** `Inventory.returns` when the current confirmation was first read. */
+  /**
+   * How often a removed object had become desired again (`Inventory.returns`) when the current confirmation was first read.
+   */
   #returns = 0;
   /** See `SavedState.spentConfirmation`. */
   spent: number | undefined;

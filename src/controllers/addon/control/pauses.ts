@@ -109,9 +109,11 @@ export class Pauses {
 }
 
 /**
- * Builds a lookup of the time until which an object is paused. If the object, its file and its add-on have separate pauses,
- * the latest end applies. A removed object is also paused if a paused file or folder declared it when the pause began,
- * because that file or folder may have been renamed before the removal. Undefined if nothing is paused. Pure.
+ * Returns a function that looks up when an object's pause ends, or undefined if nothing is paused. If the object, its file
+ * and its add-on have separate pauses, the latest end applies. Pure.
+ *
+ * A pause of a file or folder lists the objects that it declared when the pause began. A removed object is also matched
+ * against that list, because the file or folder may have been renamed before the removal.
  *
  * @param others further reasons not to write
  */
