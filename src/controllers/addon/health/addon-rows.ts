@@ -59,7 +59,10 @@ export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
   return new Set([...(delayed?.values() ?? [])].map(({ manifest }) => addonOf(manifest)));
 }
 
-/** Whether a rollback to these objects would restore anything. Otherwise it would only delete the add-on's other objects. */
+/**
+ * Whether a rollback to a version with these objects would restore anything. False if all are CRDs or EnsureExists objects,
+ * which a rollback does not change. Such a rollback would only delete the add-on's other objects.
+ */
 export function isRestorable(rows: readonly DesiredRow[]): boolean {
   return rows.some(({ desired: { ref, mode } }) => isVersioned({ kind: ref.kind, mode }));
 }

@@ -72,8 +72,9 @@ export class Renames {
 }
 
 /**
- * Handles an add-on that was renamed in the change that also brought back a rejected version: copies its healthy version to
- * the new name. Call it before choosing the active versions, because that version must not be applied even once.
+ * Handles a change that both renames an add-on and brings back a version that was rolled back automatically. Copies the
+ * add-on's healthy version to the new name. Call it before choosing the active versions, so that the rejected version is not
+ * applied even once.
  */
 export function followRejected(
   healthy: Map<string, HealthyVersion>,
@@ -96,8 +97,9 @@ function renamed(name: string, version: HealthyVersion): HealthyVersion {
 }
 
 /**
- * Whether `addon` continues `former`. True if the revision (`members`) has no other add-on named `addon`, and `addon` now
- * has more than half of the objects that `former` had in that revision. A rollback brings the name `former` itself back.
+ * Whether `addon` is the add-on `former` after a rename. It must have more than half of the objects that `former` had in the
+ * revision (`members`), and no other add-on in that revision may be named `addon`. The two names can be equal, because a
+ * rollback restores the former name.
  */
 function succeeds(addon: string, rows: readonly DesiredRow[], members: Members, former: string): boolean {
   const owners = [...members.values()].map(addonOfEntry);

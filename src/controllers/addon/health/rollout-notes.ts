@@ -5,8 +5,8 @@ import { hasUnreadyPods, type PodReader } from "./pod-reader.ts";
 import { type RolloutBlocker, rolloutBlockerOf } from "./pod-rules.ts";
 
 /**
- * A reason why an upgrade is unhealthy that is not caused by the new version. `isPassing` is true for a brief delay that
- * occurs in every rollout and is not reported.
+ * Something other than the new version that makes an upgrade unhealthy. `isPassing` is true for a brief delay that occurs in
+ * every rollout and is not reported.
  */
 export interface OtherCause {
   readonly reason: string;
@@ -16,10 +16,13 @@ export interface OtherCause {
 const SHOWN_NODES = 3;
 
 /**
- * Finds a reason why an upgrade is unhealthy that is not caused by the new version. A rollout that waits for a Pod of
- * another version is always such a reason, because it may also make the add-on's other workloads unready. A rollout that
- * waits for unreachable nodes is one only if the rest of the add-on is healthy, because that workload still serves
- * requests. `isOnlyUnready(rows)` returns whether the add-on is healthy apart from the given objects.
+ * Checks whether something other than the new version makes an upgrade unhealthy. There are two such causes:
+ * - A rollout waits for a Pod of another version. This always counts, because it may also make the add-on's other workloads
+ *   unready.
+ * - A rollout waits for unreachable nodes. Such a workload still serves requests, so this counts only if the rest of the
+ *   add-on is healthy.
+ *
+ * `isOnlyUnready(rows)` returns whether the add-on is healthy apart from the given objects.
  */
 export function otherCauseOf(
   rows: readonly DesiredRow[],

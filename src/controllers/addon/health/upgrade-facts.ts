@@ -59,7 +59,10 @@ export class UpgradeFacts {
     return this.#versions.byAddon.get(addon);
   }
 
-  /** Whether a rollback decides the add-on's version. A lagging node also applies revisions that nobody has pinned. */
+  /**
+   * Whether a rollback decides the add-on's version. Running a stored revision does not prove that: a node with outdated
+   * files also applies a revision, without any pin.
+   */
   isPinned(addon: string): boolean {
     const { stage, version } = this.#ports.enforced()?.decisions.of(addon) ?? {};
     if (stage === "lagging") return version?.kind === "revision" && version.isAutomatic;
