@@ -39,10 +39,15 @@ interface RecordSurroundings {
 
 /**
  * Checks a package record that was restored from a backup. Returns true if the live objects come from a version that the
- * record does not contain, so that applying the record would downgrade them. Missing objects are ignored, because the user
- * may have restored the record into an empty cluster to keep the package's generated passwords. `replaced` are the earlier
- * renders, whose objects may still be live because the API server rejected their update. Such objects are harmless if the
- * files ask for the active render anyway (`isWanted`), or if other objects show that the active render was applied.
+ * record does not contain. Applying the record would then downgrade them.
+ *
+ * Missing objects are ignored: the user may have restored the record into an empty cluster to keep the package's generated
+ * passwords.
+ *
+ * `replaced` lists the record's earlier renders. Their objects may still be live because the API server rejected an update.
+ * Such objects are accepted in either of these cases:
+ * - The current files match the active render anyway (`isWanted`).
+ * - Other live objects show that the active render was applied.
  */
 export async function isContradicted(
   { name, active, next }: PackageRecord,
@@ -107,9 +112,11 @@ export interface RevisionInputPorts {
 }
 
 /**
- * How far `found` is known to be the input from which the chart in `running` was rendered. Revisions stored by earlier
- * Keelson releases have no `inputs`, so the digest in `source` is compared instead. That digest also covers the overrides of
- * that time, but not the values of `valuesFrom`: with those, the result is at most `same-files`.
+ * Compares the package `found` with the input from which its chart was rendered in the revision `running`. `same-files`
+ * means that the files match, but it is unknown whether the `valuesFrom` values do.
+ *
+ * Revisions from earlier Keelson releases have no `inputs` field, so the digest in `source` is compared instead. That digest
+ * includes the overrides that were active at the time, but not the `valuesFrom` values.
  */
 export async function compareInput(
   running: RevisionSummary,
@@ -127,9 +134,10 @@ export async function compareInput(
 }
 
 /**
- * The revision that names the files from which a package in `running` was rendered. Without `inputs`, as stored by earlier
- * Keelson releases, a revision names only the source's files. If a rollback restored the package's objects, those are the
- * files of another version, so the result is the revision that first had these objects.
+ * Finds the revision that records which files the package `name` in `running` was rendered from. That is usually `running`
+ * itself. A revision from an earlier Keelson release has no `inputs` field, and records only the files that were in the
+ * source at the time. After a rollback, those files belong to another version than the objects. In that case, returns the
+ * first revision that had these objects.
  */
 export async function renderedIn(
   running: RevisionSummary,
@@ -160,7 +168,7 @@ export async function renderedIn(
  * another namespace or `mode: EnsureExists`, because such a render never replaces the earlier objects.
  */
 export async function stillRuns(earlier: Render, active: Render, context: DryRunContext): Promise<boolean> {
-  // If the files still have that mode, no object is updated, so the earlier render's generated values are kept without harm.
+  // If both renders are EnsureExists, no object is updated, so it is harmless to keep the earlier render's generated values.
   if (active.isEnsureExists === true && earlier.isEnsureExists === true) return true;
   const own = context.overridden(earlier.objects.map((each) => inMode(each, "Reconcile")));
   const known = new Set([...own, ...context.overridden(earlier.objects)].map(({ digest }) => digest));

@@ -92,9 +92,10 @@ export async function advanceHooks(record: PackageRecord, run: HookRun, step: Ho
 }
 
 /**
- * Deletes the record of a removed or `Unmanaged` package. For a removed package, also deletes the hook objects. As an
- * exception, if a removed package's volumes may still need its generated passwords, keeps the record and its render, and
- * marks the record as uninstalled.
+ * Deletes the record of a removed or `Unmanaged` package. For a removed package, also deletes the hook objects.
+ *
+ * The volumes of a removed package may still need its generated passwords. In that case, the record and its render are kept,
+ * and the record is marked as uninstalled.
  */
 export async function forget(record: PackageRecord, step: HookStep): Promise<void> {
   const { situation, live, isSharedHook, save } = step;

@@ -17,8 +17,10 @@ export interface HistoryContext {
 }
 
 /**
- * Returns the `changed` record with an updated history. Adds the active render of `before` if it was replaced, the
- * passwords that it leaves behind, and the pending upgrade of `before` if it was abandoned.
+ * Returns the `changed` record with an updated history. It adds these from the record `before`:
+ * - the active render, if it was replaced
+ * - the generated passwords to keep for volumes that the new render no longer declares
+ * - the pending upgrade, if it was abandoned
  */
 export function withHistory(changed: PackageRecord, before: PackageRecord, context: HistoryContext): PackageRecord {
   const identified = (render: Render | undefined): Render | undefined =>

@@ -84,14 +84,16 @@ async function returnedRecord(
 ): Promise<PackageRecord | undefined> {
   const [situation, { store, programs }] = [ports.situation(), ports];
   const [{ active }, { running }, context] = [record, situation, { ...ports, ...term }];
-  // Return to the render that a user has rolled back to even before a refresh. In the other order, the return would undo it.
+  // If the files match the render that a user has rolled back to, switch to that render first, even if a `keelson refresh`
+  // is pending. If the refresh ran first, the switch would undo it.
   if (!returnsToChosen(record, situation)) {
     if (isRefreshed(record, situation)) return undefined;
     const continued = continuedRecord(record, found);
     if (continued !== undefined) return continued;
   }
   if (found.descriptor.spec.chart === undefined) return undefined;
-  // A revision names the render that it runs, unless an earlier Keelson release stored it. Otherwise the live objects tell.
+  // A revision records the id of each package's render, except in earlier Keelson releases. Without that id, check the live
+  // objects to find out whether the earlier render still runs.
   const isNamed = running?.renders?.[record.name] !== undefined;
   const earlier = isNamed ? returnedTo(record, situation) : record.earlier?.findLast((e) => e.input === found.input);
   const stored = earlier && synced(await store.open(earlier, term.signal), found);
@@ -112,8 +114,8 @@ function continuedRecord(record: PackageRecord, { input }: AliasedPackage): Pack
 }
 
 /**
- * Installs a package again after its uninstall. Reuses the stored render if the files and values are unchanged. Otherwise
- * refuses while its volumes or generated passwords are left.
+ * Installs a package again after its uninstall. Reuses the stored render if the files and values are unchanged. If they have
+ * changed and the package's volumes or generated passwords still exist, the installation needs `keelson adopt`.
  */
 async function reinstalledRecord(
   before: PackageRecord,

@@ -186,8 +186,10 @@ export function obstacleOf(
     situation.running?.inputs?.[record.name] === inputKey(mergedOf(found));
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
   if (isKnown && !isRefresh) return undefined;
-  // A render during a pause becomes active without being applied, and it would be applied at the unpause if the render of a
-  // revert is late. Only release manifests without dependencies are never late. Dependencies may also break during the pause.
+  // Do not render a paused package. The new render would become active without being applied. If the user then reverted the
+  // edit, ending the pause could apply that edit before the revert is rendered. The exception is a package of release
+  // manifests without dependencies, whose revert is rendered at once. Waiting also matters because a dependency may break
+  // during the pause.
   if (isPaused && (found.tree !== undefined || awaited !== undefined)) return "pause";
   return awaited === undefined ? undefined : "dependency";
 }
@@ -226,7 +228,8 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
  * Secrets that hooks created are not watched, so they are assumed to exist while the package has PersistentVolumeClaims.
  */
 export function keepsRender(record: PackageRecord, live: LiveObjects): boolean {
-  // An EnsureExists package loses no object, so it is taken over with its live values if it returns.
+  // An EnsureExists package needs no stored render, because an uninstall deletes none of its objects. If the package is
+  // added again, Keelson takes over those objects with their live values.
   const passwords = record.active?.isEnsureExists === true ? [] : [...passwordsOf(record)];
   if (passwords.some((key) => live.exists(record.name, key))) return true;
   return passwords.length > 0 && live.remainingKinds(record.name).includes("PersistentVolumeClaim");
@@ -243,7 +246,7 @@ function isDue(record: PackageRecord, situation: Situation, live: LiveObjects): 
   if (isSkipped(latestOf(record), run.event)) return true;
   if (isBackingOff(run, situation)) return false;
   if (isRemoval(run)) return run.event === "pre-delete" || live.isDeleted(name);
-  // Start no migration for a version that the files which are being written may replace.
+  // Do not start `pre-*` hooks, such as a database migration, while files are being written: they may replace this version.
   if (situation.isBeingWritten && run.event.startsWith("pre-") && run.startedAt === undefined) return false;
   return live.isReadyFor(name, run);
 }

@@ -183,7 +183,10 @@ export function holdOf({ record, situation: { found, isFollowing }, error }: Pac
       };
 }
 
-/** The keys of the Secrets with generated values that are kept like the volumes that the package no longer declares. Pure. */
+/**
+ * The keys of the generated Secrets to keep because the package's leftover volumes may need them. Volumes are left over
+ * after an uninstall, or after an upgrade or rollback that no longer declares them. Pure.
+ */
 export function keptPasswords({ record, situation: { found, running } }: PackageState): ReadonlySet<string> {
   const restored = running?.contents.flatMap(({ manifest }) => (addonOf(manifest) === record.name ? manifest : []));
   const left = passwordsLeftBy(record, restored ?? record.active?.objects ?? []);

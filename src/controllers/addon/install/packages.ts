@@ -215,7 +215,9 @@ export class Packages {
 
   /**
    * Renders the changed packages without storing them. Until {@link endPreview}, views show the state after all hooks.
-   * `declare` passes the views to the engine. As in the daemon, the engine must see a restored render before its successor.
+   *
+   * `declare` passes the views to the engine. It is called before rendering, so that the engine sees a render that was
+   * restored from a backup before the render that replaces it. The daemon uses the same order.
    */
   async preview(term: Term, declare: () => Promise<void>): Promise<void> {
     await Promise.all(this.#active.map((installer) => installer.previewVerification(term)));

@@ -53,8 +53,8 @@ export function passwordsOf(record: PackageRecord): ReadonlySet<string> {
 }
 
 /**
- * The keys of the Secrets to keep if `objects` replace those of the active render. If they lack one of its volumes, these
- * are the generated Secrets that they lack too. Secrets that earlier upgrades left are included.
+ * The keys of the Secrets to keep when `objects` replace the active render's objects. If that removes a volume, the
+ * generated Secrets that are removed with it are kept. The result also includes the Secrets kept by earlier upgrades.
  */
 export function passwordsLeftBy(record: PackageRecord, objects: readonly ManifestObject[]): readonly string[] {
   const { active, leftPasswords = [] } = record;
@@ -66,7 +66,10 @@ export function passwordsLeftBy(record: PackageRecord, objects: readonly Manifes
   return [...new Set([...leftPasswords, ...added])].filter((key) => !declared.has(key));
 }
 
-/** The Secrets of {@link passwordsOf} that are not hooks, and the claims that need them. Empty if there are no passwords. */
+/**
+ * The package's PersistentVolumeClaims and its Secrets from {@link passwordsOf}, without hooks. Empty if there are no
+ * passwords.
+ */
 export function dataObjectsOf(record: PackageRecord): readonly ManifestObject[] {
   const [render, passwords] = [record.active, passwordsOf(record)];
   if (render === undefined || passwords.size === 0) return [];

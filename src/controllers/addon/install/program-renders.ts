@@ -68,14 +68,17 @@ export class ProgramRenders {
       active !== undefined &&
       differences([...active.objects, ...active.hooks], [...render.objects, ...render.hooks]).length === 0;
     if (!isSame || owesHooks === true) return withRender(record, render, randomUUID());
-    // Keep the id, because a new one would run the package's Jobs again. It differs if values were masked in the meantime.
+    // Keep the active render's id, because a new id would run the package's Jobs again. The new render would get another id
+    // if values have been masked since the last render.
     return { ...record, active: { ...render, id: active.id } };
   }
 
   /**
-   * Rebuilds the render of the running revision, when the files match that revision's input but the record no longer has its
-   * render. Renders the chart again, and copies the generated values from the revision. If only the files are known to be
-   * the same, the objects must show that the values are too; otherwise the result is undefined.
+   * Rebuilds the render of the running revision. This is needed if the files match that revision's input, but the record no
+   * longer has its render. Renders the chart again, and copies the generated values from the revision.
+   *
+   * If `input` is `same-files`, the chart's values may have changed. The result is then undefined unless the rebuilt objects
+   * equal the revision's.
    */
   async fromRevision(
     revision: Revision,

@@ -50,10 +50,12 @@ export function mergedOf({ merged, input }: Pick<RenderDetails, "merged" | "inpu
 }
 
 /**
- * Replaces a package's input digest with an alias: another digest under which its record already knows the same files. If a
- * stored render has the same input once all values are merged, the alias is that render's digest. If an earlier Keelson
- * release stored the render, the alias is the legacy digest, because that release's pins and revisions refer to it. The
- * next write of the record stores the alias in a form that earlier releases can read too.
+ * Replaces a package's input digest with an alias: another digest under which its record already knows the same files.
+ * - If a stored render has the same input once all values are merged, the alias is that render's digest.
+ * - If an earlier Keelson release stored the render, the alias is the digest as that release computed it (`legacyInput`).
+ *   That release's pins and revisions refer to this digest.
+ *
+ * The next write of the record stores the alias in a form that earlier releases can read too.
  */
 export function withAlias(found: AliasedPackage, record: PackageRecord): AliasedPackage {
   const { aliases, earlier = [], active, next } = record;

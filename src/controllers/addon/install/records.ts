@@ -82,7 +82,8 @@ export function withStart(record: PackageRecord, run: HookRun, now: number): Pac
   const render = latestOf(record);
   const all = [...(record.hookObjects ?? []), ...hookRefs(render, hooksOf(render, run.event))];
   const hookObjects = [...new Map(all.map((each) => [hookKey(each), each])).values()].slice(-MAX_HOOK_OBJECTS);
-  // Post-delete hooks start once the objects are deleted. From then on, a return of the package is an installation.
+  // Post-delete hooks start once the objects are deleted, so mark the package as uninstalled. If it is added again after
+  // that, it gets an installation, not an upgrade.
   return {
     ...(run.event === "post-delete" ? uninstalled(record) : record),
     hookObjects,
