@@ -1,5 +1,6 @@
-// Digests of the overrides that target objects. A revision from Keelson 0.3.0 or earlier identifies a chart's files only
-// together with such a digest, so earlier digests are needed to recognize a revert to those files. Pure.
+// Computes digests of the overrides that target objects. Keelson 0.3.0 and earlier stored one combined digest in a revision
+// for a chart's files and these overrides. To recognize a revert to those files, Keelson needs the digest that the overrides
+// had at the time, so earlier digests are kept. Pure.
 import type { StoredOverrides } from "../../../history/index.ts";
 import { type Digest, digestOf } from "../../../object/index.ts";
 import { isForAddon, type Override, targetKey } from "./override.ts";
@@ -30,8 +31,8 @@ export function storedDigestsOf({ files, earlier }: Pick<StoredOverrides, "files
 }
 
 /**
- * The digests to store beside the `current` overrides. The oldest are kept, because only they can date from the time of an
- * earlier Keelson release.
+ * The digests of earlier overrides, to store with the `current` ones. If there are too many, the oldest are kept, because
+ * they are needed only for revisions that an earlier Keelson release stored.
  */
 export function earlierDigests(known: readonly Digest[], current: Digest | undefined): readonly Digest[] {
   const kept = [...new Set(known)].slice(0, MAX_EARLIER);
