@@ -9,7 +9,7 @@ import { objectsOf } from "./set-digests.ts";
 interface HiddenObjectsContext {
   readonly store: Pick<RevisionStore, "list" | "load" | "members">;
   readonly evidence: Pick<DirectoryEvidence, "invalidFiles">;
-  /** Copies of objects that may be in no revision, because it has expired or was never stored. */
+  /** Fallback copies of missing objects. They are needed if an object's revision has expired or was never stored. */
   readonly found: readonly RevisionObject[];
   readonly signal: AbortSignal;
 }
@@ -42,7 +42,10 @@ export async function withHidden(
   return [...objects, ...found.filter(({ key }) => lacking.delete(key))];
 }
 
-/** See `RevisionSummary.incomplete`. `lacking` are the keys of the hidden objects of which there is no copy. */
+/**
+ * The add-ons that are incomplete in a new revision: see `RevisionSummary.incomplete`. `lacking` has the keys of the objects
+ * that are missing because of a source error, and for which no copy was found.
+ */
 export function addonsLacking(
   lacking: readonly string[],
   { decisions }: Decided,
@@ -51,11 +54,11 @@ export function addonsLacking(
   if (lacking.length === 0) return undefined;
   const invalid = [...evidence.invalidFiles].map(addonOfFile);
   const addons = new Set(lacking.flatMap((key) => engine.addonOf(key) ?? invalid));
-  // A rolled-back add-on does not depend on the source.
+  // Skip rolled-back add-ons. Their objects come from a revision, so a source error cannot make them incomplete.
   return [...addons].filter((addon) => decisions.of(addon).version.kind === "source").sort();
 }
 
-/** Adds the objects of `before` that `next` lacks to `found`. They replace older copies. */
+/** Returns `found` plus the objects that are in `before` but not in `next`. These replace any older copies in `found`. */
 export function withLeaving(
   found: readonly RevisionObject[],
   before: DesiredSet,
@@ -67,9 +70,9 @@ export function withLeaving(
 }
 
 /**
- * The keys of a revision's EnsureExists objects and Jobs that are missing by accident. `hidden` lists only objects whose
- * prune is blocked, but EnsureExists objects are never pruned, and a finished Job may no longer exist. Such an object is
- * missing by accident if its file is `faulty`, or if the rest of its add-on is hidden.
+ * The keys of a revision's EnsureExists objects and Jobs that are missing from the source because of an error. `hidden` can
+ * miss these, because it lists only objects whose prune is blocked: EnsureExists objects are never pruned, and a finished
+ * Job may no longer exist. Such an object counts if its file is in `faulty`, or if the rest of its add-on is in `hidden`.
  */
 function createdOnce(
   members: Members,
@@ -84,7 +87,10 @@ function createdOnce(
   });
 }
 
-/** Moves an object from a plain manifest to its add-on's new folder or file, so that the former add-on does not live on. */
+/**
+ * If a plain manifest's add-on was renamed, updates the object's file path. Otherwise the add-on would appear in the new
+ * revision under its former name too.
+ */
 function following(object: RevisionObject, renamed: ReadonlyMap<string, string>): RevisionObject {
   const { manifest } = object;
   if (manifest.package !== undefined) return object;

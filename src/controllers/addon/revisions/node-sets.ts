@@ -171,8 +171,9 @@ export class NodeSets {
   }
 
   /**
-   * On the leader, records as outdated the directory that this node had before this process started. No revision may have
-   * that directory, for example if it only added a chart that never rendered, and other nodes may still have it.
+   * On the leader, marks this node's previous directory (from before this process started) as outdated. Other nodes may
+   * still have that directory, and it is possible that no revision records it: for example, if it only added a chart that
+   * never rendered.
    */
   async #outdateFormer(signal: AbortSignal): Promise<void> {
     const [former, { client, names, isLeading }] = [this.#former, this.#ports];
@@ -215,7 +216,8 @@ export class NodeSets {
     for (const each of revisions.toReversed()) {
       const has = ([name, input]: readonly [string, string]): boolean =>
         [input, ...(packageAliases?.[name] ?? [])].includes(each.source?.packages[name] ?? "");
-      // An older revision of the newest directory may have pinned objects, which an outdated directory matches too.
+      // Also skip an older revision that was made from the same directory as the newest one. It may contain a pinned
+      // add-on's old objects. An outdated directory would match those, and be mistaken for the newest directory.
       if (!valid.every(has) || (each !== newest && each.digest === newest?.digest)) continue;
       if (await this.#containsAll(each.revision, desired, signal)) return each === newest ? own : each.digest;
     }
@@ -265,7 +267,7 @@ export class NodeSets {
       // this if the files are unchanged. The digest then differs only because a package's input got an alias.
       const isReplaced = this.#ports.isLeading() && before?.filesSequence !== noted.filesSequence;
       const replaced = isReplaced ? own?.data[node] : undefined;
-      // A directory that the leader returns to is no longer outdated.
+      // If the leader's files were reverted to an earlier directory, remove that directory from the outdated ones.
       const current = noted.isActive ? entry : undefined;
       const write = {
         data: { [node]: entry },

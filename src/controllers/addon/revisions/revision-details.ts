@@ -31,7 +31,8 @@ export function describeVersions(desired: DesiredSet, decided: Decided, known: R
   const rollbackTo = stage === "pinned" && version.kind === "revision" ? version.revision.revision : undefined;
   return {
     cause: (difference: SetDifference, before: RevisionSummary | undefined) => {
-      // A revision that only records changed files under a pin of the set is not another rollback.
+      // While the whole set is pinned, a file change can create a revision with the same objects. Do not describe that
+      // revision as another rollback.
       const isRepeated = rollbackTo !== undefined && before?.rollbackTo === rollbackTo && isUnchanged(difference);
       return (isRepeated ? undefined : decided.cause) ?? causeOf(desired, difference, before);
     },

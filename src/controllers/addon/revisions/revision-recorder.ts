@@ -89,8 +89,8 @@ export class RevisionRecorder {
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
   /**
-   * The objects that were missing at the last check because of errors in the source, and those that have left the desired
-   * set since. No stored revision may have them.
+   * Copies of the objects that were missing at the last check because of errors in the source, and of those removed from the
+   * desired set since. They are kept in memory because they might not be in any stored revision.
    */
   #hiddenObjects: RevisionDraft["objects"] = [];
   #checkIntervalMs = MIN_CHECK_INTERVAL_MS;
@@ -258,7 +258,8 @@ export class RevisionRecorder {
     const { desired, decided, objects } = contents;
     const { packageInputs, packages } = decided.directory;
     const isWhole = isFirst && objects.length === desired.objects.size;
-    // Include the objects that an error hides in the source's digest, so that an error alone creates no revision.
+    // The source's digest includes the objects that are missing because of an error, so that an error alone creates no
+    // revision.
     const own = isWhole ? this.#ports.digests.of(desired, packageInputs) : sourceOf(desired, objects, packageInputs);
     const digest = packages.length === 0 && desired.delayed === undefined ? own.digest : setDigest(objects);
     const source = (await sourceBesideRevisions(decided, this.#ports, signal)) ?? own;
@@ -297,15 +298,17 @@ export class RevisionRecorder {
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
-    // Also include live objects that may belong to a package whose render or hooks have not finished, such as an object
-    // whose manifest was just moved into the package. While the files settle, that may not be listed as a finding yet.
+    // Also include live objects that may belong to a package whose render or hooks have not finished. For example, an
+    // object's manifest may just have moved into the package. While the prune waits for `--prune-settle`, the rule
+    // `package-not-rendered` may not have reported the object yet, so check `isRendering` too.
     const isRendering = enforced()?.decisions.some(({ stage }) => stage === "rendering") === true;
     const unknown = waiting.filter(
       ({ findings, reason }) =>
         (isRendering && reason === undefined) || findings?.some(({ rule }) => rule === "package-not-rendered"),
     );
     // Delay the revision only for prunes that wait for `--prune-settle`. A prune that waits for a rollout may wait forever,
-    // and rolling back that rollout needs this revision. Nor may a slow render keep other add-ons out of the history.
+    // and rolling back that rollout needs this revision. Do not wait for a slow render either, because the other add-ons'
+    // changes would go unrecorded in the meantime.
     const isSettling = waiting.some(
       ({ reason, findings = [] }) =>
         reason === undefined && (!isRendering || findings.some(({ rule }) => rule === "just-left")),

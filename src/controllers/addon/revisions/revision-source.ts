@@ -13,8 +13,8 @@ export interface SourcePorts {
 }
 
 /**
- * Identifies the directory that a new revision is made from, while some add-ons run a stored revision instead of their
- * files. Undefined if none does: the desired objects then identify the directory.
+ * Computes the directory digest for a new revision while some add-ons run a stored revision instead of their files. Returns
+ * undefined if no add-on does, because the digest can then be computed from the desired objects.
  */
 export async function sourceBesideRevisions(
   { directory, decisions }: Decided,
@@ -28,8 +28,9 @@ export async function sourceBesideRevisions(
     return sourceOf(desired, objectsOf(desired), directory.packageInputs);
   };
   if (version.kind !== "revision") return ofFiles();
-  // Record a revert even under a pin of the set, or it would look outdated beside a node that is down. If this directory is
-  // outdated or empty, the newest one stays the same.
+  // Record the current files even while the whole set is pinned. Otherwise, if a user reverted the files, a node that is
+  // down would still seem to have the newest directory, and the reverted files would look outdated. If this node's directory
+  // is outdated or empty, keep the newest revision's digest instead.
   const isKept = lag.lag !== undefined || isEmptySource(input);
   const newest = isKept ? ((await store.list(signal)).at(-1) ?? version.revision) : undefined;
   const { digest } = newest === undefined ? await ofFiles() : (newest.source ?? newest);

@@ -53,13 +53,14 @@ export class SetDigests {
   }
 
   /**
-   * The digest that a node records for its directory. It is the same on all nodes that have the same files. If objects may
-   * be missing by accident, it differs from every revision's digest, so that the damage is not taken for a revert. `mounts`
-   * are the folders that have ever been mount points.
+   * The digest that a node records for its directory. It is the same on all nodes that have the same files. If an invalid
+   * file or an unmounted folder may hide objects, the digest matches no revision. This keeps a damaged directory from being
+   * mistaken for a revert to an earlier one. `mounts` are the folders that have ever been mount points.
    */
   ofFiles(directory: AddonSnapshot, desired: DesiredSet, mounts: Iterable<string>): Digest {
     const { snapshot, addons, packages, packageInputs } = directory;
-    // An invalid package does not count with its stored render, as it does in a revision: a follower may know an older one.
+    // Use a fixed digest for an invalid package. A revision uses the input of the package's stored render instead, but that
+    // can differ between nodes: a follower may know only an older render.
     const inputs = packages.map(({ name, folder, state, filesInput }) =>
       state === "failed" && filesInput === undefined ? [`${folder}/`, INVALID] : [name, packageInputs[name]],
     );

@@ -83,7 +83,8 @@ export class UnrecordedVersions {
 
   /** Call before a new desired set takes effect, with the result of {@link changedBy}. */
   async declaring(desired: DesiredSet, changed: ReadonlySet<string>): Promise<void> {
-    // An empty source changes nothing. Listing its add-ons would stop a lagging leader from reverting their drift.
+    // Ignore an empty source, because it changes nothing in the cluster. If all add-ons were listed as changed, a leader
+    // with outdated files would stop reverting their drift.
     if (desired.isEmpty) return;
     this.#desired = desired;
     await this.#update(async () => this.#add(changed));
