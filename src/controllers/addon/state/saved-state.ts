@@ -22,8 +22,8 @@ export interface SavedState extends EngineState {
   readonly dependencies?: DependenciesState | undefined;
   readonly statefulSets?: readonly StatefulSetState[] | undefined;
   /**
-   * The time of a prune confirmation after which a removed object has returned. That confirmation is not used again, because
-   * a second removal of the same objects has the same digest.
+   * The timestamp of a prune confirmation that must not be used again. Set if a removed object was added back after the user
+   * confirmed. Removing the same objects again gives the same digest, so the old confirmation would otherwise match.
    */
   readonly spentConfirmation?: number | undefined;
 }
@@ -60,8 +60,9 @@ export interface SourceState {
    */
   readonly behind?: Readonly<Record<string, number>>;
   /**
-   * Set if the source became empty and has not had the same files since. `files` is the digest of those files. `earlier` is
-   * the number of the desired set in which the source was empty the time before, if that still holds deletions.
+   * Set when the source becomes empty, and cleared once it has its previous files again. `files` is the digest of those
+   * files. `earlier` is set if the source was also empty on an earlier occasion that still blocks prunes. It is the number
+   * of the desired set at that time.
    */
   readonly emptied?: { readonly files: string; readonly earlier?: number };
 }
