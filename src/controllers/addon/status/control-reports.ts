@@ -27,7 +27,8 @@ export function loadedPinReport(
 ): PinReport {
   if (error !== undefined) return { ...pinReport(pin), refused: error.message };
   if (directory === undefined) return pinReport(pin);
-  // A chart whose files are the input of the pinned revision keeps that revision's render, so its newer render does not wait.
+  // Find the charts whose files were reverted to those of the pinned revision. Such a chart keeps that revision's render
+  // when the pin ends, so do not report its newer render as a pending change.
   const reverted = directory.packages.flatMap(({ name, keys, renderId }) => {
     const isPinnedRender = renderId === revision.renders?.[name] && keys?.rendered === keys?.files;
     return keys !== undefined && keys.files === revision.inputs?.[name] && !isPinnedRender ? name : [];
