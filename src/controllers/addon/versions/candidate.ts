@@ -27,8 +27,8 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
     };
   if (pin === undefined && rejected.length === 0) return progress;
   const moved = [...moves].flatMap(([each, move]) => (move.addon === addon ? each : []));
-  // An error in another add-on matters only if a part of this add-on's version has moved there. A shared Namespace is no
-  // such part: it moves to whichever package comes first.
+  // An error in another add-on matters only if some of this add-on's objects have moved there. Ignore objects that do not
+  // count towards the version, such as a shared Namespace, which is assigned to whichever package comes first.
   const declaring = moved.flatMap(({ manifest, mode }) =>
     isVersioned({ kind: manifest.kind, mode }) ? addonOf(manifest) : [],
   );
@@ -49,7 +49,10 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
   return { ...progress, digests: digests && { ...digests, declared } };
 }
 
-/** The package that a rolled-back add-on has become, by a rename or a conversion. Its version is the add-on's candidate. */
+/**
+ * The new package name of a rolled-back add-on that was renamed or converted to a package. That package's version is then
+ * the add-on's candidate.
+ */
 export function packageSucceeding(addon: string, moves: Moves): string | undefined {
   return [...moves].find(([, move]) => move.addon === addon && move.isRenamed)?.[0].manifest.package?.name;
 }

@@ -21,7 +21,7 @@ export interface Move {
    * not part of the version that was reverted.
    */
   readonly addon: string | undefined;
-  /** True if the rollback keeps the object, because the reverted change did not introduce it or another add-on may need it. */
+  /** True if the rollback keeps the object: it existed before the reverted change, or another add-on may need it. */
   readonly isKept: boolean;
   /** True if the rolled-back add-on was renamed, and the object is declared under the new name. */
   readonly isRenamed?: true;
@@ -142,7 +142,8 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   );
   // Omit a revision's object if it had moved to another add-on before the rollback. The other add-on's manifest is applied.
   const taken = byKey(following, objects);
-  // An object that has moved in stays too if an error hides its manifest, or the source has dropped it.
+  // Also keep an applied object that has moved into a rolled-back add-on and is now missing from the source, whether it was
+  // removed or its file has an error.
   const movedIn = [...running].flatMap(([key, ran]) => {
     const addon = addonOf(ran.manifest);
     const [revision, { version }] = [revisionOf(addon, ran), decisions.of(addon)];
@@ -177,9 +178,9 @@ function onePerObject(offered: readonly Declared[], decisions: Decisions, object
 }
 
 /**
- * Each pair in `versions` is a manifest in the source and the manifest chosen to be applied for it. Returns the chosen
- * manifests without the duplicates that arise when an object is moving between two add-ons and both declare it. A chosen
- * manifest that differs from the source's is kept only if no other pair provides the same object.
+ * Removes the duplicates that arise while an object is moving between two add-ons and both declare it. Each pair in
+ * `versions` is `[manifest in the source, manifest chosen to be applied]`, and the result has the chosen manifests. If a
+ * pair's two manifests differ, the pair is dropped when another pair provides the same object.
  */
 function withoutRepeats(
   versions: readonly (readonly [Declared, Declared | undefined])[],

@@ -147,7 +147,8 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   // A revision stays active until the pause ends, because the source's version cannot be applied before that.
   const isDeferred = candidate.isPaused === true && active.kind === "revision" && candidate.isReady && !isRejected;
   const { stage, reason, isReady, isRefused = false } = isDeferred ? PAUSED : candidate;
-  // `mode: Unmanaged` has no objects, but it is a deliberate change, so it ends an automatic pin too.
+  // A package with `mode: Unmanaged` has no objects. Count it as a new version anyway, because it is a deliberate change and
+  // so should end an automatic rollback.
   const isVersion = candidate.digests !== undefined || stage === "orphaning" || stage === "unmanaged";
   if (pin !== undefined && (!isReady || isRejected || !isVersion || !facts.isSettled)) {
     const next =

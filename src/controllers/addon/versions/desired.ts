@@ -103,8 +103,8 @@ function policiesOf(
     const { version, stage, reason } = decisions.of(addon);
     const view = packages.find(({ name }) => name === addon);
     const isPackage = addonNamed(addon, packages).kind === "package";
-    // Check whether pruning the package's objects is blocked only if the source's version is active, or if the package was
-    // removed from the source. A removed package may have delete hooks that must run first.
+    // Call `holdOf` in only two cases: the source's version of the package is active, or the package was removed from the
+    // source. A removed package may have delete hooks that must run before its objects are pruned.
     const hold = isPackage && (view === undefined || version.kind === "source") ? guards.holdOf(addon) : undefined;
     const always = {
       isPresent: view !== undefined,

@@ -180,7 +180,8 @@ export class AddonRecords {
         active.set(addon, { version, stored: [addon, version.revision.revision, version.isAutomatic] });
       else active.set(addon, { stored: [addon, NOT_ROLLED_BACK, false] });
     }
-    // Leave out the entries that equal their default: the entry "" for an add-on, and no rollback for the entry "".
+    // Drop redundant entries. The entry "" is the default for all add-ons, so an add-on needs no entry with the same
+    // revision. The entry "" itself is needed only if it names a revision.
     const ofSet = active.get("")?.stored[1] ?? NOT_ROLLED_BACK;
     this.#active = new Map(
       [...active].filter(([addon, { stored }]) => stored[1] !== (addon === "" ? NOT_ROLLED_BACK : ofSet)),
@@ -237,7 +238,8 @@ function versionOf(revision: Revision | KeelsonError, isAutomatic: boolean): Ver
 
 function loadedPin(pin: Pin, revision: Revision | KeelsonError): LoadedPin {
   if (revision instanceof KeelsonError) return { pin, error: revision };
-  // An automatic rollback goes only to a version that was complete when it was seen healthy.
+  // Check for an incomplete revision only if a user requested the rollback. An automatic rollback returns to a healthy
+  // version, and a version is recorded as healthy only while none of its objects is missing.
   const lack = pin.rejected === undefined ? whyIncomplete(revision, pin.addon) : undefined;
   if (lack !== undefined) return { pin, error: new KeelsonError("Refused", lack) };
   if (pin.addon === undefined || revision.contents.some(({ manifest }) => addonOf(manifest) === pin.addon))
