@@ -97,8 +97,8 @@ export class ActiveVersions {
   isFollowing(addon: string): boolean {
     const { records, lag } = this.#ports;
     const isKnown = this.#stored !== undefined && lag.isKnown && this.#directory !== undefined;
-    // Return false until the engine no longer applies a pinned revision, or the newest one for an outdated source. A chart
-    // rendered now could read its values from that revision's objects instead of the source's.
+    // Return false while the engine still applies a stored revision, because of a pin or because this node's source is
+    // outdated. A chart rendered now could read its values from that revision's objects instead of the source's.
     const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of(addon).stage ?? "");
     return isKnown && !isOverruled && overrule(records.recordOf(addon, true), lag) === undefined;
   }
@@ -260,7 +260,8 @@ export class ActiveVersions {
         return [addon, decide(record, { ...candidateOf(record, directory, moves), ...away, isAway }, facts)];
       }),
     );
-    // A user's pin also stops the renders and hooks of the package that the add-on has become.
+    // If a user has pinned an add-on that is now a package with another name, treat that package as pinned too. This stops
+    // its renders and hooks.
     for (const [addon] of rolledBack) {
       const [{ stage, reason } = {}, successor = ""] = [decided.get(addon), packageSucceeding(addon, moves)];
       const own = packages.has(successor) ? decided.get(successor) : undefined;
@@ -315,8 +316,9 @@ function isSame(a: Decisions, b: Decisions): boolean {
 }
 
 /**
- * The objects that run once `declared` is applied. An object that is missing only because its manifest is unknown still runs:
- * the source is empty, this node lags, or its package's restored render is being verified.
+ * The objects that run in the cluster once `declared` is applied. An object that is missing from `declared` still counts as
+ * running if its manifest is merely unknown. That is the case if the source is empty, if this node's files are outdated, or
+ * while its package's render is being verified after a restore from a backup.
  */
 function runningAfter(
   declared: Objects["running"],

@@ -22,7 +22,8 @@ export async function endPreview(parts: SetParts, stored: OwnConfigMap | undefin
   await pipeline.update(term.signal);
   const active = activeRevisionsOf(stored);
   await versions.onControl(records.control, active, wereIgnored(stored) ? [] : active);
-  // An object that only the preview had was never applied from that file, so it must not count as removed from it.
+  // Forget the source file of each object that was desired only in the preview. The object was never applied from that file,
+  // so it must not count as removed from the file.
   for (const key of previewed)
     if (!engine.desired.objects.has(key)) evidence.inventory.setOrigin(key, { files: [], set: undefined });
   // Sync again, because the versions to apply may now differ from those that the preview compared.

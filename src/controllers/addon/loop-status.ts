@@ -96,7 +96,7 @@ export function errorsOf({ records, versions, applySet, names, pipeline }: SetPa
 
 /** The failed delete hooks of removed packages. Such a package has no file at which to report them. */
 function failedDeleteHooks({ packages }: SetParts): readonly string[] {
-  // Every status calls this, and `states` recomputes the situation of every package.
+  // Return early if possible: this runs for every status report, and `packages.states` recomputes every package's state.
   if (packages.removed.length === 0) return [];
   return packages.states.flatMap(({ record: { name, run }, situation }) =>
     situation.found === undefined && isRemoval(run) && run?.failure !== undefined

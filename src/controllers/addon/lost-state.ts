@@ -131,7 +131,7 @@ export class LostState {
     await revisions.flush(signal);
     const revision = revisions.revisionOf(engine.desired);
     if (revision === undefined) return NO_REVISION;
-    // A healthy version that still runs is in the new revision.
+    // If an add-on still runs its last healthy version, the new revision contains that version, so point its entry there.
     for (const [addon, known] of before)
       if (known.version === rollback.facts.versionOf(addon))
         healthy.set(addon, { ...known, revision, storedAs: undefined, previous: undefined });

@@ -281,7 +281,9 @@ export class SetParts {
     });
   }
 
-  /** Passes the packages' new state on. The engine pass runs even if no object changed: a held prune may be allowed now. */
+  /**
+   * Passes the packages' new state to the engine. Runs a pass even if no object changed: a held prune may be allowed now.
+   */
   #updatePackages(): void {
     this.pipeline
       .update()

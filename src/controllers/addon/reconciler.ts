@@ -305,8 +305,9 @@ export class AddonController {
     confirmations.spent = state?.spentConfirmation ?? confirmations.spent;
     loop.parts.stuckPods.restore(state?.statefulSets);
     await loop.restore(stored, parseControl(await this.#read(this.#names.controlConfigMap, signal)));
-    // Adopt the record of removed objects only after the renders are reloaded. A follower's renders may be outdated, and
-    // their objects would then count as removed just now, after any error that explains their absence.
+    // Restore the record of removed objects only after the renders are reloaded. A follower's outdated render may contain an
+    // object that was removed since. In the other order, the reload would make that removal look new, and an older source
+    // error would no longer block the prune.
     if (state !== undefined) engine.remember(state);
     if (state?.source !== undefined) evidence.remember(state.source);
     if (this.#options.isRemote === true) await evidence.scanNow(signal);
