@@ -16,9 +16,9 @@ export interface Cluster {
   /** Receives the heartbeats of the engine's loops. */
   readonly watchdog?: Watchdog | undefined;
   /**
-   * Given the metadata from a write's response, returns the cached summary of that object, if there is one. This avoids
-   * comparing thousands of objects with their manifests twice. There is one if the watch delivered the written object
-   * before the response arrived, and the object matched `desired`. By default, no summary is reused.
+   * Looks up an object's cached summary by the metadata in a write's response. A summary is found if the watch delivered the
+   * written object before the response arrived, and the object matched `desired`. Reusing the summary avoids comparing
+   * thousands of objects with their manifests twice. By default, no summary is reused.
    */
   readonly seen?: (desired: DesiredObject, state: KubeObject["metadata"]) => LiveRecord | undefined;
   /** Masks Secret values in messages taken from an object's status. */

@@ -202,7 +202,7 @@ export async function resolveDesired(
   };
 }
 
-/** Whether the source is missing, or has no objects without a known reason. Its objects then do not count as removed. */
+/** Whether the source is missing or unexpectedly empty. If so, the objects that it declared do not count as removed. */
 export function isEmptySource(input: DesiredInput): boolean {
   const { isMissing, isSourceEmpty = input.declared.length === 0, isEmptyMeant = false } = input;
   return isMissing || (isSourceEmpty && !isEmptyMeant);

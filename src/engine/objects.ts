@@ -189,8 +189,8 @@ export class Objects {
   }
 
   /**
-   * Takes the keys of the manifests that the previous leader had not applied. If such an object is missing, it is new and
-   * has not drifted, even if this process saw an earlier object of that name while it was a follower.
+   * Marks objects as not yet seen in the cluster. `keys` lists the objects that the previous leader had not applied.
+   * Creating one of them is then not reported as reverting drift, even if this process once saw an object of that name.
    */
   rememberUnapplied(keys: readonly string[]): void {
     for (const row of keys.flatMap((key) => this.#rows.get(key) ?? [])) this.#change(row, { wasThere: false });

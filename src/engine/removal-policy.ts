@@ -64,8 +64,8 @@ export interface PendingVersion {
   /** The version may add objects, so an object that was removed from another add-on may have moved into this one. */
   readonly isNew: boolean;
   /**
-   * Whether the version's files name an object. If another add-on removes that object, its prune waits for this version,
-   * whichever change removed it. Default: the files name no object.
+   * Whether this version's files mention an object. If so, the object may be moving here from another add-on. Its prune then
+   * waits for this version, even if a different source change removed the object. Default: false for every object.
    */
   readonly mayDeclare?: ((ref: ObjectRef) => boolean) | undefined;
   /** The version is waiting for a dependency. */

@@ -123,7 +123,10 @@ export interface Kept {
   readonly reason: string;
   /** Only the message of the rule named in `filter`. Set if `reason` includes other messages too. */
   readonly ownReason?: string;
-  /** The reasons not to delete the object that no confirmation overrides. The first comes from the rule named in `filter`. */
+  /**
+   * The reasons not to delete the object, except those that a user has already overridden. The first comes from the rule
+   * named in `filter`.
+   */
   readonly findings?: readonly Finding[];
   /** A user can confirm the deletion with `prune --confirm`. */
   readonly isConfirmable: boolean;

@@ -125,8 +125,8 @@ export class Worker {
     const again = recheckAt(removal);
     if (again !== undefined) queue.add(key, again);
     // Report a status change if the object is kept, or if its deletion is delayed with a `reason`, so that the user sees
-    // why. The report also unblocks storing the current revision. Only a delayed deletion without a `reason` postpones
-    // that.
+    // why. The report also lets the controller store the current revision: it waits only for deletions that are delayed
+    // without a `reason`.
     if (removal?.kind === "kept" || (removal?.kind === "waiting" && removal.reason !== undefined))
       this.#options.listener.onStatus();
     if (removal?.kind !== "step" && removal?.kind !== "waiting") objects.setFailure(key, undefined);

@@ -55,7 +55,7 @@ interface Attempt {
   readonly needsLive: boolean;
   readonly remarks: string[];
   readonly warnings: Set<string>;
-  /** Fields whose managedFields entry `takeOver` removed. After the apply, those without an owner are deleted. */
+  /** Fields that lost their managedFields entry in `takeOver`. Any that have no owner after the apply are deleted. */
   readonly orphaned: FieldSet[];
 }
 
@@ -96,8 +96,8 @@ export async function applyObject(
 
 /** Edits managedFields so that the apply drops the fields that were removed from the manifest, and no others. */
 async function prepareOwnership(attempt: Attempt, { live, desired, reason }: ApplyStep): Promise<void> {
-  // An object's field manager changes when it moves into or out of a package (an add-on with a `keelson.yaml`). Take over
-  // the fields in that case too. `needsTakeover` does not cover it, because it was computed earlier.
+  // Also take over the fields if the object moved into or out of a package (an add-on with a `keelson.yaml`), because its
+  // field manager then changes. `needsTakeover` was computed too early to cover this case.
   const hasMoved = live.hasApplyEntry && (live.package === undefined) !== (desired.manifest.package === undefined);
   if (live.needsTakeover || hasMoved) await takeOver(attempt);
   if (!live.isTrackingReliable) await migrateVersions(attempt);
@@ -357,9 +357,9 @@ async function migrateStored(attempt: Attempt): Promise<undefined> {
 }
 
 /**
- * Repairs a rejected apply. Patches the whole list item or struct that contains each invalid field, applies again, and
- * removes the patch's Update entry from managedFields. After each rejection, the next patch replaces a larger part. If it
- * was the apply that was rejected, only the parts around the fields in the first error grow. If all attempts fail, throws
+ * Repairs a rejected apply: patches the list item or struct around each invalid field, applies again, and removes the
+ * patch's Update entry from managedFields. If the patch or the apply is rejected, the next patch replaces a larger part.
+ * Fields that a later apply error names are ignored unless the `first` error named them too. If all attempts fail, throws
  * the apply's error, because the errors of our own patches mean nothing to the user.
  */
 async function replaceParents(attempt: Attempt, first: KeelsonError): Promise<WriteResult> {

@@ -98,9 +98,9 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
   if (oldStorage === undefined || newStorage === undefined) return found;
   for (const version of new Set([oldStorage, newStorage, ...storedVersions(live)])) {
     const isKept = after.has(version);
-    // Assume that a conversion webhook preserves the values. If this version is being removed, the webhook may be in either
-    // the desired or the live CRD, because the storage migration keeps the live webhook until it finishes. The exception is
-    // the removal of the current storage version: even with a webhook, values that no other version can express are lost.
+    // Assume that a conversion webhook preserves the values. For a version that is being removed, the live CRD's webhook
+    // counts too, because the storage migration keeps that webhook until it finishes. Do not rely on a webhook if the
+    // current storage version is being removed: that version may contain values that no other version can express.
     const isConverted = isKept ? hasWebhook(wanted) : version !== oldStorage && [live, wanted].some(hasWebhook);
     const isMoved = (!isKept || oldStorage !== newStorage || hasWebhook(live)) && !isConverted;
     const targets = new Set([...(isKept ? [version] : []), ...(isMoved ? [newStorage] : [])]);

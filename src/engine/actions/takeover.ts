@@ -63,11 +63,12 @@ function isOfInstaller(entry: ManagedFieldsEntry): boolean {
 const APPLIED_PATH = ["metadata", "annotations", APPLIED_ANNOTATION];
 
 /**
- * Computes the managedFields change that makes Keelson the only owner of the fields that it applied. When an existing
- * object is adopted, the fields are taken from every manager except those that Keelson uses for other sets of objects. On a
- * later manifest change, they are taken only from installers (see {@link hasInstaller}). Those may still own fields if an
- * older Keelson release adopted the object. Returns undefined if Keelson replaces another program
- * (`identity.predecessors`), because {@link takeoverOf} handles that case.
+ * Computes the managedFields change that makes Keelson the only owner of the fields that it applied.
+ * - `adoption`: takes the fields from every manager, except those of other Keelson sets.
+ * - `change`: after a manifest change, takes them only from installers (see {@link hasInstaller}). An installer may still
+ *   own fields if an older Keelson release adopted the object.
+ *
+ * Returns undefined if Keelson replaces another program (`identity.predecessors`). {@link takeoverOf} handles that case.
  */
 export function soleOwnershipOf(
   live: KubeObject,

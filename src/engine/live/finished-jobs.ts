@@ -104,8 +104,8 @@ export class FinishedJobs {
    */
   readonly #running: Map<string, FinishedJob> = new Map();
   /**
-   * Job records from another Keelson process whose manifest digest differs from the one in our own record. If the desired
-   * manifest matches such a record, that record replaces ours.
+   * Another Keelson process's Job records, for Jobs that we recorded with a different manifest digest. Such a record
+   * replaces ours if it matches the desired manifest.
    */
   readonly #others: Map<string, FinishedJob> = new Map();
 

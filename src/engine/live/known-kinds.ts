@@ -25,9 +25,8 @@ export class KnownKinds {
   }
 
   /**
-   * Returns the kinds to watch. Set `isComplete` if the known kinds cover all of the set's objects. The other kinds in the
-   * prune list are then not watched. They are still watched if Keelson also prunes objects that other tools applied with
-   * the set's labels.
+   * Returns the kinds to watch. Set `isComplete` if the known kinds cover all of the set's objects. The remaining kinds in
+   * the prune list are then skipped, unless Keelson also prunes objects that other tools applied (`legacy: "auto"`).
    */
   scopeOf(desired: DesiredSet, isComplete: boolean): Promise<Scope> {
     const { prune, unwatched = [], isEager = false } = this.#options;

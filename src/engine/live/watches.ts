@@ -147,7 +147,7 @@ export class Watches {
     };
     const watch: Watch = { id, scoped, stop: new AbortController(), key, refresh, state: "listing" };
     this.#watches.set(id, watch);
-    // No object is pruned while any watch lists, so the end of this list must be announced too.
+    // Pruning stops while any watch is listing. Reset the flag, so that `onSynced` is called again when this list ends.
     this.#wasSynced = false;
     const run = async (): Promise<void> => {
       heartbeat?.expect("discovering API versions", VERSIONS_WITHIN_MS);

@@ -94,10 +94,12 @@ export class Changes {
   }
 
   /**
-   * Makes the prunes of objects that an error may have hidden also wait until the current source change is applied. An
-   * object can appear to be missing because of an error, such as an unreadable file, and be really removed only later. Call
-   * this when the source's errors may have changed. `live` has the keys of the undesired objects in the cluster. The
-   * inventory does not list those that disappeared from the source while Keelson was not running.
+   * An error, such as an unreadable file, can make an object look removed. The change that fixes the error may then really
+   * remove the object. This method makes the prunes of such objects also wait until the current change is applied. Call it
+   * when the source's errors may have changed.
+   *
+   * `live` has the keys of the undesired objects in the cluster. It is needed because the inventory lacks objects that
+   * disappeared from the source while Keelson was not running.
    */
   includeHidden(live: readonly string[] = []): void {
     const hidden = [...this.#inventory.keys(), ...live].filter((key) => this.#inventory.of(key).isRemoved !== true);
@@ -123,8 +125,9 @@ export class Changes {
   }
 
   /**
-   * The source change ids to record for an object that is being removed now. They include the earlier changes to its add-on
-   * that had to wait, for a render or for the end of a pin. The object leaves the desired set only when they are applied.
+   * The source change ids to record for an object that is being removed now. The ids include earlier changes to its add-on
+   * that were waiting for a render or for a pin to end. One of those changes may have removed the object, because the object
+   * stays in the desired set until they take effect.
    */
   ofRemoval(addon?: string, key = ""): readonly number[] {
     return union([this.#current, ...this.#waitingIn(addon)], this.#restored.get(key) ?? []);
@@ -159,8 +162,8 @@ export class Changes {
   }
 
   /**
-   * The id of the source change in which this version first was unapplied. For the objects of a package that is rendered
-   * during a later change, that is the later change. The objects that the render removes get the same id.
+   * The id of the source change that introduced this unapplied version. If a package is edited in one change and rendered
+   * during a later change, its objects get the later id. So do the objects that the render removes.
    */
   thatBrought({ key, digest }: Version): number {
     const known = this.#earlier.get(key);

@@ -53,10 +53,12 @@ export class Confirmations implements Confirmed {
   }
 
   /**
-   * Records a user's confirmation. `given` contains the uids of objects to delete, and the digests of changes that are
-   * blocked because they would lose stored values. Any other blocked prune stays blocked. `judge` runs the prune rules. If
-   * `shown` has no entry for an object, all current reasons not to delete it are overridden, because earlier Keelson
-   * versions do not send those reasons.
+   * Records a user's confirmation. Prunes that it does not list stay blocked.
+   * - `given`: the uids of objects to delete, and the digests of changes that are blocked because they would lose stored
+   *   values.
+   * - `shown`: the reasons not to delete each object that the user saw. Earlier Keelson versions do not send them, so if an
+   *   object has no entry, all its current reasons are overridden.
+   * - `judge`: runs the prune rules.
    */
   confirm(given: Iterable<string>, shown: ShownReasons, judge: () => ReadonlyMap<string, Removal>): void {
     const uids = new Set(given);

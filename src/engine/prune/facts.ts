@@ -48,8 +48,8 @@ export interface PruneFacts {
   readonly policies?: Pick<RemovalPolicies, "of">;
   readonly order?: RemovalOrder | undefined;
   /**
-   * Returns the objects that are not applied yet and were edited in the same source change that removed `object`, and the
-   * pending versions of other add-ons whose files name it. Default: none.
+   * Returns the unapplied objects that were edited in the same source change that removed `object`. Also returns another
+   * add-on's pending version if its files mention `object`, because the object may be moving there. Default: none.
    */
   readonly unappliedWith?: (object: Removed) => readonly Unapplied[];
   /** Returns the sequence number of the source change that removed an object. */

@@ -63,7 +63,7 @@ export type Found = Omit<Finding, "rule">;
 
 /** The result of all rules for one object. */
 export interface Outcome {
-  /** The reasons not to delete the object that no confirmation overrides, in rule order. */
+  /** The reasons not to delete the object, in rule order. Reasons that a user has already overridden are omitted. */
   readonly open: readonly Finding[];
   /**
    * The main reason not to delete the object, as reported in the status and the metrics. Undefined if the object is to be
@@ -73,9 +73,9 @@ export interface Outcome {
 }
 
 /**
- * The id under which a confirmation stores a {@link Finding}. With `isLeftOver`, the id always uses the effect `confirm`.
- * This keeps the id stable, because the effect changes to `wait` while such an object waits to be deleted with its
- * Namespace.
+ * The id under which a confirmation stores a {@link Finding}. A finding with `isLeftOver` always gets the effect `confirm`
+ * in its id. Otherwise the id would change when the effect becomes `wait`, which happens while the object waits to be
+ * deleted with its Namespace.
  */
 export function idOf({ rule, effect, message, isLeftOver, isExact, subject }: Finding): string {
   return [isLeftOver === true ? "confirm" : effect, rule, (isExact === true ? message : subject) ?? []]

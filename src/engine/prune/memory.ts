@@ -60,7 +60,7 @@ export class PruneMemory {
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired);
     const errors = [...desired.broken].sort().join("\n");
-    // An empty file hides objects without being an error, so also check whether an object has stopped being hidden.
+    // Objects can also look removed because their file is empty, which is not an error. Find those for which that has ended.
     const unhidden = [...this.#doubted].filter((key) => !this.#isDoubted(key));
     for (const key of unhidden) this.#doubted.delete(key);
     if (errors !== this.#errors || unhidden.length > 0) changes.includeHidden(removed);
@@ -85,7 +85,8 @@ export class PruneMemory {
     for (const { live, isHidden } of kept)
       if (isHidden === true && this.#isDoubted(live.key)) this.#doubted.add(live.key);
     for (const { live, findings = [] } of kept.filter(({ isHidden }) => isHidden !== true)) {
-      // While the files are still changing, the reason for a confirmation may only be a copy that has not finished.
+      // Do not set `needsConfirmation` while the files are still changing: the object may be missing only because a user is
+      // still copying files.
       const isSettled = (source?.settlesAt(live.ref) ?? 0) <= clock.monotonic();
       const isPromised = isExecuting && isSettled && findings.some(promisesConfirmation);
       inventory.note(live.key, { isRemoved: true, ...(isPromised && { needsConfirmation: true }) });
@@ -113,8 +114,10 @@ export class PruneMemory {
     const missing = inventory.state(keys, isComplete);
     const removed = missing.missing.map(({ key }) => key);
     const isOpen = removed[0] !== undefined && (source?.settlesAt(parseRefKey(removed[0])) ?? 0) > clock.monotonic();
-    // To avoid writing the state, omit manifests that are about to be applied. Include them if a deletion is waiting. If
-    // anything else is stored, include packages too: their renders may remove objects, which must wait for this change.
+    // Omit manifests that are about to be applied, so that a normal change causes no write of the state. Two exceptions:
+    // - If a deletion is waiting, store all unapplied manifests.
+    // - If any manifest is waiting or has failed, also store all unapplied packages. Their renders may remove objects, and
+    //   those prunes must wait for this change.
     const isAwaited = removals.some(({ kind }) => kind === "waiting");
     const hasOthers = unapplied.some(({ state }) => state !== "soon");
     const stored = unapplied.filter(
@@ -132,8 +135,9 @@ export class PruneMemory {
   }
 
   /**
-   * Whether a desired set begins a new change. An edit does, and so does the start or end of a pin, whose deletions must not
-   * wait for an unrelated edit that happens to be the newest. While files are still being edited, the change stays open.
+   * Whether a desired set starts a new source change. An edit starts one, but edits in quick succession share one change.
+   * Pinning or resuming an add-on starts one too. Otherwise the resulting deletions would wait for the latest edit, which
+   * may be unrelated.
    */
   #beginsChange({ policies, isHeld }: DesiredSet): boolean {
     const { source, objects, clock } = this.#situation;
@@ -163,14 +167,17 @@ export class PruneMemory {
   }
 }
 
-/** Whether the desired set does not show what the source still has to apply: the source is empty, or not followed. */
+/**
+ * Whether Keelson ignores the source, because it is empty or because of `RemovalPolicies.isSuspended`. The desired set then
+ * does not show which of the source's manifests are still unapplied.
+ */
 function isIgnored({ policies, isEmpty }: DesiredSet): boolean {
   return isEmpty || policies?.isSuspended === true;
 }
 
 /**
- * The versions that wait for the end of a pin, unless they are in `known`. They delay no prune. They are stored so that the
- * deletions of a resume count as part of the changes that edited the add-on while it was pinned.
+ * The source's version of each pinned add-on, unless it is already in `known`. These versions delay no prune. They are
+ * stored for the time when the add-on is resumed: its deletions are then attributed to the edits made while it was pinned.
  */
 function behindPins({ policies }: DesiredSet, known: readonly Pending[]): readonly Pending[] {
   return (policies?.pinned ?? []).flatMap((addon): readonly Pending[] => {
@@ -198,9 +205,9 @@ function passedOverUid(removal: Removal): readonly string[] {
 }
 
 /**
- * Whether a rule's result tells the user that the object is deleted only after a confirmation. Usually false with
- * `isLeftOver`, because changing the prune settings can delete such an object without a confirmation. The exception is an
- * object that contains data, which always needs one.
+ * Whether a finding tells the user that the object is deleted only after a confirmation. A finding with `isLeftOver` makes
+ * no such promise, because different prune settings could delete the object without one. The exception is an object that
+ * contains data, which always needs a confirmation.
  */
 function promisesConfirmation(finding: Finding): boolean {
   const { effect, rule, isLeftOver } = finding;

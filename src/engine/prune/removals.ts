@@ -16,8 +16,8 @@ export interface Confirmed {
 }
 
 /**
- * A short delay before a deletion is reported only if the object was removed at least this long ago. By then, its prune has
- * already been reported as blocked, and the object must stay in the report until it is deleted.
+ * Brief waits before a deletion are normally not reported. They are reported if the object was removed at least this long
+ * ago. Such an object is already listed as a blocked prune, and must stay in the report until it is deleted.
  */
 const REPORTED_AFTER_MS = 10_000;
 

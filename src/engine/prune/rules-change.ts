@@ -104,8 +104,8 @@ function mayReplace(unapplied: Unapplied, object: Removed): boolean {
 }
 
 /**
- * For an object that a package upgrade removes: whether a new object can be ruled out as its replacement. It can if it is
- * in another add-on and has a different kind. Workloads of different kinds can still replace each other.
+ * Whether a new object cannot be the replacement of an object that a package upgrade removes. True if the new object is in
+ * another add-on and has a different kind. All workload kinds count as one, because they can replace each other.
  */
 function isUnrelated({ key, file, package: of }: Unapplied, { live, policy }: Removed): boolean {
   if (file === undefined || live.package === undefined || live.package === of || policy.isPresent !== true)

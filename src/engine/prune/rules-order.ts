@@ -94,8 +94,8 @@ function isDeletedBefore(live: LiveRecord, other: LiveRecord, { order }: PruneFa
 
 /**
  * Deletes custom resources before their operator and their CRD, because deleting a resource needs both. A CRD waits for
- * every custom resource in its API group. If an add-on may run the operator, all its objects wait too. They wait only for
- * the resources that were removed, or confirmed for deletion, together with them.
+ * every custom resource in its API group. All objects of an add-on that may run the operator wait too, but only for
+ * resources that were removed at about the same time, or confirmed for deletion along with them.
  */
 function* resourcesFirst(batch: Batch, facts: PruneFacts): Findings {
   const objects = toRemove(batch);
@@ -145,9 +145,8 @@ export function isWithin(container: LiveRecord, { ref }: LiveRecord, only?: "CRD
 }
 
 /**
- * Deletes a Namespace or CRD only after its contents. Contents that Keelson never prunes automatically (`isLeftOver`)
- * usually do not block the deletion. They do if a user confirmed deleting the Namespace or CRD, but did not confirm
- * deleting those contents.
+ * Deletes a Namespace or CRD only after its contents. Contents that Keelson never prunes automatically (`isLeftOver`) block
+ * the deletion in only one case: a user confirmed deleting the Namespace or CRD, but not those contents.
  */
 function* contentsFirst(batch: Batch, { now }: PruneFacts): Findings {
   const containers = batch.objects.filter(({ live }) => isContainer(live.ref));

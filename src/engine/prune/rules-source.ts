@@ -28,8 +28,8 @@ function isReviewed({ policy, live }: Removed, { desired }: PruneFacts): boolean
 
 /**
  * Wraps a rule that checks whether an object was really removed from the source. Skips the rule if a user has reviewed the
- * removal (see `isReviewed`). The rule still runs if the object already counts as removed (`entry.isRemoved`), because a
- * user may be restoring the object's file.
+ * removal (see `isReviewed`). `entry.isRemoved` alone does not skip the rule, because a user may be restoring the file of an
+ * object that already counts as removed.
  */
 function doubt(find: ObjectRule["find"]): ObjectRule["find"] {
   return (object, facts) => {

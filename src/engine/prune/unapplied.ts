@@ -75,7 +75,8 @@ export function sameChangeAs(
   return (version) => {
     const isOwn = addon === undefined || (version.addon ?? addon) === addon;
     if (isOwn && changes.thatBrought(version) >= (removing[0] ?? 0)) return true;
-    // A package's upgrade can remove objects during a later change, for example after a resume.
+    // A whole package can match even if it was edited before the removal. Its upgrade may take effect and remove objects
+    // only during a later change, for example after `keelson resume`.
     const mayBeEarlier = !isOwn || isWholePackage(version);
     return mayBeEarlier && changes.joinedBy(version).some((change) => removing.includes(change));
   };
