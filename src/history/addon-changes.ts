@@ -67,10 +67,9 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
 }
 
 /**
- * Returns the keys in `unpruned` to mark as `isLeaving`. `unpruned` lists the objects that were removed from the source but
- * not pruned yet, so they are still in `after`. The mark prevents the later prune from counting as another version of the
- * add-on. If the add-on has no other change, the object is not marked, because the prune must then count as the new
- * version.
+ * Selects the keys in `unpruned` to mark as `isLeaving`. These objects were removed from the source but are not pruned yet,
+ * so they are still in `after`. The mark makes one edit count as one version of the add-on, although the prune happens
+ * later. If the removal is the add-on's only change, the object is not marked, and the prune counts as the new version.
  */
 export function leavingIn(
   before: Members,
@@ -106,8 +105,8 @@ export function renamedAddons(before: Placement, after: Placement): ReadonlyMap<
 }
 
 /**
- * The files of the objects from plain manifests, as an argument of {@link renamedAddons}. An add-on with `invalidFiles` still
- * exists, so those are included: it must not count as renamed.
+ * Maps each object from a plain manifest to its file, for {@link renamedAddons}. Also includes `invalidFiles`, so that an
+ * add-on with only invalid files still exists and is not mistaken for a renamed one.
  */
 export function plainPlacement(
   objects: Iterable<Pick<RevisionObject, "key" | "manifest">>,
@@ -140,8 +139,8 @@ export function isNewVersion(change: AddonChange | undefined): change is AddonCh
 export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "unapplied"> {
   readonly changes: AddonChanges;
   /**
-   * For each changed add-on, a digest of its objects in this revision. A removed add-on has none. Neither has a package in
-   * EnsureExists mode, because no rollback goes to such a version.
+   * For each changed add-on, a digest of its objects in this revision. Removed add-ons have no entry. Packages in
+   * EnsureExists mode have none either, because such a version is never the target of a rollback.
    */
   readonly contents: ReadonlyMap<string, Digest>;
 }
@@ -164,8 +163,9 @@ interface AddonVersion {
 }
 
 /**
- * The numbers of the revisions in which the last `VERSIONS_PER_ADDON` versions of each add-on became active. Neither a
- * removal nor a return to the version that ran last counts as a version. Add-ons that never changed are skipped.
+ * The numbers of the revisions in which the last `VERSIONS_PER_ADDON` versions of each add-on became active. Removing an
+ * add-on does not count as a version. If the same version becomes active twice in a row, only the later time counts. Add-ons
+ * that never changed are skipped.
  */
 export function revisionsOfVersions(
   history: readonly RevisionChanges[],

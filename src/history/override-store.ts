@@ -57,7 +57,7 @@ export class OverrideStore {
     return overrides;
   }
 
-  /** Like {@link load}, but may run beside {@link save}. */
+  /** Like {@link load}, but leaves the cached digest alone, so it is safe to call concurrently with {@link save}. */
   async read(
     signal: AbortSignal,
   ): Promise<{ readonly overrides: StoredOverrides; readonly digest: Digest } | undefined> {

@@ -29,7 +29,10 @@ export interface PackageRecord<R = Render> {
    * uninstall left behind.
    */
   readonly isUninstalled?: boolean | undefined;
-  /** The Secrets with generated values that an upgrade removed together with a volume: see `RenderDetails.generatedSecrets`. */
+  /**
+   * The keys of generated Secrets, such as passwords, to keep although the chart no longer renders them. An upgrade removed
+   * them together with a volume, whose data may still need them. See `RenderDetails.generatedSecrets`.
+   */
   readonly leftPasswords?: readonly string[] | undefined;
   /** The record's Secret was restored from a backup, and may be older than the objects. This flag is never stored. */
   readonly isRestored?: boolean | undefined;

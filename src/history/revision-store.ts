@@ -339,10 +339,11 @@ export class RevisionStore {
 }
 
 /**
- * The add-ons to record as unapplied, meaning that none of their new version was applied. A changed add-on is unapplied if
- * all its changed objects are paused or failed. An unchanged add-on stays unapplied while any of its objects is paused or
- * failed. In the first revision, every object counts as added, even if it was already in the cluster. One paused change is
- * then enough to make an add-on unapplied.
+ * The add-ons whose new version was not applied at all:
+ * - A changed add-on, if all its changed objects are paused or failed.
+ * - An unchanged add-on that was unapplied before, if any of its objects is still paused or failed.
+ * - In the first revision, an add-on with any paused change. The first rule is not enough there, because objects that were
+ *   already in the cluster count as changed too.
  */
 function unappliedAddons(
   { stuck = new Map(), paused = [] }: RevisionDraft,

@@ -48,8 +48,8 @@ export interface RevisionSummary extends RevisionCounts {
   /** The add-ons whose source had an error, or whose render or hook had failed. A long list is truncated. */
   readonly failedAddons?: readonly string[];
   /**
-   * Set if the revision lacks live objects that an error in the source hid, because no earlier revision had a copy of them.
-   * Lists the add-ons to which they may belong.
+   * Set if some live objects are missing from this revision. That happens if an error in the source makes their manifests
+   * unreadable, and no earlier revision has a copy of them. Lists the add-ons to which the objects may belong.
    */
   readonly incomplete?: readonly string[];
   /** The name of the add-on set; "" for the default set. */
