@@ -103,7 +103,7 @@ export function applyPlannedPass(
   return withClaim(ports, options, stop, async (signal) => {
     const compared = new Set<string>();
     const planned = admitPlanned(plan, compared);
-    // No plan foresees an automatic rollback, so its writes are exempt.
+    // A plan never contains the writes of an automatic rollback, so allow those without checking them against the plan.
     const admit: OpenOptions["admit"] = (step) => (isRolledBack(step.key) ? "exempt" : planned(step));
     const opened = await openLoop(ports, { ...options, mode: modeOf(options), admit, isBound: true }, signal);
     const isRolledBack = rolledBackFromNow(opened.parts);

@@ -74,7 +74,8 @@ function unfinishedPackages(
   { engine, packages, versions }: SetParts,
   awaitsReadiness: boolean,
 ): readonly ProblemReport[] {
-  // A paused package can be fully rendered while an earlier revision still runs, for example after `keelson resume`.
+  // Include packages in the stage `paused`. Their render may be finished while the pause keeps an earlier revision active,
+  // for example after `keelson resume`.
   const progressing = packages.views
     .filter(
       ({ name, state, waitsFor }) =>

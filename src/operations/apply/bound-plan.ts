@@ -162,11 +162,11 @@ export function stalePlan(from: string, moved: readonly string[]): KeelsonError 
 }
 
 /**
- * Returns a function that decides whether a step (an action on one object) may run under a saved plan. A planned step may
- * run only if its object is still at the version that the plan recorded. An object that the plan showed as waiting, such as
- * a custom resource waiting for its CRD, may be created. A step is skipped (`leave`) if the plan showed it as a no-op or as
- * rejected by the API server. Any other step is rejected (`refuse`), because its object must have changed after the saved
- * plan was checked against the cluster.
+ * Returns a function that decides whether a step (an action on one object) may run under a saved plan:
+ * - `execute`: the step is planned, and its object is still at the version that the plan recorded. Or the step creates an
+ *   object that the plan showed as waiting, such as a custom resource waiting for its CRD.
+ * - `leave` (skip): the plan showed the step as a no-op, or as rejected by the API server.
+ * - `refuse`: any other step. Its object must have changed after the saved plan was checked against the cluster.
  */
 export function admitPlanned(
   plan: BoundPlan,

@@ -125,8 +125,9 @@ export function passOptions(settings: Settings, io: OperationIo): PassOptions {
   }
   const options = setOptions(isPartial ? { ...settings, revisions: 0 } : settings, instanceName(settings), io);
   const { forceLeader: isForced } = settings;
-  // Only a host that holds kube-controller-manager's Lease is surely a node. A forced apply may run beside the node's daemon,
-  // whose entry it must not replace.
+  // Choose what this command may do with this host's entry in the nodes ConfigMap. Only `join` creates an entry. It needs
+  // `follow`, because a host that holds kube-controller-manager's Lease is certainly a control-plane node. A forced apply
+  // only reads, because the node's daemon may be running and the apply must not overwrite that daemon's entry.
   const nodeAccess = isForced ? "read" : settings.leaderElect === "follow" ? "join" : "update";
   return { ...options, prune: { ...options.prune, isPartial }, isForced, nodeAccess };
 }

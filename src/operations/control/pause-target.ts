@@ -102,8 +102,8 @@ async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRe
 }
 
 /**
- * The keys of the objects that a folder or file has in the newest revision. That revision may list it under a former name,
- * if it was rolled back.
+ * The keys of the objects that a folder or file has in the newest revision. If the add-on was renamed and then rolled back,
+ * that revision may list the add-on under its former name.
  */
 export async function objectsToPause(ports: HistoryPorts, target: PauseTarget): Promise<readonly string[] | undefined> {
   if (target.kind === "object") return undefined;

@@ -134,7 +134,8 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const restored = [...(target?.members.keys() ?? [])].filter(
     (key) => !newest?.members.size || !isOfOther(key, newest),
   );
-  // Undo only the objects that this add-on introduced, even if another add-on has declared them for a while since.
+  // Undo the add-on's current objects, except those that came from another add-on. An object came from the add-on that
+  // declared it first, even if the object has moved between add-ons since.
   const introducing = (key: string): AddonInRevision | undefined =>
     stored[stored.findLastIndex(({ all }) => !all.has(key)) + 1];
   const undone = [...(newest?.members.keys() ?? [])].filter(

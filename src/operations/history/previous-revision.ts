@@ -69,7 +69,10 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   throw new KeelsonError("Refused", `the history has no earlier version of ${addon} to return to: ${advice}`);
 }
 
-/** Whether the add-on is neither in the newest revision nor in the status, which lists it while deletions are pending. */
+/**
+ * Whether the add-on is gone from both the newest revision and the status. The status keeps listing a removed add-on while
+ * its deletions are pending.
+ */
 async function isUninstalled(ports: HistoryPorts, stored: readonly AddonInRevision[]): Promise<boolean> {
   if (stored.at(-1)?.members.size !== 0) return false;
   const { report } = await findStatusIfReadable(ports);
@@ -94,9 +97,9 @@ async function withoutEmptyChanges(
 }
 
 /**
- * Returns the first revision that has the same add-on version as `revision`, but no objects that are waiting to be pruned.
- * If a prune was delayed, `revision` itself may still contain objects that were removed from the source. It may also lack
- * the marks of values that were encrypted later.
+ * Returns the best revision to restore for the add-on version that `revision` introduced. `revision` itself may still
+ * contain objects that were waiting to be pruned. It may also lack the `keelson.dev/masked` annotation for values that were
+ * encrypted later. So this picks the first revision that has the version in its final form.
  */
 function afterPrunes(stored: readonly AddonInRevision[], revision: number): number {
   const since = stored.filter(({ summary }) => summary.revision >= revision);

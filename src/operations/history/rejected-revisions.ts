@@ -2,8 +2,8 @@ import { controlOf, type HistoryPorts, storeOf } from "./history-ports.ts";
 import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
 /**
- * For each revision, lists the add-ons whose version from that revision was rolled back automatically. Revisions without
- * such an add-on are omitted.
+ * Finds the add-on versions in these revisions that were rolled back automatically. Returns the add-ons' names by revision
+ * number, and omits revisions that have no such version.
  */
 export async function findRejectedRevisions(
   ports: HistoryPorts,

@@ -43,16 +43,17 @@ function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
   const returned = later.findIndex(
     ([index, { members }]) => canRestore(members) && outcomeOf(stored, index) !== "abandoned",
   );
-  // Take the version as it was last stored: an object that moved to another add-on may have left it in the meantime.
+  // Compare with the last revision before the next change, not with `stored[at]`. In between, an object may have moved to
+  // another add-on, which does not count as a new version.
   const last = stored[(later[0]?.[0] ?? 0) - 1];
   const [before, after] = [last, later[returned]?.[1]].map((each) => each && storedVersionOf(each.name, each.members));
   return returned > 0 && before === after;
 }
 
 /**
- * Whether a rollback to `target` may skip a newer version that has expired from the history. The history can have such
- * gaps: it keeps only an add-on's last few versions, and none once it is uninstalled, but also keeps an older revision if
- * another add-on needs it.
+ * Whether a rollback to `target` may skip a newer version that has expired from the history. The history keeps only an
+ * add-on's last few versions, and none once the add-on is uninstalled. An older revision can still survive because another
+ * add-on needs it. The versions after that revision are then missing.
  */
 export function maySkipVersion(
   stored: readonly AddonInRevision[],

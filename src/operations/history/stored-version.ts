@@ -19,9 +19,9 @@ export function ifUnreadable(error: unknown): undefined {
 }
 
 /**
- * Whether the add-on was fully installed in a revision. A revision may contain only a chart's Namespace and `crds/`, which
- * are applied before the install hooks, or only objects that await their prune. Rolling back to such a revision would
- * uninstall the add-on.
+ * Whether the add-on was fully installed in a revision. If not, rolling back to that revision would uninstall the add-on.
+ * False if the revision has only a chart's Namespace and `crds/`, which are applied before the install hooks. Objects that
+ * are waiting to be pruned do not count either.
  */
 export function hasRun(members: Members): boolean {
   const precedesHooks = (key: string, { file, mode, package: of }: IndexEntry): boolean =>

@@ -121,8 +121,8 @@ function verdictOf(own: StatusReport): Pick<StatusReport, "summary" | "phase" | 
     leftOver: kept.filter(({ leftOver }) => leftOver).length,
     problems: problems.filter(({ file }) => file !== "").length,
   };
-  // If the add-on has no entry in the status, infer from its files whether it is in sync. Do not infer this if the entry
-  // may have been lost to truncation, because file statuses do not show a version that is waiting to be applied.
+  // If the add-on has no entry in the status, infer from its files whether it is in sync. That is unreliable if the status
+  // was truncated: the omitted entry may report a version that is waiting to be applied, which the files do not show.
   const isKnown = own.leftOut?.addons === undefined || own.asDeclared;
   const asDeclared =
     addon?.asDeclared ??

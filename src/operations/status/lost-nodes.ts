@@ -4,8 +4,8 @@ import { describeRef, type ObjectRef } from "../../object/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 
 /**
- * Checks whether these workloads are ready apart from their Pods on unreachable nodes. Uses the user's permissions.
- * Resolves to one message per workload about those nodes, or to undefined if any workload is unready for another reason.
+ * Checks whether these workloads are ready if their Pods on unreachable nodes are ignored. Uses the user's permissions. If
+ * so, resolves to one message per workload that names those nodes. Otherwise resolves to undefined.
  */
 export function lostNodes(
   settings: Settings,
