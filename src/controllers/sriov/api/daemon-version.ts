@@ -36,9 +36,9 @@ export interface GateSides extends Pick<ConfigSpec, "featureGates"> {
 }
 
 /**
- * Returns a message if the config daemon and the device plugin disagree on whether {@link BLOCK_GATE} is in use. The device
- * plugin then cannot start, or the daemon waits at every sync. `isCertain` is false if the image tag does not show the
- * daemon's version. Pure.
+ * Returns a message if only one of the config daemon and the device plugin uses {@link BLOCK_GATE}. If only the plugin uses
+ * it, the plugin's init container cannot run. If only the daemon uses it, the daemon waits for that init container at every
+ * sync. `isCertain` is false if the result is a guess, because the image tag does not show the daemon's version. Pure.
  */
 export function gateMismatch(sides: GateSides): { readonly message: string; readonly isCertain: boolean } | undefined {
   const { daemonImage, hasInitContainer, featureGates } = sides;

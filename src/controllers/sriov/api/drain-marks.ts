@@ -14,10 +14,10 @@ export const CURRENT_ANNOTATION: string = `${SRIOV_GROUP}/current-state`;
 /** On a SriovNetworkNodeState: `true` if another controller drains the node. */
 export const EXTERNAL_DRAINER_ANNOTATION: string = `${SRIOV_GROUP}/use-external-drainer`;
 /**
- * On a SriovNetworkNodeState: the requested drain can be skipped, because the spec has changed again and now needs no
- * changes to the node. This annotation is needed because the config daemon does not withdraw its drain request. If the
- * drain state is `DrainComplete`, the annotation means that the drain was skipped. Removed when the daemon finishes its
- * current sync.
+ * On a SriovNetworkNodeState: the requested drain can be skipped, because the node already matches the latest spec. For
+ * example, a policy edit was reverted. The annotation is needed because the config daemon never withdraws a drain request.
+ * Together with the drain state `DrainComplete`, it means that the drain was skipped. It is removed when the daemon
+ * finishes its current sync.
  */
 export const RESTORED_ANNOTATION = "keelson.dev/spec-restored";
 /**

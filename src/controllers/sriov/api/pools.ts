@@ -13,8 +13,8 @@ export interface NodePool {
   /** `shared`, `exclusive`, or "" if it is not set. */
   readonly rdmaMode: string;
   /**
-   * Set if the pool config has both `rdmaMode` and `ovsHardwareOffloadConfig.name`. Such a pool selects no nodes, but nodes
-   * that already use its RDMA mode keep that mode.
+   * Set if the pool config has both `rdmaMode` and `ovsHardwareOffloadConfig.name`. Such a pool has no members. If its
+   * selector matches a node that is in no other pool, that node keeps its current RDMA mode.
    */
   readonly isOffload?: true;
 }

@@ -48,9 +48,8 @@ export function manages({ metadata }: KubeObject, manager: string, path: Managed
 }
 
 /**
- * Determines who manages `spec`. Once Keelson manages the spec, an edit by another client is treated as drift and does not
- * change the result. Only the upstream operator can take ownership back, which happens if the cluster is switched back to
- * that operator.
+ * Determines who manages `spec`. Once Keelson manages it, the result stays `ours` even if another client edits it: such an
+ * edit is drift. The exception is an edit by the upstream operator, which means that the cluster was switched back to it.
  */
 export function claimOnSpec(object: KubeObject, manager: string, fields: readonly ManagedPath[]): Claim {
   if (fields.some((path) => manages(object, UPSTREAM_MANAGER, path) && !manages(object, manager, path)))

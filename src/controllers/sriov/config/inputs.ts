@@ -22,8 +22,8 @@ const GATES: ReadonlyMap<string, ComponentName | undefined> = new Map([
   ["resourceInjectorMatchCondition", "injector"],
   ["metricsExporter", "metrics-exporter"],
   ["mellanoxFirmwareReset", undefined],
-  // Map this feature gate to no component, which skips the typo check. The gate is on by default, so a misspelled name
-  // cannot disable anything.
+  // This feature gate has no component, so `mistypedSwitch` does not look for misspellings of it. A misspelling cannot
+  // disable anything, because the gate is on by default.
   [BLOCK_GATE, undefined],
 ]);
 

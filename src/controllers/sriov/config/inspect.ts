@@ -142,9 +142,9 @@ async function compare(pair: Pair, options: InspectOptions): Promise<OperandChan
 }
 
 /**
- * Predicts the result of writing an operand, using a dry run. If Keelson has yet to adopt the object, the dry run is a
- * replace instead of an apply. Adoption removes the fields that only the upstream operator set, and a dry-run apply would
- * keep them.
+ * Predicts the result of writing an operand, using a dry run. For an object that Keelson has not adopted yet, it dry-runs a
+ * replace instead of an apply. A replace, like the real adoption, removes the fields that only the upstream operator set.
+ * An apply would keep them.
  */
 async function dryRun({ desired, resource, live }: Pair, { client, signal }: InspectOptions): Promise<KubeObject> {
   const object = withLiveBundles(desired, live);
@@ -200,8 +200,8 @@ function held(change: OperandChange, live: KubeObject | undefined, config: Opera
 
 /**
  * Handles a migration in which the upstream operator failed to create the MachineConfig. Creating it reboots the pool's
- * nodes, so the user must confirm first. Until then, Keelson also does not adopt the config daemon's DaemonSet. After a
- * restart, Keelson detects the unfinished migration from that unadopted DaemonSet.
+ * nodes, so the user must confirm first. The adoption of the config daemon's DaemonSet waits for the same confirmation. If
+ * Keelson restarts meanwhile, the unadopted DaemonSet shows that the migration is unfinished.
  */
 function holdFirstMachineConfig(found: readonly Inspection[], config: OperatorConfig): readonly Inspection[] {
   const daemon = found.find(({ desired }) => desired.kind === "DaemonSet" && desired.metadata.name === CONFIG_DAEMON);

@@ -39,10 +39,12 @@ export interface ActiveOperands {
 }
 
 /**
- * The prune policy for operands. The usual prune delay is off: it guards against half-written manifest files, and operands
- * come from the SriovOperatorConfig instead. Only the operator's namespace is pruned, because in other namespaces anyone
- * could get an object deleted by giving it an operand's labels. Cluster-scoped operands are not pruned. They are deleted by
- * the names that the templates give them.
+ * The prune policy for operands.
+ * - There is no prune delay. That delay guards against half-written manifest files, but operands are rendered from the
+ *   SriovOperatorConfig.
+ * - Only the operator's namespace is pruned. In other namespaces, anyone could get an object deleted by giving it an
+ *   operand's labels.
+ * - Cluster-scoped operands are not pruned. They are deleted by name instead, using the names in the templates.
  */
 const PRUNE: PrunePolicy = {
   kinds: OPERAND_KINDS.filter((kind) => !CLUSTER_KINDS.has(groupKindKey(kind))),
@@ -101,9 +103,9 @@ export class OperandSet {
   }
 
   /**
-   * Passes the desired operands to the engine, with writes paused. Call this before the engine first lists objects, and
-   * before {@link OperandGate} makes its requests. The engine can skip applying an unchanged object only if it already knows
-   * the desired state when it lists that object.
+   * Passes the desired operands to the engine, with writes paused. Call this before the engine's first list request, and
+   * before {@link OperandGate} makes its requests. The engine compares each object with its desired state while listing it.
+   * Without the desired state, it would have to apply unchanged objects again.
    */
   async preload(context: RenderContext): Promise<void> {
     await this.#declarePaused(desiredOperands(this.#templates, context).input);

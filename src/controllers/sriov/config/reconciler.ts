@@ -140,8 +140,8 @@ export class SriovOperatorConfigController implements Runnable {
       onFailure: (_, { message }) => this.#reporter.event("Warning", "ReconcileFailed", `reconcile failed: ${message}`),
       resyncMs,
     });
-    // Add the remaining informers here and not to the reconciler, so that no reconcile waits for them. Policies and
-    // ServiceAccounts are needed only for reporting.
+    // These three informers are not among the reconciler's watches, so a reconcile does not wait for their initial lists.
+    // Policies and ServiceAccounts are needed only for reporting.
     this.informers = [...this.#reconciler.informers, this.#policies, this.#accounts, this.#rollouts];
   }
 

@@ -45,8 +45,8 @@ export interface DrainControllerOptions {
 /** How many nodes are reconciled at once. */
 const CONCURRENCY = 8;
 /**
- * A special queue key that cannot be a Node's name. It is queued when a pool may have a free drain slot, which means that
- * one more of its nodes may drain. Processing this key reconciles every waiting node.
+ * A special queue key that cannot be a Node's name. Processing it reconciles every node that waits for a drain. It is
+ * queued whenever a pool's `maxUnavailable` may allow one more drain.
  */
 const SLOTS = "";
 

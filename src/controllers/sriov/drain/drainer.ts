@@ -54,8 +54,8 @@ interface Running {
 }
 
 /**
- * Replaces the `maxUnavailable` check for a node that we have already cordoned. Such a node still has its drain slot (one
- * of the pool's `maxUnavailable` concurrent drains), even if its node state was recreated.
+ * The result to use when the `maxUnavailable` check is skipped, as for a node that we have already cordoned. That node
+ * already counts toward its pool's `maxUnavailable`, even if its node state was recreated.
  */
 const FREE: Slot = { kind: "free" };
 const UNMARKED = { [RESTORED_ANNOTATION]: null };
@@ -204,8 +204,8 @@ export class Drainer {
     if (subject === undefined) return undefined;
     const step = this.#stepOf(subject);
     if (step.kind === "claim" && !isRaised(subject.node, CORDON)) this.#slots.holders.delete(name);
-    // Take no drain slot if the objects just read show that the drain request has changed, or that the node already has a
-    // slot.
+    // The step was just recomputed from the live objects. If it is no longer `claim`, take no drain slot: either the drain
+    // request has changed, or the node already has a slot.
     if (step.kind !== "claim") return { subject, slot: FREE };
     const slot = isRaised(subject.node, CORDON) ? FREE : this.#slots.judge(name);
     if (slot.kind !== "free") return { subject, slot };
@@ -248,8 +248,8 @@ export class Drainer {
   }
 
   async #complete({ name, state }: Subject): Promise<undefined> {
-    // Write the annotation as the field manager that began the drain, which may be a previous operator. When the drain
-    // ends, Keelson looks up the annotation's field manager and removes the cordon that this manager set.
+    // Keep the annotation's current field manager. That manager began the drain, and may be a previous operator. When the
+    // drain ends, Keelson reads it from managedFields to know whose cordon to remove.
     const manager = writerOf(state, CURRENT_ANNOTATION);
     // Make the write fail if the node state has changed. The daemon may have requested a reboot since the Pods to evict
     // were chosen.

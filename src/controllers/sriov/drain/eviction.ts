@@ -108,8 +108,8 @@ export function pollDelayOf(elapsedMs: number, remaining: readonly RemainingPod[
 }
 
 /**
- * Waits until both promises have settled, then returns the result of `answer`. Returning earlier could leave `write`
- * running after the reconcile has ended, and that late write could undo the next reconcile's work.
+ * Returns the result of `answer`, but only after `write` has settled too. Otherwise `write` could still be running after
+ * this reconcile ends, and could undo the next reconcile's work.
  */
 async function during<T>(write: Promise<unknown> | undefined, answer: Promise<T>): Promise<T> {
   const [written] = await Promise.allSettled([write, answer]);

@@ -18,9 +18,9 @@ interface Options extends Term {
  */
 export class SlotLedger {
   /**
-   * The nodes that have started a drain since this replica became the leader, and still occupy a drain slot. They count
-   * toward `maxUnavailable` even if the caches show no sign of their drain. That happens if a node state is deleted before
-   * the informer cache shows our cordon.
+   * The nodes that this leader gave a drain slot to, and that have not freed it yet. They count toward `maxUnavailable`
+   * even if the informer caches do not show their drain. For example, a node state may be deleted before our cordon appears
+   * in the Node cache.
    */
   readonly holders: Set<string> = new Set();
   readonly #options: Options;

@@ -17,9 +17,11 @@ export interface DrainMarks {
   /** Another controller drains the node. */
   readonly isExternal?: boolean;
   /**
-   * Present if the spec that caused the drain request is being replaced by a spec that requires no change on the node.
-   * `due`: the new spec is about to be written. `done`: it has been written. `outdated`: the `spec-restored` annotation is
-   * present but no longer valid, because the config daemon has finished its sync or still has changes to make.
+   * Set if the requested drain may be unnecessary, because a newer spec requires no change on the node.
+   * - `due`: the newer spec is about to be written.
+   * - `done`: it has been written, together with the `spec-restored` annotation.
+   * - `outdated`: that annotation is no longer valid. The config daemon has finished its sync, or still has changes to
+   *   make.
    */
   readonly restoration?: "due" | "done" | "outdated" | undefined;
 }

@@ -38,8 +38,8 @@ export interface Definition {
   /** True if Keelson has created or adopted the object. False if Keelson has only overwritten its content. */
   readonly isAdopted: boolean;
   /**
-   * The time (RFC 3339) at which another program wrote the current `config`. Undefined if Keelson wrote the config. Also
-   * undefined if Keelson manages the object, in which case another program's write is just drift.
+   * When another program, such as the upstream operator, wrote the current `config` (RFC 3339). Undefined if Keelson wrote
+   * it. Also undefined if the other program overwrote an object that Keelson manages, because that is ordinary drift.
    */
   readonly inheritedAt: string | undefined;
 }

@@ -87,8 +87,8 @@ function isHeld({ finalizers }: Network): boolean {
 }
 
 /**
- * Whether the NetworkAttachmentDefinition belongs to a network that this controller does not reconcile. The controller
- * cannot see such a network, so it must assume that the network still exists.
+ * Whether the NetworkAttachmentDefinition's owner is a network that this controller cannot see, such as one in a namespace
+ * that it does not reconcile. The controller must assume that this network still exists.
  */
 function isOfUnknownNetwork({ owner, claim }: Definition, same: Namesakes, { onlyNamespace }: PlanOptions): boolean {
   if (owner === "" || same.networks.some((network) => ownerRefOf(network) === owner)) return false;
@@ -102,9 +102,11 @@ interface Leaving {
 }
 
 /**
- * Returns the NetworkAttachmentDefinitions to delete. An object is deleted if its network is terminating or has a new
- * target namespace. It is also deleted if Keelson wrote it and its network no longer exists. That can happen because a
- * SriovNetwork has no finalizer while the operator is stopped.
+ * Returns the NetworkAttachmentDefinitions to delete. One is deleted in any of these cases:
+ * - Its network is terminating.
+ * - Its network has a new target namespace.
+ * - Keelson wrote it, and its network is gone. This can happen while the operator is stopped, because SriovNetworks have no
+ *   finalizer then.
  */
 function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): readonly Definition[] {
   const wanted = new Set<string>();
@@ -113,8 +115,8 @@ function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): 
     (network.isDeleting ? left : wanted).add(network.target);
     (isBlocked ? wanted : left).add(network.lastNamespace);
   }
-  // If any network's spec cannot be applied, keep the NetworkAttachmentDefinitions that no network refers to. One of them
-  // may belong to that network, whose last-namespace annotation may be missing.
+  // Delete NetworkAttachmentDefinitions without a known network only if every network's spec can be applied. A blocked
+  // network may lack its last-namespace annotation, so such an object could still belong to it.
   const isCertain = all.every(({ isBlocked }) => !isBlocked);
   return definitions.filter(
     ({ namespace, claim }) => !wanted.has(namespace) && (left.has(namespace) || (claim === "ours" && isCertain)),

@@ -133,9 +133,9 @@ export class DaemonNotes {
   }
 
   /**
-   * Reports the entries of `supported-nic-ids` that may have been written after a config daemon started. A daemon reads
-   * them only at startup. managedFields has one timestamp per field manager, not per entry. So if a manager has written
-   * since the daemon started, all entries that the manager owns are reported.
+   * Reports the entries of `supported-nic-ids` that a config daemon may have missed, because it reads them only at startup.
+   * managedFields has one timestamp per field manager, not per entry. So if a field manager wrote after a daemon started,
+   * all of that manager's entries are reported.
    */
   #unreadEntries(): readonly string[] {
     const edits = (this.#survey.nicList?.metadata.managedFields ?? []).flatMap(({ time = "", fieldsV1 }) => {

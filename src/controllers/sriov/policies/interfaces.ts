@@ -24,7 +24,7 @@ interface PlannedInterface {
   readonly partitions: readonly Partition[];
 }
 
-/** A placeholder outside the valid range of priorities, so that it equals no policy's priority. */
+/** The previous priority to use for the first policy. It is outside the valid range, so it equals no real priority. */
 const NO_PRIORITY = 100;
 
 /**

@@ -203,9 +203,9 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
     plugin = retainResources(plugin, { live: live.livePlugin, groups: groupsOf(live.spec), invalid, unresolved });
   }
   if (plugin?.hasResources === false) {
-    // The node has no valid resources. Write the resources of policies with an invalid resource name into its ConfigMap
-    // entry anyway, so that the entry matches the upstream operator's. This is harmless, because the device plugin does not
-    // run on a node without valid resources.
+    // The node has no valid resources. If a policy's resource name is invalid, the upstream operator still writes that
+    // resource to the node's ConfigMap entry. Do the same, so that the entries match. This is harmless, because the device
+    // plugin does not run on such a node.
     const misnamed = inputs.invalid.filter(
       (each) => selects(each) && errorOfResourceName(each.resourceName) !== undefined,
     );
@@ -217,9 +217,9 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
 }
 
 /**
- * Whether a policy that is now invalid may have configured the node earlier. That is the case if the policy was edited and
- * selects the node, or if one of the node's VF groups names the policy. The second check is needed because the edit may
- * also have changed the nodeSelector.
+ * Whether an invalid policy may have configured the node while it was still valid. True in two cases:
+ * - The policy has been edited, and it selects the node.
+ * - One of the node's VF groups names the policy. This covers an edit that also changed the nodeSelector.
  */
 function mayHaveConfigured({ name, isEdited, nodeSelector }: NodePolicy, { node, spec }: NodePlan): boolean {
   if (isEdited && matchLabelSelector({ matchLabels: nodeSelector }, node.labels) !== false) return true;

@@ -55,8 +55,8 @@ export interface PolicyNodeState {
   /** The node reports a VF that is bound to vfio-pci. */
   readonly hasVfio?: boolean;
   /**
-   * The state of the config daemon's current sync, including the node state's full status with its large lists of VFs. To
-   * save memory, this field is unset between syncs, and always if an external drainer is used.
+   * The config daemon's sync that is in progress. It includes the node state's full status, which has large lists of VFs.
+   * To save memory, it is set only during a sync, and never if an external drainer is used.
    */
   readonly sync?: RunningSync;
 }

@@ -15,8 +15,8 @@ import {
 import type { NodePlan } from "./plan.ts";
 
 /**
- * Whether the config daemon would have to reconfigure the node for the live spec, but not for the planned spec. If so, any
- * drain that the daemon has requested, or is about to request, is unnecessary. Pure.
+ * Whether the planned spec cancels pending work: the live spec requires changes on the node, but the node already matches
+ * the planned spec. The config daemon then needs no drain, even if it has requested one or is about to. Pure.
  */
 export function restoresSpec(plan: NodePlan): boolean {
   const { state } = plan;
@@ -31,8 +31,8 @@ export function restorationPatch(plan: NodePlan): JsonObject {
 }
 
 /**
- * The annotation changes that revoke DrainComplete. They are needed if the planned spec cannot rely on the drain that was
- * completed or skipped for the previous spec.
+ * The annotation changes that revoke DrainComplete. DrainComplete was set for the previous spec, possibly without an actual
+ * drain. If the planned spec needs a drain of its own, the config daemon must wait again.
  */
 function withdrawal(plan: NodePlan): JsonObject {
   const sync = plan.state?.sync;

@@ -75,8 +75,8 @@ function isBeside(one: JsonObject, other: JsonObject): boolean {
 }
 
 /**
- * Keeps each live bridge that may belong to an invalid policy. A bridge does not name its policy, so it is kept unless its
- * uplink NIC is configured only by valid policies.
+ * Keeps each live bridge that may belong to an invalid policy. A bridge does not name its policy, so its uplink NIC
+ * decides. If only valid policies configure that NIC, the desired bridge is used. Otherwise the live bridge is kept.
  */
 function retainBridges(
   desired: JsonObject,

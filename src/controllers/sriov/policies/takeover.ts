@@ -22,8 +22,8 @@ export function isForeign(claim: Claim | undefined): boolean {
  */
 export function isHeldBack(plan: NodePlan): boolean {
   const claims = [plan.state?.claim, plan.pluginClaim];
-  // Require no confirmation if Keelson already manages the node state or the device plugin entry, and the upstream operator
-  // manages neither. An edit by any other client is treated as drift.
+  // The node is already migrated if Keelson manages one of these two parts and the upstream operator manages neither. It
+  // then needs no confirmation: an edit by any other client is drift.
   if (claims.includes("ours") && !claims.includes("upstream")) return false;
   if (!claims.some(isForeign)) return plan.isSelected && plan.state !== undefined && losesPlugin(plan);
   return isDifferent(plan) || isPluginDifferent(plan) || losesPlugin(plan);
@@ -84,8 +84,8 @@ export async function confirmNodes(
   const confirmed = held.filter(({ node }) => nodes.length === 0 || nodes.includes(node.name));
   const writer = fencedClient(client, () => {}, signal);
   const { namespace } = cluster.config;
-  // Adopt only the objects that block each node's change. Leave the node's other objects to the controller, because a
-  // running controller starts writing to them as soon as the change is unblocked.
+  // For each node, adopt only the objects that must be adopted to unblock its change. A running controller then starts
+  // writing to the node's other objects immediately, so leave those to the controller.
   const entries = confirmed.filter(({ state, pluginClaim }) => pluginClaim === "upstream" || state === undefined);
   await adoptPluginEntries(writer, namespace, entries);
   for (const plan of confirmed) {

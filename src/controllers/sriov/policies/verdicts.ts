@@ -23,7 +23,7 @@ const MAX_NAMED = 4;
 /** The result of checking one policy. */
 export interface PolicyVerdict {
   readonly policy: NodePolicy;
-  /** The policy's `Accepted` condition; undefined if the policy is valid and configures a NIC. */
+  /** The text of the policy's `Accepted` condition; undefined if there is no error or warning to report. */
   readonly remark: ConditionText | undefined;
 }
 

@@ -56,8 +56,9 @@ export interface OffloadWrite {
   /** The MachineConfig to write; undefined to delete it. */
   readonly desired: KubeObject | undefined;
   /**
-   * True if the write waits for `keelson sriov confirm`. That is the case if the MachineConfig exists and Keelson has not
-   * adopted it, or if it is missing and the previous operator should have created it.
+   * True if the write waits for `keelson sriov confirm`. There are two cases:
+   * - The MachineConfig exists, and Keelson has not adopted it.
+   * - The MachineConfig is missing, although the previous operator should have created it.
    */
   readonly isHeld: boolean;
 }
@@ -129,8 +130,8 @@ export async function adoptOffload(
       verb: "patch",
     });
   } catch (error) {
-    // If there is a MachineConfig, ignore Conflict and NotFound for the pool config. Adopting the MachineConfig above has
-    // already unblocked a running controller, which may since have changed the pool config or removed its finalizer.
+    // If a MachineConfig exists, it is adopted by now, so a running controller is already unblocked. That controller may
+    // have changed the pool config or removed its finalizer meanwhile. Conflict and NotFound are then expected.
     if (live === undefined || !isKeelsonError(error, "Conflict", "NotFound")) throw error;
   }
 }

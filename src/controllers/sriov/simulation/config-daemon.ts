@@ -43,8 +43,8 @@ export interface DaemonTraits {
   /** As in 1.6, the daemon compares only generations, so it can treat a recreated node state as already applied. */
   readonly ignoresUid?: boolean;
   /**
-   * As in versions after 1.6: if a reboot becomes necessary during a drain that evicts only the Pods that use VFs, the
-   * daemon first ends that drain and then requests the reboot.
+   * As in versions after 1.6, the daemon can switch from a partial drain (only Pods that use VFs) to a reboot. It first
+   * ends the partial drain, and then requests the reboot.
    */
   readonly escalates?: boolean;
 }
