@@ -6,7 +6,7 @@ import { DirectorySource, type DirectorySourceOptions } from "./directory/direct
 import { nodeFileSystem } from "./directory/file-system.ts";
 import type { Source, SourceListener } from "./source.ts";
 
-/** The longest time for which files that keep changing delay the other changes. */
+/** How long changes may wait for other files to stop changing. See {@link PairedSource}. */
 const TOGETHER_WITHIN_MS = 10_000;
 
 /** Opens the add-on directory as a source. Its snapshots also include the files of the overrides directories. */
@@ -35,14 +35,15 @@ export function overrideDirectories({ overrides }: ManifestSnapshot): readonly M
 
 /**
  * Combines an add-on source and an overrides source. Every snapshot contains the add-ons together with their overrides.
- * While an override is being written or removed, the changes of both sources wait and are published together. Otherwise an
- * add-on's change could be applied with an override that was removed along with it.
+ * While an override is being written or removed, the changes of both sources wait and are published together. For example,
+ * a user may upgrade an add-on and delete its override at once. Without the wait, the upgrade could be applied with the
+ * deleted override.
  */
 class PairedSource implements Source {
   readonly #addons: Source;
   readonly #overrides: Source;
   #last: Readonly<Record<"addons" | "overrides" | "paired", ManifestSnapshot>> | undefined;
-  /** The time of the change of an override since which files have been changing; undefined once all have settled. */
+  /** When the current wait began: the time of the override change that started it. Reset once no file is changing. */
   #changingSince: number | undefined;
 
   constructor(addons: Source, overrides: Source) {

@@ -34,9 +34,9 @@ export class Login {
   /** The secrets sent in the last login attempt, to be removed from messages. */
   #secrets: readonly string[] = [];
   /**
-   * Whether a 404 should trigger a login, because some registries respond to anonymous requests with 404 instead of 401.
-   * True at the start of each poll of the registry. Becomes false once a request gets a response other than a temporary
-   * error, 401 or 403.
+   * Whether a 404 should trigger a login. Some registries respond to anonymous requests with 404 instead of 401. True at
+   * the start of each poll of the registry, until the first conclusive response. A temporary error, 401 or 403 is not
+   * conclusive.
    */
   #mayBeHidden = true;
 

@@ -116,9 +116,9 @@ export class Transport {
   }
 
   /**
-   * Returns the URL to request. Throws if it does not use TLS, unless plain HTTP is allowed. A URL that points to the
-   * registry itself first gets the registry's scheme, because a registry behind a TLS-terminating load balancer refers to
-   * itself with `http:`.
+   * Returns the URL to request. Throws if the URL does not use TLS and plain HTTP is not allowed. If the URL points to the
+   * registry itself, its scheme is replaced with the registry's before that check. This is needed because a registry behind
+   * a TLS-terminating load balancer refers to itself with `http:`.
    */
   #checked(asked: URL): URL {
     const url = this.isRegistry(asked) ? new URL(this.#registry.origin + asked.pathname + asked.search) : asked;

@@ -40,7 +40,8 @@ export function isPartName(name: string): boolean {
 
 /**
  * Packs files into at least `count` parts of about `partBytes` each. If the payload needs fewer parts, the remaining parts
- * contain only the header. A reader can then tell from any single part whether other parts are missing.
+ * contain only the header. The header has the number of parts with payload, so any one part tells a reader whether others
+ * are missing.
  */
 export function packBundle(files: readonly DirectoryFile[], count: number, partBytes: number): readonly Buffer[] {
   const packed = files.map(({ bytes }) => deflateRawSync(bytes));

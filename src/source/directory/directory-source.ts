@@ -265,7 +265,7 @@ export class DirectorySource implements Source {
 
   /**
    * Returns the last scan if it can be reused: no notification or other event has arrived since, and no removal is pending.
-   * Reuse is safe even if a file has changed unnoticed, because each file is compared with the scan when it is read.
+   * A file that changed without a notification is still detected, because reading a file checks that it matches the scan.
    */
   #stillScanned(): { readonly scan: ScanResult; readonly now: number } | undefined {
     if (this.#scanned?.news !== this.#news || !this.#ledger.isMerelyWritten) return undefined;
@@ -309,8 +309,8 @@ export class DirectorySource implements Source {
    * Records the scan results that the `FileLedger` does not track: ignored files, mounts, environments and ConfigMap names.
    */
   #noteSurroundings({ ignored, mounts: found, environments, configMaps }: ScanResult): void {
-    // While any file change is pending, do not remove mounts from the list, even if they have disappeared. Their files stay
-    // in snapshots until the files have been missing for the whole settle time (the debounce delay).
+    // While any file change is pending, keep listing the mount points that have disappeared. The files of such a mount stay
+    // in snapshots until they have been missing for the settle time, so the mount must stay listed too.
     const mounts = this.#ledger.unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
     const isSame = isSameList(
       [ignored, [...mounts], environments, configMaps],

@@ -6,9 +6,10 @@ import type { ScannedFile, ScanResult } from "./scan.ts";
 /** How long a file that shrank, disappeared or lost an object stays listed in {@link FileLedger.reduced}, in milliseconds. */
 const REMEMBER_REDUCED_MS = 600_000;
 /**
- * While another file is being written, a removed file's objects stay in snapshots, because they may be moving to that file.
- * They stay for at most this long, or for the settle time if that is longer. Also limits how long changes wait while a file
- * in `_environments` is changing.
+ * The limit for two waits:
+ * - A removed file's objects stay in snapshots while another file is being written, because they may be moving to that
+ *   file. If the settle time is longer than this limit, the settle time applies.
+ * - All changes wait while a file in `_environments` is changing.
  */
 const VANISH_PATIENCE_MS = 10_000;
 

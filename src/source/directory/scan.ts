@@ -197,8 +197,8 @@ class Scan {
   }
 
   /**
-   * A prefix for the key that marks the file at `path` as already visited. Each environment has its own prefix. A file that
-   * several environments share through symlinks is therefore listed once in each of them.
+   * The scan lists each file only once, and tracks the visited files by key. This returns the key's prefix for `path`. Each
+   * environment has its own prefix, so a file that several environments share through symlinks is listed in each of them.
    */
   #scopeOf(path: string): string {
     return isEnvironmentPath(path) ? `${path.split("/", 2)[1]}/` : "";

@@ -23,8 +23,8 @@ function isTimeout(error: unknown): boolean {
 export type Limited<T> = { readonly kind: "done"; readonly value: T } | { readonly kind: "ended" };
 
 /**
- * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. It is above 1 to avoid a second attempt on
- * an idle machine: when the timeout expires, the work has also used up its CPU time.
+ * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. It is above 1 so that, on an idle machine,
+ * the work has exceeded the CPU limit by the time it times out. No second attempt is then needed.
  */
 const FIRST_ATTEMPT = 1.25;
 /**

@@ -117,8 +117,8 @@ function packageIn(
   const descriptor = edit(parsed.descriptor, file.bytes);
   if ("problems" in descriptor) return invalid(folder, parsed.descriptor.metadata.name, descriptor.problems);
   // Use the package's whole file tree if the descriptor needs Helm or kustomize, either before or after `edit`. The
-  // directory scan saw only the unedited descriptor. If that one needs Helm or kustomize, the scan did not parse the
-  // package's manifests.
+  // unedited descriptor matters because the directory scan used it: if it needs Helm or kustomize, the scan did not parse
+  // the package's manifests.
   const isTreeNeeded = [parsed.descriptor, descriptor].some(needsPrograms) && descriptor.spec.mode !== "Unmanaged";
   // Fail if an override adds patches or images to a package of plain manifests, but the scan did not collect the files that
   // kustomize needs. The scan collects them only if there is an overrides directory or a selected environment.

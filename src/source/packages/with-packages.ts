@@ -13,7 +13,7 @@ export interface PackageContent {
   readonly warnings?: readonly string[] | undefined;
   readonly annotations?: DescriptorAnnotations | undefined;
   /**
-   * The package's empty template files. If such a file used to render objects, Keelson does not prune those objects
+   * The package's empty template files. If a file rendered objects before it became empty, Keelson does not prune them
    * automatically.
    */
   readonly blank?: readonly string[] | undefined;

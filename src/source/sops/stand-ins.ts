@@ -31,8 +31,8 @@ export function standInText(text: string): string {
 }
 
 /**
- * A copy of the package in which placeholders replace the {@link confidentialValues} that Helm or kustomize could
- * transform.
+ * Copies the package, and replaces its {@link confidentialValues} with placeholders. Only values that Helm or kustomize
+ * could transform are replaced.
  */
 export function withStandIns<T extends PackageWithValues>(found: T): T {
   const secrets = new Set(confidentialValues(found));

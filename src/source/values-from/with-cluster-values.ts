@@ -87,8 +87,9 @@ export function withClusterValues(
   }
   return {
     ...found,
-    // Add the key of each optional reference that has content to the input digest. Adding such a reference then always
-    // triggers a new render, and that render stores the reference's content.
+    // The input digest includes the key of each optional reference that has content. So adding such a reference triggers a
+    // render even if the merged values stay the same. That render stores the content, for use if the object is deleted
+    // later.
     ...withAdditions(found, additions, Object.keys(optionalValues)),
     filesInput: found.input,
     clusterLayers,
@@ -119,8 +120,8 @@ function withAdditions(
   const former = { ...written, clusterValues: inOrder };
   if (clusterTargets.length === 0 || mergedInputOf(former, tree) === mergedInputOf(descriptor, tree))
     return { input: formerInput, descriptor };
-  // If a later values file overwrites a `targetPath` value, that value is missing from `inOrder` but still reaches Helm. In
-  // that case, add the `targetPath` values to the digest.
+  // `inOrder` lacks a `targetPath` value if a later values file overwrites it. Helm still gets that value, because
+  // `targetPath` values are applied last. In that case, add the `targetPath` values to the digest.
   const isCovered = equalJson(clusterTargets.reduce(withTarget, inOrder), inOrder);
   return { input: isCovered ? formerInput : digestOf([formerInput, clusterTargets]), descriptor, formerInput };
 }
