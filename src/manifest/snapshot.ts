@@ -107,9 +107,8 @@ export interface Problem {
   /** 1-based line of the error; undefined if it affects the whole file. */
   readonly line: number | undefined;
   /**
-   * Whether this problem blocks pruning. True if the file or document may declare objects that we cannot identify, because
-   * it is unreadable, does not parse, or has no kind or name. A prune could then delete an object that is still in the
-   * source.
+   * Whether this problem blocks pruning. True if the file or document is unreadable, does not parse, or has no kind or
+   * name. We then cannot tell which objects it declares, so a prune could delete an object that is still in the source.
    */
   readonly holds: boolean;
   /** The digest of the file or document that has the problem. If nothing could be read, the system error code instead. */

@@ -33,9 +33,9 @@ export function matchingItem(items: readonly unknown[], wanted: PatchItem, list:
 }
 
 /**
- * Orders a merged list as the API server does. `named` has the items that appear in the patch, and they keep the patch's
- * order. `original` is the list before the patch. An item that is not in the patch goes before a patch item only if it came
- * before that item in `original`. So new items are placed as early as possible.
+ * Orders a merged list as the API server does. `original` is the list before the patch, and `named` has the items in the
+ * patch. Those items keep the patch's order. Any other item precedes one of them only if it did so in `original`. New items
+ * therefore come as early as possible: patching `[a, b]` with `[c]` gives `[c, a, b]`.
  */
 export function inPatchOrder(
   merged: readonly unknown[],

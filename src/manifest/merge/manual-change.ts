@@ -40,9 +40,9 @@ interface Field {
   /** The fields of all managers, which show whether a value is atomic and how a list is keyed. */
   readonly shape: FieldSet | undefined;
   /**
-   * True if Keelson created the object and has never applied it, so managedFields has no Apply entry for Keelson. In that
-   * case, managedFields does not list zero values (such as `false` or `""`) that the API server dropped from the manifest.
-   * Such a missing value must not be mistaken for a manual removal.
+   * True if Keelson created the object but never applied it, so managedFields has no Apply entry for Keelson. The API
+   * server drops some zero values, such as `false` or `""`, and only an Apply entry still lists those fields. Without that
+   * entry, a dropped value could be mistaken for a manual removal.
    */
   readonly isCreated: boolean;
 }
@@ -130,8 +130,8 @@ function editedList(field: Field, items: readonly unknown[], shape: FieldSet): r
     const step = stepsById.get(idOf(live)) ?? "";
     const edited = editedValue(below(field, { declared, live }, (fields) => subtree(fields, step)));
     if (!isJsonObject(edited)) return [];
-    // If the manifest lacks this item, copy its key fields from the live item. `edited` omits the key fields if a
-    // controller added the item, because the controller then owns them.
+    // If the manifest lacks this item, copy the item's key fields (such as `name`) from the live item. They can be missing
+    // from `edited`: if a controller added the item, that controller owns them, so they are not manual changes.
     const key = declared === undefined ? keys.map((name) => [name, fieldOf(live, name)]) : [];
     return [{ ...Object.fromEntries(key), ...edited }];
   });
@@ -139,8 +139,8 @@ function editedList(field: Field, items: readonly unknown[], shape: FieldSet): r
 
 /**
  * Whether a manifest's list item and a live list item have the same value in the field `key`. If the manifest omits the
- * field, the live value may be a default. A custom resource's defaults are unknown, so any live value matches, except UDP
- * and SCTP. Those two cannot be defaults, because a port's protocol defaults to TCP.
+ * field, the live value is assumed to be its default and matches, because a custom resource's defaults are unknown. The
+ * exceptions are UDP and SCTP: a port's protocol defaults to TCP.
  */
 function hasSameKey(declared: unknown, live: unknown, key: string): boolean {
   const [written, actual] = [fieldOf(declared, key), fieldOf(live, key)];
