@@ -57,7 +57,7 @@ export interface ChartTraits {
   /** True if the chart called `lookup` during this render. */
   readonly looksUp: boolean;
   readonly usesRevision: boolean;
-  /** The APIs that the CRDs in the chart's `crds/` will add to the cluster. They were reported to Helm as already served. */
+  /** The APIs that the CRDs in the chart's `crds/` will add to the cluster. Keelson told Helm that they already exist. */
   readonly promised: readonly CustomApi[];
 }
 
@@ -124,9 +124,9 @@ export async function renderChart(
   const seesCrds = client !== undefined && readsCluster && found.descriptor.spec.crds !== "Skip";
   let crds = new PromisedCrds(seesCrds ? await output.parseCrds(files) : []);
   let objects = await run(crds);
-  // The first render told Helm that the CRDs of all subcharts are installed, because only Helm's output shows which
-  // subcharts are disabled. If the chart may depend on a CRD of a disabled subchart, render again with only the CRDs that
-  // are in that output.
+  // The first render reported the CRDs of all subcharts to Helm as installed. That includes disabled subcharts, because
+  // only Helm's output shows which ones are disabled. If a disabled subchart's CRD may have affected the result, render
+  // again, and report only the CRDs that the first render produced.
   const own = crds.shown.size === 0 ? [] : objects.filter(isFromCrds);
   const applied = customApisOf(own);
   const isApplied = (api: CustomApi): boolean => applied.some((each) => equalJson(each, api));

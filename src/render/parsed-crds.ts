@@ -41,8 +41,8 @@ export class ParsedCrds {
     if (known !== undefined) return [known];
     const objects = await parse(document);
     const [only] = objects;
-    // Cache the result only if the text has a single document. A second document could be an invalid Helm hook, which is
-    // skipped or rejected depending on `hooks` in keelson.yaml. The result would then depend on more than the text.
+    // Cache the result only if the text has a single document. A second document could be an invalid Helm hook. Whether
+    // such a hook fails the parse depends on `hooks` in keelson.yaml, and that setting is not part of the cache key.
     const isSingle = objects.length === 1 && !document.includes("\n---");
     if (!isSingle || only?.kind !== "CustomResourceDefinition" || only.hooks !== undefined) return objects;
     const crd = { ...only, parsedFrom: { text, digest: only.digest } };

@@ -61,8 +61,8 @@ export async function applyPatches(
       patched.push(...(await parseOutput(stringifyJson(restored), origin.file)).map((each) => ({ ...each, origin })));
     }
   }
-  // Assume that a `$patch: delete` patch matched if any object is gone. The `TRACE` field cannot record the match, because
-  // that field is deleted along with the object.
+  // A deleted object loses its `TRACE` field too, so nothing records which patch deleted it. If any object is gone, assume
+  // that every `$patch: delete` patch matched.
   const mayHaveDeleted = ({ content }: TargetedPatch): boolean =>
     fieldOf(content, "$patch") === "delete" && patched.length < objects.length;
   const unused = patches.filter((patch, at) => !matched.has(`patch${at}`) && !mayHaveDeleted(patch));
@@ -167,9 +167,10 @@ function withTrace({ initial, body }: ManifestObject, at: number, namespace: str
 }
 
 /**
- * Works around two kustomize bugs that occur even without a patch. First, kustomize drops `null` values, so this replaces
- * each `null` with a placeholder. Second, it drops port 53/UDP if the entry for 53/TCP omits its protocol. To avoid that,
- * this fills in the default protocol if any port in the same list specifies one.
+ * Works around two kustomize bugs that occur even without a patch:
+ * - kustomize drops `null` values. This function replaces each `null` with a placeholder.
+ * - kustomize drops port 53/UDP if the entry for 53/TCP omits its protocol. If any port in a list has a protocol, this
+ *   function sets `protocol: TCP` on the ports that have none.
  */
 function guarded(value: unknown, field?: string): unknown {
   if (isJsonObject(value))
