@@ -14,8 +14,8 @@ interface Located {
 }
 
 /**
- * Runs one garbage collection pass: deletes dependents whose owners are gone, and carries out the propagation policy of
- * each terminating owner.
+ * Runs one garbage collection pass. Deletes the objects whose owners are all gone. If an owner is terminating, orphans or
+ * deletes its dependents, as its `orphan` or `foregroundDeletion` finalizer requests.
  */
 export function collectGarbage(cluster: ServedCluster): void {
   const all = cluster.apis

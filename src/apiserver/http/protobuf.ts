@@ -96,7 +96,10 @@ function decodeStruct(message: Message, type: TypeNode): JsonObject {
   return out;
 }
 
-/** All values of a field in a protobuf message. For a field of an embedded Go struct, descends into the nested message. */
+/**
+ * All values of a field in a protobuf message. A field of an embedded Go struct is in a nested message, so `proto` is a path
+ * of field numbers.
+ */
 function valuesOf(message: Message, { proto }: FieldNode): readonly WireValue[] | undefined {
   if (proto === undefined) return undefined;
   let at = message;

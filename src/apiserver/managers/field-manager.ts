@@ -94,8 +94,9 @@ export class FieldManager {
   }
 
   /**
-   * Returns `next` with the managedFields that result from writing `next` over `live`. For a create, `live` has no uid. If
-   * the object cannot be converted to the apiVersion of some managedFields entry, keeps the managedFields of `live`.
+   * Records an Update that replaces `live` with `next`, and returns `next` with the new managedFields. For a create, `live`
+   * has no uid. Each managedFields entry has its own apiVersion. If the object cannot be converted to one of those versions,
+   * the managedFields of `live` are kept unchanged.
    */
   update(live: JsonObject, next: JsonObject, writer: Writer): JsonObject {
     const sent = metadataOf(next).managedFields;

@@ -96,8 +96,8 @@ export class FieldSet {
   }
 
   /**
-   * Returns a copy of the set that also contains the parent paths of its members. A parent is added only if it is a named
-   * field in the schema.
+   * Returns a copy of the set in which parent paths are members too. For example, `.spec.replicas` adds `.spec`. Only fields
+   * that the schema declares by name are added, not list items or arbitrary map keys.
    */
   ensureNamedFieldsAreMembers(type: TypeNode | undefined): FieldSet {
     const members = new Set(this.members);

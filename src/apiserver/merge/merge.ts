@@ -35,8 +35,8 @@ function keepApplied(lhs: unknown, rhs: unknown): unknown {
 function mergeMaps(lhs: unknown, rhs: unknown, map: MapNode, place: Place): unknown {
   const left = isJsonObject(lhs) ? lhs : undefined;
   const right = isJsonObject(rhs) ? rhs : undefined;
-  // Keep the applied value unchanged if the map is atomic, or if the live and the applied value are both empty or null.
-  // Merging two empty values would lose the difference between `{}` and null.
+  // An atomic map is replaced as a whole by the applied value. Do the same if both values are `{}` or null, because merging
+  // them would lose the difference between `{}` and null.
   if (map.atomic || (isEmptyObject(left) && isEmptyObject(right))) return keepApplied(lhs, rhs);
   const out: Record<string, unknown> = {};
   let size = 0;

@@ -5,9 +5,9 @@ import { elementOfItem } from "./list-items.ts";
 import { fieldElement } from "./path-element.ts";
 
 /**
- * Returns `value` without the fields in `items`. A map or list that ends up empty becomes null. So does an atomic map or
- * list if `items` has paths inside it. Built-in types treat null as absent. Custom resources keep the null, and may then
- * fail validation.
+ * Returns `value` without the fields in `items`. A map or list that ends up empty becomes null. An atomic map or list cannot
+ * lose only some of its content, so it also becomes null if `items` has paths inside it. Built-in types treat null as
+ * absent. Custom resources keep the null, and may then fail validation.
  */
 export function removeItems(value: unknown, items: FieldSet, type: TypeNode): unknown {
   const atom = atomOf(type, value);

@@ -5,8 +5,8 @@ import { elementOfItem } from "./list-items.ts";
 import { fieldElement, type PathElement } from "./path-element.ts";
 
 /**
- * The set of fields that are present in `value`: leaves, list items, keys that are not named in the schema, and empty or
- * null maps and lists.
+ * The field paths that are present in `value`. The set contains every scalar, atomic map, atomic list and list item. It also
+ * contains each map key that the schema does not declare, and each field whose value is `{}` or null.
  */
 export function toFieldSet(value: unknown, type: TypeNode): FieldSet {
   const builder = new FieldSetBuilder();

@@ -103,7 +103,7 @@ export class Updater {
   }
 
   /**
-   * Makes all other managers lose ownership of the fields that a write changed. Mutates `managers`, and returns the
+   * Removes the fields that a write changed from the field sets of all other managers. Mutates `managers`, and returns the
    * comparison of `live` with `next`.
    */
   #takeOver(change: {
@@ -198,8 +198,8 @@ export class Updater {
     for (const entry of managers.values()) {
       owned.set(entry.version, (owned.get(entry.version) ?? FieldSet.EMPTY).union(entry.set));
     }
-    // Start with the apiVersion in which the object was pruned. Converting the object to other versions may need fields
-    // that this first iteration restores.
+    // Restore the owned fields one apiVersion at a time, starting with the version in which the object was pruned. The
+    // conversion to the other versions may need the fields that this first step restores.
     const order = [version, ...[...owned.keys()].filter((other) => other !== version)];
     let [whole, rest] = [merged, pruned];
     for (const at of order) {

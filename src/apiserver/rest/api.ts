@@ -48,9 +48,8 @@ export interface Api {
   readonly strategy: Strategy;
   readonly codec: Codec;
   /**
-   * Returns the converter between the kind's API versions, which is needed to update managedFields. The converter also
-   * knows which fields a write through `subresource` cannot change. The write's field manager does not get ownership of
-   * those fields.
+   * Returns the converter between the kind's API versions, which is needed to update managedFields. Its `ignored` method
+   * lists the fields that a write to `subresource` cannot change, so that the writer does not become their owner.
    */
   versions(subresource: string): Versions;
   /** Pairs an object with its schema type, for server-side apply. */

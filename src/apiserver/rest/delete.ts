@@ -75,7 +75,8 @@ export function deleteObject(cluster: ServedCluster, request: WriteRequest, opti
     return RETURNS_OBJECT.has(api.table) ? api.codec.fromStored(stored) : successStatus(api, stored);
   }
   if (marked === stored) return api.codec.fromStored(stored);
-  // Like the real server, store the object as it is read, with its defaults. Otherwise the next no-op update would add them.
+  // Reading an object fills in defaults. Store those defaults now, as kube-apiserver does. Otherwise the next update would
+  // store them, even if that update changes nothing else.
   const read = api.codec.fromStored(marked);
   return dryRun ? read : api.codec.fromStored(cluster.store.put(api.table, key, api.codec.toStored(read)));
 }

@@ -169,7 +169,10 @@ function ownsPath(fields: unknown, path: readonly string[]): boolean {
   return isJsonObject(value);
 }
 
-/** The managedFields of a Scale: the entries that own the parent object's replicas field, rewritten for the Scale kind. */
+/**
+ * Builds the managedFields of a Scale. Takes the entries that own the replicas field of the parent object (such as a
+ * Deployment), and rewrites them for the Scale kind.
+ */
 function scaleEntries(object: JsonObject, api: Api): readonly JsonObject[] | undefined {
   const entries = entriesOf(metadataOf(object).managedFields).filter(
     (entry) => entry.apiVersion === api.apiVersion && ownsPath(entry.fieldsV1, replicasField(api)),
@@ -188,9 +191,11 @@ function entriesOf(value: unknown): readonly JsonObject[] {
 
 /**
  * Computes the parent object's managedFields after a write to its scale subresource, which can change who owns the replicas
- * field. As in kube-apiserver, a manager that set the replicas with an Update of the parent ends up with two entries. The
- * reason is that Update entries are keyed by apiVersion, and the Scale's apiVersion differs from the parent's. The entry
- * that owns the replicas has no timestamp.
+ * field.
+ *
+ * Suppose that a manager set the replicas with an Update of the parent. As in kube-apiserver, its entry is split in two: one
+ * entry without a timestamp owns the replicas, and the other owns the remaining fields. This happens because Update entries
+ * are keyed by apiVersion, and the Scale's apiVersion differs from the parent's.
  */
 function parentEntries(parent: JsonObject, scaleFields: unknown, api: Api): readonly JsonObject[] {
   const path = replicasField(api);

@@ -172,7 +172,10 @@ function copyField(draft: Draft, existing: JsonObject, field: string): void {
   else draft[field] = copyJson(existing[field]);
 }
 
-/** The metadata fields that a status write cannot change. Used for kinds whose `statusResets` lists `metadata` as a whole. */
+/**
+ * The metadata fields that a write to the status subresource cannot change. Applies to the kinds that have the path
+ * `metadata` in `Strategy.statusResets`.
+ */
 const STATUS_METADATA = [
   "labels",
   "annotations",
@@ -222,8 +225,9 @@ function validateChanged(api: Api, draft: Draft, existing: JsonObject, errors: F
 
 /**
  * If a write would change only the timestamps in managedFields, restores the old timestamps so that the write is a no-op.
- * Built-in objects are compared in stored form. Custom resources are not, so an empty map differs from an absent map, and
- * an apply that contains an empty map is never a no-op.
+ * Built-in objects are normalized to their stored form before the comparison. Custom resources are compared as they are, so
+ * an empty map differs from an absent one. For a custom resource, an apply that contains an empty map is therefore never a
+ * no-op.
  */
 function revertTimes(draft: Draft, existing: JsonObject, api: Api): void {
   const metadata = ensureObject(draft, "metadata");

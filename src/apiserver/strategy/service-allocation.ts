@@ -188,7 +188,7 @@ export function dropTypeDependentFields(spec: Draft, before: JsonObject): void {
   if (isExternal(before) && !isExternal(spec)) dropUnchanged("externalTrafficPolicy");
 }
 
-/** Whether the update adds no new `nodePort` number. It may still add or remove entries of `ports`. */
+/** Whether every `nodePort` number in `spec` was already in `before`. Entries of `ports` may still be added or removed. */
 function addsNoNodePort(spec: JsonObject, before: JsonObject): boolean {
   const had = new Set(objectsAt(before, "ports").map((port) => numberAt(port, "nodePort") ?? 0));
   return objectsAt(spec, "ports").every((port) => !port.nodePort || had.has(numberAt(port, "nodePort") ?? 0));
