@@ -33,8 +33,8 @@ export function lackOfArtifact(report: StatusReport, digest: string | undefined)
 }
 
 /**
- * Returns why the OCI artifact with this digest was rejected and will never be applied, or undefined if it was not
- * rejected. If an add-on's rollback caused the rejection, the rejection applies only while that add-on is pinned.
+ * Returns why Keelson rejected the OCI artifact with this digest, or undefined if it did not. If the cause is an add-on's
+ * rollback, the artifact counts as rejected only while that add-on stays pinned to an earlier revision.
  */
 export function rejectionOf(report: StatusReport | undefined, digest: string | undefined): string | undefined {
   const isCovered = (addon: string | undefined): boolean =>

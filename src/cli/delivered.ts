@@ -42,8 +42,8 @@ export class Delivered {
   }
 
   /**
-   * Returns the reason, such as a rollback, why the daemon does not apply the `--for-source` files that it has read.
-   * Returns undefined if there is no such reason, or if that flag is not set.
+   * The daemon may have read the `--for-source` files and still not apply them, for example after a rollback. Returns the
+   * reason in that case. Always returns undefined without `--for-source`.
    */
   overruled({ hold, pins = [], addons = [] }: StatusReport): string | undefined {
     if (this.#directory === undefined) return undefined;

@@ -26,8 +26,8 @@ const BY_DISPOSITION: Readonly<Record<Disposition, number>> = {
 };
 
 /**
- * The exit code of a command that failed with `error`, chosen by the error's `disposition`. This function and
- * `requeueAfter` are the only places that decide how to react to an error.
+ * The exit code of a command that failed with `error`. It depends on the error's `disposition`, which says who can fix the
+ * error. Only this function and `requeueAfter` (src/errors/requeue.ts) decide how to react to an error.
  */
 export function exitCodeOf(error: unknown): number {
   if (!isKeelsonError(error)) return EXIT.internal;

@@ -11,7 +11,10 @@ const VOLUMES = {
   template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: example.test/db}]}}}}`,
 };
 
-/** A chart whose values switch its volume and its Secret on. The Secret keeps its password for as long as it exists. */
+/**
+ * A chart with an optional volume and an optional Secret, each enabled by a chart value. The Secret's password is generated
+ * once, and reused while the Secret exists.
+ */
 function db(volume: string, values: string): Files {
   const template = `${configMap("a", "1")}---
 {{ if .Values.secret }}{{ $old := lookup "v1" "Secret" "default" "db" }}

@@ -93,8 +93,8 @@ async function agreedDeletions(invocation: BackedInvocation): Promise<ReadonlySe
   const listed = new Set(
     report.steps.flatMap(({ action, uid }) => (action === "delete" || action === "wait" ? (uid ?? []) : [])),
   );
-  // Do not prompt if nothing changes. Also do not prompt if the cluster has recorded a different `--environment`, because
-  // the apply will then fail anyway.
+  // Do not prompt if nothing changes. Also do not prompt if `--environment` differs from the environment that is recorded in
+  // the cluster, because the apply will then fail anyway.
   if (changes === 0 || report.environmentConflict === true) return listed;
   const { printReport } = await import("../print/report.ts");
   const { printPlan } = await import("../print/plan.ts");

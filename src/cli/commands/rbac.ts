@@ -72,7 +72,10 @@ async function format(output: string | undefined, report: RbacReport): Promise<s
   return formatTable([["NAMESPACE", "RESOURCE", "VERB", "NAMES"], ...rows]);
 }
 
-/** Returns advice on how to drop the list and watch permissions for kinds that are watched only for pruning. */
+/**
+ * The daemon watches some kinds only to find objects to prune. Returns advice on how to drop the list and watch permissions
+ * for those kinds.
+ */
 async function advice({ watchedForPruneOnly, pruneList }: RbacReport): Promise<string> {
   const list = pruneList.join(" ");
   return `keelson: ${watchedForPruneOnly} kinds of the prune list are not in the directory; list and watch on them are needed only for pruning. To drop these permissions, run this command and the daemon with KUBECTL_PRUNE_WHITELIST_OVERRIDE="${list}"\n`;

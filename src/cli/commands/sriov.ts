@@ -71,8 +71,8 @@ export const sriovCommand: Command = {
 
 async function status({ operations, settings, io, host, options }: BackedInvocation): Promise<number> {
   const found = await operations.sriovStatus(settings, io);
-  // Notes and problems may suggest commands. Add flags such as `--context` to those commands. Do this for JSON and YAML
-  // output too, because the notes and problems are generated for this invocation only.
+  // Notes and problems may suggest commands. Add flags such as `--context` to those commands, even in JSON and YAML output.
+  // That is safe because these texts are generated for this user's command line, and are not stored.
   const { suggest = (text: string) => text } = host;
   const report = {
     ...found,

@@ -159,8 +159,9 @@ class Wait {
   }
 
   /**
-   * Runs two checks that need more than the status. The daemon must have read the expected manifests, and all unready Pods
-   * must be on unreachable nodes. Returns a message if a check fails, otherwise undefined.
+   * Runs the two checks that the status alone cannot answer. First, the daemon must have read the expected manifests.
+   * Second, when waiting for readiness, Pods may be unready only if their nodes are unreachable. Returns a message if a
+   * check fails, otherwise undefined.
    */
   async #readLack(report: StatusReport | undefined): Promise<string | undefined> {
     const { operations, settings, io } = this.#invocation;
@@ -228,9 +229,10 @@ async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocati
 }
 
 /**
- * Returns the unready workloads, so that the caller can check whether their unready Pods are all on unreachable nodes.
- * Returns undefined if the add-ons are ready, or if anything other than a workload is unready. Also returns undefined while
- * automatic rollback considers an upgrade unhealthy, because that upgrade may have taken the nodes down.
+ * Returns the unready workloads, so that the caller can ignore Pods that are on unreachable nodes. Returns undefined if:
+ * - the add-ons are ready;
+ * - an object other than a workload is unready;
+ * - automatic rollback considers an upgrade unhealthy, because that upgrade may have made the nodes unreachable.
  */
 function unreadyWorkloads({
   healthy,

@@ -77,9 +77,8 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
 }
 
 /**
- * Describes an add-on that has no desired objects. For an invalid, failed or waiting add-on, the text avoids "removed",
- * because the add-on is still in the source. It also avoids "not installed", because another tool may have installed the
- * add-on before Keelson takes it over.
+ * Describes an add-on that has no desired objects. An invalid, failed or waiting add-on is not called "removed", because it
+ * is still in the source. Nor is it called "not installed", because another tool may have installed it.
  */
 function describeAbsence({ held, state, stage, pending }: AddonStatus): string {
   if (held !== undefined && state === "broken") return "its objects stay in the cluster as they are";

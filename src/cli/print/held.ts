@@ -54,8 +54,8 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
 }
 
 /**
- * The title of the list of objects that were not pruned. It says "Not found in the source" instead of "Removed from the
- * source" if an error in the source may be hiding an object's manifest.
+ * The title of the list of objects that were not pruned. If the source has an error, an object's manifest may be unreadable
+ * rather than removed. The title then says "Not found in the source" instead of "Removed from the source".
  */
 function titleOf({ objects, more = [], waiting = [], findings = [] }: HeldReport): string {
   const mayBeHidden = [...objects, ...more, ...waiting].some((item) =>
@@ -89,8 +89,8 @@ function titled(title: string, body: string): string {
 }
 
 /**
- * Returns the label for the suggested `keelson prune --confirm` command, such as "To delete them". The objects are listed
- * under separate reasons, but the label counts them together, because one digest confirms them all.
+ * Returns the label for the suggested `keelson prune --confirm` command, such as "To delete them". The output groups the
+ * objects by reason, but one digest confirms all groups, so the label gives their total count.
  */
 function purposeOf(own: HeldReport): string {
   const { objects, more = [], digest, addons = [] } = own;

@@ -21,8 +21,8 @@ export interface RepeatedChange {
 const MIN_REPEATS = 3;
 
 /**
- * Groups a plan's steps by add-on, sorted by name. Omits objects that were removed from the source but are not deleted now,
- * because `printHeld` lists them.
+ * Groups a plan's steps by add-on, sorted by name. Omits objects whose prune is held, delayed or not allowed, because
+ * `printHeld` lists them.
  */
 export function groupsOf({ steps, held, packages = [] }: PlanReport): readonly PlanGroup[] {
   const byAddon = new Map<string | undefined, StepReport[]>(packages.map(({ name }) => [name, []]));

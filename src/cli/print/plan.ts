@@ -70,9 +70,9 @@ function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
 }
 
 /**
- * Returns a note that the plan's held prunes and changes cannot be confirmed yet, or "" if there are none. `keelson prune
- * --confirm` checks its digest against the status. The status has that digest only after the daemon or `keelson apply` has
- * read the files that this plan is based on.
+ * If the plan has prunes or changes that need a confirmation, returns a note that it is too early to confirm them. Otherwise
+ * returns "". `keelson prune --confirm` looks up its digest in the cluster's status. The digest appears there only after the
+ * daemon or `keelson apply` has read the same files as this plan.
  */
 function describeWhen({ held: { digest, changes } }: PlanReport): string {
   if (digest === undefined && changes === undefined) return "";

@@ -2,8 +2,8 @@ import type { CliHost } from "../host.ts";
 import { escapeLines } from "../terminal/output-stream.ts";
 
 /**
- * The report fields whose text Keelson normally writes itself; `quotesUser` detects the exceptions. All other strings come
- * from the user or the cluster.
+ * The report fields that contain Keelson's own messages, and so may suggest commands. All other strings come from the user
+ * or the cluster. `quotesUser` detects the cases in which one of these fields contains user text too.
  */
 const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "advice",
@@ -58,9 +58,9 @@ function prepared<T>(value: T, role: "data" | "message" | "content"): T {
 }
 
 /**
- * Whether the field `key` of the report entry `owner` may contain user-supplied text. The user types the reason for a
- * rollback or pause. An entry about a write to the cluster may quote that reason, or the values of drifted fields, in its
- * own `reason` or `message`.
+ * Whether the field `key` of the report entry `owner` may contain user-supplied text. There are two cases:
+ * - the `reason` of a rollback or pause, which the user typed;
+ * - the `reason` or `message` of a write to the cluster, which may quote the user's reason or drifted field values.
  */
 function quotesUser(key: string, owner: object): boolean {
   if (key === "reason") return "by" in owner || ("action" in owner && owner.action !== "wait");

@@ -80,8 +80,8 @@ export function describeHeld(held: HeldReport): readonly string[] {
   return [
     ...reasons.map(({ cause, outcomes }) => {
       const all = outcomes.flatMap(({ items }) => items);
-      // Earlier Keelson releases did not record what will happen to each object. A status that they wrote has no `findings`
-      // field, so print the outcomes only if that field has entries.
+      // An outcome says what will happen to an object. Print the outcomes only if the status has `findings`: earlier Keelson
+      // releases did not write that field, so their outcomes are unknown.
       const short = withOneWait(outcomes);
       const reported = (held.findings?.length ? short : []).map(({ label, items }) =>
         short.length > 1 ? `${label}: ${describeItems(items)}` : label,
@@ -96,7 +96,7 @@ export function describeHeld(held: HeldReport): readonly string[] {
 }
 
 /**
- * Merges the groups of delayed deletions into one, because the status has no room to say what each group waits for.
+ * Delayed deletions are grouped by what they wait for. Merges those groups into one, to keep the status output short.
  * `keelson prune` lists the details.
  */
 function withOneWait(outcomes: readonly ExplainedOutcome[]): readonly ExplainedOutcome[] {

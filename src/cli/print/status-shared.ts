@@ -53,7 +53,7 @@ export function splitShared(report: StatusReport): {
       ...file,
       unready: file.unready?.filter((each) => !moved.has(each) && !failed.has(refKey(each.object))) ?? [],
     })),
-    // Drop a waiting add-on's message if one of the shared causes already names the dependency that the add-on waits for.
+    // An add-on's message may say which dependency it waits for. Drop the message if a shared cause already says so.
     ...(report.addons && {
       addons: report.addons.map(({ message, ...addon }) =>
         message === undefined || (addon.stage === "waiting" && waiting.has(addon.name)) ? addon : { ...addon, message },

@@ -62,9 +62,12 @@ interface View {
 }
 
 /**
- * Size limits for the default, shortened status output. `rows` limits the table, and `addons` limits how many add-ons have
- * their problems explained. `causes` limits the explanations in each category, and `lines` limits the length of one
- * explanation. `columns` is the line width if the output is not a terminal.
+ * Size limits for the default, shortened status output:
+ * - `rows`: rows in the table of add-ons;
+ * - `addons`: add-ons whose problems are explained;
+ * - `causes`: explanations in each category, such as file errors or unready objects;
+ * - `lines`: lines in one explanation;
+ * - `columns`: the line width if the output is not a terminal.
  */
 const SHORT = { rows: 50, addons: 10, causes: 2, lines: 7, columns: 120 } as const;
 

@@ -9,8 +9,8 @@ const LONG_LIVED: ReadonlySet<string> = new Set(["run", "sriov-webhook"]);
 const SMALL = ["--optimize-for-size", "--no-sparkplug"];
 
 /**
- * V8 flags that delay the optimising compilers by raising their thresholds a hundredfold. An optimising compiler stays in
- * memory once it has run, and that cost only pays off if Keelson manages thousands of objects.
+ * V8 flags that make a function run a hundred times more often before V8 optimises it. An optimising compiler stays in
+ * memory once it has run. That memory is only worth spending if Keelson manages thousands of objects.
  */
 const COMPILE_LATE = [
   "--invocation-count-for-maglev=40000",
