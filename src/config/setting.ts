@@ -37,7 +37,7 @@ export interface Setting<T> {
   readonly environment: readonly string[];
   readonly commands: readonly SettingsCommand[];
   readonly parse: (text: string) => Parsed<T>;
-  /** The default as a user would type it. If there is a {@link fallback}, a description of the default instead. */
+  /** The default value as a user would type it. If {@link fallback} computes the default, this text only describes it. */
   readonly default: string;
   /** Computes a default that cannot be written as a fixed string. */
   readonly fallback?: (facts: Facts, command: SettingsCommand) => T;

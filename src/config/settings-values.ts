@@ -7,7 +7,10 @@ export type Parsed<T> =
 /** How the leader is chosen: by kube-controller-manager's Lease, by Keelson's own Lease, or without an election. */
 export type LeaderElectMode = "follow" | "lease" | "always";
 
-/** How to treat objects that kube-addon-manager left behind. */
+/**
+ * What to do with labelled objects that kube-addon-manager applied and left behind: ask for a confirmation before pruning
+ * them (`hold`), prune them (`auto`), or ignore them.
+ */
 export type LegacyPruneMode = "hold" | "auto" | "ignore";
 
 /** The controllers that `keelson run` can run. */
@@ -91,8 +94,8 @@ export function parseSeconds(text: string): Parsed<number> {
 }
 
 /**
- * Parses the interval between full reconciliations, with a minimum of one second. The minimum also applies to 0, which
- * makes kube-addon-manager run without a pause.
+ * Parses the interval between full reconciliations. Any value below one second becomes one second. That includes 0, which in
+ * kube-addon-manager means no pause between reconciliations.
  */
 export function parseInterval(text: string): Parsed<number> {
   const parsed = parseSeconds(text.trim());
