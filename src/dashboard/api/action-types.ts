@@ -38,7 +38,7 @@ export interface ActionPreview {
   readonly warnings: readonly string[];
   /** For a prune: the reasons why the deletions need a confirmation. The UI shows these reasons instead of `steps`. */
   readonly reasons?: readonly RemovalReasonView[];
-  /** Why the action is not possible; absent if it is. */
+  /** Why the action is not possible; absent if the action can run. */
   readonly refused?: string;
   /** A hash of this preview. The action is rejected if its effects have changed since the preview. */
   readonly digest: string;

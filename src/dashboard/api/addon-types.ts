@@ -39,7 +39,7 @@ export interface Cause extends CauseText {
 /** The page of one add-on. */
 export interface AddonDetail extends Addon {
   readonly source: SourceView;
-  /** The pin that keeps this add-on at a revision. If it has no pin of its own, this is the pin that covers all add-ons. */
+  /** The pin that keeps this add-on at a revision after a rollback: the add-on's own pin, or else a pin on all add-ons. */
   readonly pin?: PinView;
   /** The add-on's objects, at most 500. Objects that need attention come first. */
   readonly rows: readonly (ObjectRowView & { readonly hasPods: boolean })[];
@@ -94,7 +94,7 @@ export interface HookView extends ObjectName {
   readonly hasPods: boolean;
   /** The Helm hook event, such as `pre-upgrade`. */
   readonly event: string;
-  /** `idle` means that the hook's event is not in progress. */
+  /** `idle` means that Keelson is not running the hooks of this `event`. */
   readonly state: "idle" | "pending" | "running" | "succeeded" | "failed";
 }
 

@@ -19,14 +19,14 @@ export interface HeldObjectView extends ObjectName {
 }
 
 /**
- * The prunes that are held. To confirm the deletion of the listed objects, a user passes `digest` to `keelson prune
- * --confirm`. `digest` is absent if no object is confirmable.
+ * The prunes that are held (blocked). To confirm the deletion of the listed objects, a user runs `keelson prune --confirm`
+ * with `digest`. `digest` is absent if a confirmation would not delete any object.
  */
 export interface HeldList {
   readonly digest?: string;
   /**
-   * The digest that confirms the deletion of objects that Keelson never applied. Equal to `digest` if those are the only
-   * confirmable objects.
+   * The digest that confirms the deletion of the `foreign` objects, which Keelson never applied. Equal to `digest` if only
+   * foreign objects are confirmable.
    */
   readonly foreignDigest?: string;
   /** CRD changes that wait for a confirmation, because they would drop stored values. */

@@ -9,8 +9,8 @@ const HEARTBEAT_MS = 4_000;
 /** How long to wait after a change before sending the rows and the overview, so that a burst of changes becomes one update. */
 const TOGETHER_MS = 250;
 /**
- * If an update took N ms, the next one waits at least N times this factor. The hub therefore spends at most about a tenth
- * of the time on updates.
+ * Limits the time spent on updates to about a tenth. For example, after an update that took 100 ms, the next one waits at
+ * least 1000 ms.
  */
 const SHARE = 10;
 /** If more rows than this have changed, the client reloads the whole list. */

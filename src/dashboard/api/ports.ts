@@ -14,7 +14,7 @@ export interface DashboardListener {
   onStatus(): void;
 }
 
-/** The user behind a request for data that is read with the user's own RBAC permissions, such as Pod logs. */
+/** The user who sent a request. Some data, such as Pod logs, is read with this user's own RBAC permissions. */
 export interface Viewer {
   /** The user's bearer token. The API server decides what this user may read. */
   readonly token: string;

@@ -144,8 +144,8 @@ export class DashboardControls implements DashboardActions {
   }
 
   /**
-   * Writes an entry to the audit journal if this instance is the leader. Most actions do not need this: they write a
-   * request to a ConfigMap, and the leader records the request when it reads it.
+   * Writes an entry to the audit journal if this instance is the leader. Most actions do not call this method. They write a
+   * request to a ConfigMap, and the leader adds the journal entry when it reads that request.
    */
   #journal(action: string, cause: string, at: number): void {
     if (this.#view().leader.kind === "leading") this.#ports.journal.append({ at, action, cause, result: "accepted" });

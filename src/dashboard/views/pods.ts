@@ -43,8 +43,8 @@ export async function readPods(
     orNote("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
     worst === undefined ? undefined : orNote("log", readLog(client, worst, { signal, isHook })),
   ]);
-  // Pass `whyUnready` either the Events or the log, whichever `nextEvidence` selects. With both, it could state the same
-  // cause twice.
+  // `nextEvidence` says whether the Events or the log help to explain the problem. Pass only that one to `whyUnready`, which
+  // could otherwise state the same cause twice.
   const next = nextEvidence({ workload, pods })?.kind;
   const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
   const why = whyUnready({ workload, pods, ...more });
