@@ -34,9 +34,9 @@ export function toGo(data: TemplateData): Value {
 function numberToGo(value: number): Value {
   if (Number.isSafeInteger(value)) return intOf(value);
   if (!Number.isInteger(value) || Math.abs(value) > INT64_LIMIT) return floatOf(value);
-  // Beyond the safe integer range, a number's decimal text can differ from its binary value. Convert the text, because that
-  // is what the author wrote. The smallest int64 becomes a float, because JavaScript prints it as a rounded number outside
-  // the int64 range.
+  // Above 2^53, JavaScript prints a rounded form of a number's exact value: 2 ** 60 prints as 1152921504606847000. Convert
+  // the printed form, because that is what the author wrote. The smallest int64 prints as a number outside the int64 range,
+  // so it becomes a float.
   const shown = BigInt(String(value));
   return shown === BigInt.asIntN(64, shown) ? intOf(shown) : floatOf(value);
 }

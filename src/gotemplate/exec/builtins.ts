@@ -147,8 +147,8 @@ function indexWithin(index: Ref, limit: number): number {
 }
 
 /**
- * The builtin `slice`. As in Go, it rejects an index that was read from a list or map, because that index still has the
- * static type `interface {}`.
+ * The builtin `slice`. As in Go, `slice .x .n` fails: an index that was read from a map or list has the static type
+ * `interface {}`, and `slice` accepts only integer types.
  */
 function sliced(item: Value, indexes: readonly Ref[]): Value {
   if (item.kind === "nil") throw failure("slice of untyped nil");

@@ -242,8 +242,8 @@ function invoke(state: State, plan: Call, values: readonly Ref[]): Value {
 }
 
 /**
- * Returns the function name for error messages of the builtin `call`. This is the source text of the first argument. If
- * there are no arguments, it is the piped value, formatted as by Go's reflect package.
+ * Returns the name by which errors of the builtin `call` refer to the called function. For `call .f 1`, that is the source
+ * text `.f`. For `.f | call`, it is the piped value, formatted as by Go's reflect package.
  */
 function calleeName(plan: Call): string {
   const [first] = plan.args;

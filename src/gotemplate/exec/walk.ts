@@ -81,8 +81,8 @@ function walkRange(state: State, dot: Ref, node: BranchNode): Flow {
   let flow: Flow = "next";
   if (isEmpty && node.elseList !== undefined) flow = walkList(state, dot, node.elseList);
   state.pop(outer);
-  // Syntactically, a `break` in the else branch of a range belongs to the outer range. Go does not pass it on to the outer
-  // range, so neither does this code.
+  // In nested ranges, a `break` in the inner range's `{{else}}` branch should end the outer range. In Go it does not, so
+  // ignore it here too.
   return flow === "break" ? "next" : flow;
 }
 

@@ -116,8 +116,8 @@ function address(flags: Flags): string {
 }
 
 /**
- * The error text for `%w` with a slice, map or object. `%w` is valid only in Errorf. Go reports any other bad verb once per
- * element, but reports `%w` once for the whole value.
+ * The error text for formatting a slice, map or object with `%w`, which is valid only in Errorf. Go prints one error for the
+ * whole value. For any other invalid verb, it prints one error per element.
  */
 function badErrorVerb(value: SliceValue | MapValue | ObjectValue, flags: Flags): string {
   const text = value.kind === "object" ? formatStruct(value, "v", flags) : formatValue(value, "v", flags);

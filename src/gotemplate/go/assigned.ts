@@ -1,9 +1,9 @@
 /**
- * The code points assigned in Unicode 15.0, which Go uses up to at least 1.26. Node.js uses a newer Unicode
- * version, which varies by release. Go does not treat characters added after 15.0 as letters, symbols or printable.
+ * The code points that Unicode 15.0 defines ("assigns"). Go uses that Unicode version up to at least Go 1.26, and treats no
+ * newer character as a letter, a symbol or printable. Node.js uses a newer Unicode version, which varies by release.
  *
- * Each range is written as two base-36 numbers, SKIP.LENGTH. SKIP is the number of code points since the end of the
- * previous range. Generated from Go's tables for the categories L, M, N, P, S, Z, Cc, Cf and Co.
+ * Each range is written as two base-36 numbers, SKIP.LENGTH. SKIP is the number of code points since the end of the previous
+ * range. Generated from Go's tables for the categories L, M, N, P, S, Z, Cc, Cf and Co.
  */
 const ASSIGNED = `
 0.oo 2.6 4.7 1.1 1.k 1.b1 1.12 2.1e 2.3 1.1j 8.r 4.6 b.7i 1.1o 2.2t e.1n 2.1d 2.f 1.s 2.1 1.b 5.v 1.2 6.6k

@@ -15,8 +15,8 @@ const ESCAPES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Go's error messages describe the position with a phrase such as "in numeric literal". This matches the phrases for the
- * positions at which white space is not allowed.
+ * Go's JSON errors say what was being parsed, with a phrase such as "in numeric literal". This pattern matches the phrases
+ * for literals, numbers and escape sequences, which cannot contain white space.
  */
 const BLANK_REFUSED = /^in literal|numeric literal$|escape/;
 
@@ -202,8 +202,8 @@ class JsonReader {
 
   #fail(context: string): never {
     const character = String.fromCodePoint(this.#input.codePointAt(this.#at) ?? 0x20);
-    // At the end of the input, Go's scanner reads one extra space. If a space is valid there, Go reports an unexpected end
-    // of input. If not, it reports the space as an invalid character.
+    // At the end of the input, Go's scanner acts as if one more space followed. If a space is valid at that point, the error
+    // is "unexpected end of JSON input". Otherwise the error names that space as an invalid character.
     if (this.#at >= this.#input.length && !BLANK_REFUSED.test(context)) throw failure("unexpected end of JSON input");
     // Go's message shows only the first byte of the character, as if that byte were a character.
     const byte = String.fromCharCode(toBytes(character)[0] ?? 0);

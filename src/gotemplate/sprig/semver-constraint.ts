@@ -77,8 +77,8 @@ function constraintVersion(text: string): Version {
 }
 
 /**
- * Whether a version satisfies one comparison. A pre-release matches only if the comparison's version is also a pre-release,
- * except for `!=` with a complete version.
+ * Whether a version satisfies one comparison. A pre-release such as 1.3.0-rc1 normally matches only a comparison with a
+ * pre-release: it matches `>1.2.0-0`, but not `>1.2.0`. The exception is `!=` with a complete version, such as `!=1.2.0`.
  */
 function holds(version: Version, comparison: Comparison): boolean {
   const isForeignPrerelease = version.prerelease !== "" && comparison.version.prerelease === "";

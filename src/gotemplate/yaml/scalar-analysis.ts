@@ -57,7 +57,7 @@ function isBlank(character: string | undefined): boolean {
   return character === " " || character === "\t";
 }
 
-/** Whether the text has a YAML indicator in a significant position: at the start, or next to a space. */
+/** Whether YAML would read part of the unquoted text as syntax, such as a leading `*`, a `: ` or a ` #`. */
 function hasIndicator(characters: readonly string[]): boolean {
   const [first = ""] = characters;
   const start = characters.slice(0, 3).join("");

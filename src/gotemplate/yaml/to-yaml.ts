@@ -19,8 +19,9 @@ const UNREADABLE = /[\u007f-\u0084\u0086-\u009f\ufffe\uffff]/;
 type Place = "root" | "item" | "value" | "key";
 
 /**
- * Helm's toYaml: sigs.k8s.io/yaml without the final newline. The value is converted through JSON, so a float without a
- * fraction becomes an integer, and a value that cannot be parsed back gives an empty string.
+ * Helm's toYaml: the output of sigs.k8s.io/yaml without the final newline. That library first converts the value to JSON and
+ * parses it again. A float such as 2.0 therefore becomes the integer 2. If the parsing fails (see `UNREADABLE`), the result
+ * is an empty string.
  */
 export function toYaml(value: Value): string {
   if (isUnreadable(value)) return "";
