@@ -148,9 +148,10 @@ function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
 }
 
 /**
- * Error messages that occur when an object's managedFields still have an entry for an old version of its CRD. The first
- * message appears if that version was removed from the CRD. The other two appear if that version lacks a field that has a
- * default in another version. SCHEMA_ERRORS is checked first, because a schema error can contain the same text.
+ * Errors that occur if an object's managedFields still have an entry for an old version of its CRD:
+ * - the first message, if the old version was removed from the CRD;
+ * - the other two, if another version sets a default for a field that the old version does not have.
+ * A schema error can contain the same text, so `serverErrorCode` checks SCHEMA_ERRORS first.
  */
 const UNRELIABLE_TRACKING = [
   "request to convert CR to an invalid group/version",

@@ -121,9 +121,7 @@ function bearer(token: string): Credential {
 
 /** Minimum delay before rerunning a plugin that failed or whose credential was rejected. */
 const PLUGIN_PAUSE_MS = 5_000;
-/**
- * How long before expiry a credential is renewed. If a tenth of the credential's lifetime is shorter, that is used instead.
- */
+/** A credential is renewed when a tenth of its lifetime is left, but at most this long before it expires. */
 const MAX_RENEWAL_LEAD_MS = 60_000;
 
 /**

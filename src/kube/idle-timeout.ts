@@ -17,8 +17,8 @@ const VALID_MS = 3_600_000;
 
 /**
  * Detects a load balancer's idle timeout, by noticing that two watches in a row are cut after equally long silences. Later
- * watches request a shorter `timeoutSeconds`, so that the API server ends them before the load balancer does. Such a normal
- * end proves that the server was still up, so the watch can resume without a relist.
+ * watches request a shorter `timeoutSeconds`, so that the API server ends them before the load balancer does. If the API
+ * server itself ends a watch, it was still running, so the watch can resume without a relist.
  */
 export class IdleTimeout {
   readonly #clock: Clock;

@@ -10,8 +10,8 @@ export interface Stored<R> {
 
 interface Entry<R> extends Stored<R> {
   /**
-   * LISTs are numbered as they start. This is the number that was current when the object was last seen. `endList` removes
-   * entries with a lower number.
+   * Each LIST request gets the next sequence number. This field is the number of the latest LIST at the time when the object
+   * was last seen. `endList` removes the entries with a lower number, because that LIST did not return them.
    */
   list: number;
 }
@@ -24,8 +24,8 @@ export class RecordStore<R> {
   readonly #entries: Map<string, Entry<R>> = new Map();
   #list = 0;
   /**
-   * The sequence number of the first LIST whose resourceVersions are trusted. {@link confirm} returns false for entries
-   * that were last seen before that LIST. {@link distrust} sets this field to the number of the next LIST.
+   * After a possible etcd restore, cached resourceVersions are unreliable. {@link distrust} then sets this field to the
+   * number of the next LIST, and {@link confirm} returns false for every entry with a lower number.
    */
   #trustedSince = 0;
 
@@ -40,8 +40,8 @@ export class RecordStore<R> {
   set(target: Target, { uid, resourceVersion, record }: Stored<R>): void {
     const key = keyOfTarget(target);
     const known = this.#entries.get(key);
-    // Copy each field by name instead of spreading `stored`. A spread would give each of thousands of entries its own
-    // hidden class in V8.
+    // Build the entry field by field, not with an object spread. With a spread, V8 would store a separate object layout
+    // (hidden class) for each of thousands of entries.
     const entry = { uid: known?.uid === uid ? known.uid : uid, resourceVersion, record, list: this.#list };
     this.#entries.set(known === undefined ? detach(key) : key, entry);
   }

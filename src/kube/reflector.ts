@@ -25,7 +25,7 @@ export interface ReflectorOptions<R> extends Selection {
   readonly pageSize?: number | undefined;
   /** Longest wait, in milliseconds, before a kind that cannot be listed is tried again; default one minute. */
   readonly unavailableMaxMs?: number | undefined;
-  /** Receives the reflector's heartbeat. */
+  /** Receives a deadline for each activity, so that the watchdog can detect a stuck reflector. */
   readonly heartbeat?: Heartbeat | undefined;
 }
 
@@ -35,13 +35,13 @@ const BOOKMARK_SILENCE_MS = 150_000;
 const END_SLACK_MS = 30_000;
 /** Maximum gap between a WatchList's initial events. A server with an up-to-date watch cache sends them at once. */
 const LISTING_SILENCE_MS = 15_000;
-/** The heartbeat deadline is this long after a watch stream or a back-off is expected to end. */
+/** The reflector counts as stuck if a stream or a back-off lasts this much longer than expected. */
 const HEARTBEAT_SLACK_MS = 2 * 60_000;
-/** Heartbeat deadline for a list. Long enough for a paged list in which every request is retried until it times out. */
+/** The reflector counts as stuck if a list takes longer. Allows for retrying every page until its request times out. */
 const LIST_WITHIN_MS = 15 * 60_000;
 /** After this many interrupted WatchLists, a plain list is used. */
 const MAX_UNFINISHED_LISTS = 2;
-/** Check for an etcd restore after this long without an event. Watches shortened by `IdleTimeout` often get no bookmark. */
+/** Check for an etcd restore after this long without an event. Needed if `IdleTimeout` ends watches before any bookmark. */
 const UNCONFIRMED_MS = 10 * 60_000;
 /** If a stream ends sooner than this, the reflector backs off as if the server had rejected the watch. */
 const SHORT_STREAM_MS = 1_000;
@@ -55,13 +55,13 @@ const MAX_ERROR_RESPONSES = 8;
 const ENDS_EARLY_MS = 5_000;
 
 /**
- * Caches a projection of one kind's objects. Uses WatchList if the server supports it, otherwise list and watch.
- * Resumes broken streams, and relists if our resourceVersion has expired or a stream goes silent.
+ * Caches selected fields of one kind's objects. Uses WatchList if the server supports it, otherwise list and watch. Resumes
+ * broken streams, and relists if our resourceVersion has expired or a stream goes silent.
  *
- * After etcd is restored from a backup, our resourceVersion is ahead of the server's. A watch from that version stays
- * silent until the server catches up, and misses the changes in between. So after every stream that ends unexpectedly,
- * a minimal list checks that the server has reached our version. If that request fails, the reflector relists too,
- * because a restored server may catch up with our version before a later check succeeds.
+ * After etcd is restored from a backup, our resourceVersion is ahead of the server's. A watch from that version misses all
+ * changes until the server catches up. So whenever a stream ends unexpectedly, `#checkServer` reads the server's version,
+ * and the reflector relists if it is older than ours. It also relists if that read fails: by the time a later read succeeds,
+ * a restored server may have caught up, and the restore would go unnoticed.
  */
 export class Reflector<R> {
   readonly #options: ReflectorOptions<R>;
@@ -246,12 +246,12 @@ export class Reflector<R> {
   }
 
   #silenceMs(timeoutSeconds: number): number {
-    // While listing, only ADDED events extend the deadline, so we time out if the server ignores `sendInitialEvents`.
+    // While listing, only ADDED events extend the deadline. A server that ignores `sendInitialEvents` thus causes a timeout.
     if (this.#isListing) return Math.max(1, this.#listedAt + LISTING_SILENCE_MS - this.#options.clock.monotonic());
     return this.#hasBookmarks ? BOOKMARK_SILENCE_MS : timeoutSeconds * 1000 + END_SLACK_MS;
   }
 
-  /** The heartbeat deadline: by then the stream has either delivered an event or timed out. */
+  /** If the stream neither delivers an event nor times out within this time, the reflector counts as stuck. */
   get #longestSilenceMs(): number {
     return this.#silenceMs(this.#timeoutSeconds) + HEARTBEAT_SLACK_MS;
   }

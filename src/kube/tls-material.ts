@@ -152,8 +152,8 @@ function buildContext({ ca, cert, key }: Pems): SecureContext {
   try {
     return createSecureContext({
       minVersion: "TLSv1.2",
-      // Accept any configured certificate as a trust anchor, as Go does. By default, OpenSSL accepts only self-signed
-      // certificates.
+      // Trust every configured CA certificate, even an intermediate one, as Go does. By default, OpenSSL requires the chain
+      // to end in a self-signed certificate.
       allowPartialTrustChain: true,
       ...(ca !== undefined && { ca }),
       ...(cert !== undefined && { cert }),

@@ -238,7 +238,8 @@ class Exchange {
       );
     }
     this.#unlink = onAbort(wire.signal, () => this.stop(abortError(wire.signal)));
-    // Pass a Buffer. With a string body, Node would encode the headers together with the body as UTF-8, instead of Latin-1.
+    // Send the body as a Buffer. Given a string, Node would write the headers in the body's encoding (UTF-8), but headers
+    // must be written as Latin-1.
     sent.end(wire.body === undefined ? undefined : Buffer.from(wire.body));
   }
 
