@@ -61,8 +61,8 @@ export async function measureBesideKubectl(load: Workload, rounds: number, setti
 }
 
 async function costOfPass(command: Command): Promise<Cost> {
-  // Measure the control plane's CPU time as the total of all child processes. This works because the total is read just
-  // before and after `command` runs, when no other child process is busy.
+  // The control plane runs as child processes, so measure its CPU time as the total of all children. This works because no
+  // other child is busy when the total is read: just before `command` starts, and just after it has exited.
   const serverCpu = (): number => {
     const { user, system } = process.cpuUsage();
     return cpuSecondsOf(process.pid) - (user + system) / 1e6;
@@ -122,7 +122,7 @@ export const seconds = ({ wallSeconds }: Cost): string => `${wallSeconds.toFixed
 export const size = (megabytes: number): string => `${megabytes.toFixed(0)} MB`;
 export const peakOf = ({ first, unchanged }: Passes): number => Math.max(first.peakMegabytes, unchanged.peakMegabytes);
 
-/** MB per MiB. The memory targets are in MiB, like container limits. */
+/** The size of one MiB in MB (about 1.049). The memory targets are in MiB, like container limits. */
 const MIB = 2 ** 20 / 1e6;
 
 export function mainFigures({ keelson, kubectl }: Outcome): readonly Figure[] {

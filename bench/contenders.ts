@@ -146,7 +146,7 @@ export function kubectlOfThePlane(): Program {
 
 /**
  * Finds kubectl of the given minor version. Prefers `kubectl.MINOR` next to the kubectl on PATH, because the kubectl on
- * PATH may be only a version dispatcher.
+ * PATH may be only a wrapper that picks one of several installed versions.
  */
 function kubectlOnPath(minor: string): Program {
   const folders = (process.env.PATH ?? "").split(delimiter);

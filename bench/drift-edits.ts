@@ -13,7 +13,7 @@ interface Change {
   readonly patch: unknown;
   /** Whether to send a strategic merge patch. Default: a JSON merge patch. */
   readonly isStrategic?: boolean;
-  /** A path into the live object, and its desired value. */
+  /** The path of a field in the live object. The change counts as reverted when that field has the value `desired`. */
   readonly path: readonly (string | number)[];
   readonly desired: unknown;
 }

@@ -9,8 +9,8 @@ import { seededRandom } from "./statistics.ts";
 const DEFINITIONS = [10, 50, 0, 22, 20, 0, 19, 15, 0, 14, 12, 0, 10, 8, 0, 6, 40, 30, 0, 6, 4, 0, 3, 3];
 const LARGEST = { fields: 1200, components: 15 };
 /**
- * A chart with more CRDs than this puts them in a subchart. Helm stores a chart's own files, but not its subcharts, in a
- * Secret, and more CRDs would exceed the Secret's size limit.
+ * A chart with more CRDs than this puts them in a subchart. Helm stores a chart's own files in a Secret, and more CRDs
+ * would exceed the Secret's size limit. Subcharts are not stored there.
  */
 const MAX_OWN_DEFINITIONS = 25;
 
@@ -85,7 +85,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 `;
 
-/** A template that, like a ServiceMonitor, is rendered only if the cluster serves an API that the first chart defines. */
+/** A template that is rendered only if the cluster serves the first chart's API. Real charts do this for ServiceMonitors. */
 const MONITOR = `{{- if .Capabilities.APIVersions.Has "addon-00.example.com/v1" }}
 apiVersion: addon-00.example.com/v1
 kind: Kind0

@@ -1,6 +1,9 @@
 import type { AuditedRequest } from "../test/control-plane/audit-log.ts";
 
-/** One user's API requests, by type. Keelson's own Lease, ConfigMaps, revisions and Events are counted separately. */
+/**
+ * One user's API requests, by type. Requests for Keelson's own Lease, ConfigMaps, revisions and Events are counted only in
+ * `own`.
+ */
 export interface RequestCounts {
   /** All requests except those counted in `own`. */
   readonly total: number;

@@ -1,4 +1,4 @@
-/** The `share` quantile (0 to 1) by nearest rank; NaN for no values. */
+/** A quantile by the nearest-rank method: a `share` of 0.99 gives the 99th percentile. NaN if there are no values. */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   const rank = Math.max(0, Math.ceil(share * sorted.length) - 1);

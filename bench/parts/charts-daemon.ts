@@ -69,7 +69,7 @@ async function idle(
   daemon: Daemon,
   { settings }: Charts,
 ): Promise<Record<"requests" | "megabytes", number>> {
-  // Wait for a possible second render: Keelson renders a chart again if it checks for another chart's CRDs.
+  // Wait for a possible second render: if a chart's templates check for another chart's CRDs, Keelson renders it again.
   await pause(15_000);
   await untilQuiet(fixture);
   const since = await markRequests(fixture);

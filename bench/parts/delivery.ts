@@ -54,7 +54,7 @@ export async function measureDelivery(settings: Settings): Promise<readonly Sect
       const start = (path: string, more = {}) =>
         Daemon.start({ fixture, directory: path, intervalSeconds: 1, environment: more });
       settings.progress("delivery: installing, and restarting with the directory");
-      // Install the objects first, so that both measured daemons start with them in place and with the same source name.
+      // Install the objects first, so that they exist when each measured daemon starts. All use the same source name.
       await (await idle(await start(directory, { KEELSON_SOURCE: "bench" }), 2)).stop();
       const onDisk = (): Promise<Daemon> => start(directory, { KEELSON_SOURCE: "bench" });
       const following = (): Promise<Daemon> => start(reference, { ...environment, KEELSON_SOURCE: "bench" });

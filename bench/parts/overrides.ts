@@ -49,7 +49,10 @@ export function measureOverrides(settings: Settings): Promise<readonly Section[]
   });
 }
 
-/** Writes an override file for every second Deployment. Each override has a list item that merges by key. */
+/**
+ * Writes an override file for every second Deployment. Each one sets a container's image, so Keelson has to merge the list
+ * `containers` by name.
+ */
 export function writeOverrides(directory: string, { objects }: Load): OverridesSession["overrides"] {
   mkdirSync(directory, { recursive: true });
   const targets = objects.filter(({ kind, index }) => kind === "Deployment" && index % 2 === 0);

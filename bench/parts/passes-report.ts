@@ -18,7 +18,7 @@ export interface Outcome {
   failure: string | undefined;
 }
 
-/** The absolute targets for reapplying unchanged manifests are checked only up to this number of objects. */
+/** With more objects than this, the fixed targets for reapplying unchanged manifests are not checked. */
 const MAIN_SIZE = 500;
 
 export function applySection(outcomes: readonly Outcome[], size: number): Section {

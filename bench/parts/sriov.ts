@@ -1,5 +1,6 @@
-// "sriov": the operator's cost for one SriovOperatorConfig, from the creation of that object to a restart of the operator.
-// Times are computed from the request timestamps in the API server's audit log. Only memory is read from the process.
+// "sriov": the operator's cost for one SriovOperatorConfig. The measurements include creating that object and restarting
+// the operator. Times are computed from the request timestamps in the API server's audit log. Only memory is read from the
+// process.
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { render } from "../../src/controllers/sriov/config/samples.case.ts";
@@ -22,8 +23,9 @@ const CONFIG = pathTo("Config", "default", NAMESPACE);
 const WRITES = ["create", "update", "patch", "delete"];
 const ROUNDS = 5;
 /**
- * The number of times that each operand is deleted. The operator would treat a fifth deletion as a conflict with another
- * controller, and the SriovOperatorConfig would not be Ready for ten minutes.
+ * The number of times that the benchmark deletes each operand (an object that the operator deploys). The operator would
+ * treat a fifth deletion as a conflict with another controller, and the SriovOperatorConfig would not be Ready for ten
+ * minutes.
  */
 const DELETIONS = 4;
 const RENDERS = 50;

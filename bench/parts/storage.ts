@@ -12,8 +12,8 @@ import { applyCharts, type Charts, helmUpgrade, packageCharts, writeCharts } fro
 
 const UPGRADES = 5;
 /**
- * Makes schemas smaller than in the "platform" benchmark, because every Helm upgrade resends the CRDs in a chart's
- * templates.
+ * Shrinks the CRD schemas to a tenth of their size in the "platform" benchmark, because every Helm upgrade resends all CRDs
+ * in a chart's templates.
  */
 const SCALE = 0.1;
 
