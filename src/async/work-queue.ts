@@ -16,8 +16,8 @@ export interface WorkQueueOptions {
    */
   readonly patienceMs?: number;
   /**
-   * The watchdog heartbeat. The queue sets the heartbeat's deadline to `WORK_WITHIN_MS` after the start of the
-   * longest-running key.
+   * Lets the watchdog detect hanging work. The queue counts as stuck if a key has been running for longer than
+   * `WORK_WITHIN_MS`.
    */
   readonly heartbeat?: Heartbeat | undefined;
 }
