@@ -21,7 +21,10 @@ export interface Functions {
   readonly asked: number;
   /** The number of VFs that the config daemon reports. */
   readonly made: number;
-  /** The node's sync problem, if any. Spec and status are compared NIC by NIC, because the totals can match by chance. */
+  /**
+   * How the node's configuration differs from its spec, if it does. Spec and status are compared NIC by NIC, because the
+   * totals above can match by chance.
+   */
   readonly problem: SyncProblem | undefined;
 }
 

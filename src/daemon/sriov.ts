@@ -43,9 +43,9 @@ import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
 import { countFunctions, sriovMetrics } from "./sriov-metrics.ts";
 
 /**
- * Builds only the SriovOperatorConfig controller, which deploys the operands, such as the config daemon. In this mode the
- * upstream operator keeps running the other controllers. It deploys no operands itself, because an empty volume is mounted
- * over the templates in its Pod.
+ * Builds only the SriovOperatorConfig controller, which deploys the operator's components, such as the config daemon. In
+ * this mode the upstream operator keeps running the other controllers. The upstream operator does not deploy the
+ * components, because an empty volume hides their templates in its Pod.
  */
 export function buildSriovConfig(settings: Settings, shared: SharedPorts): RunnableController {
   const config = buildConfig(settings, shared);
