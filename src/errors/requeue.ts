@@ -5,8 +5,8 @@ export type Requeue =
   /** Retry with exponential back-off. */
   | { readonly kind: "back-off"; readonly atLeastMs: number }
   /**
-   * Retry when the manifest, the kind or the live object changes. Also retry periodically, because an admission policy may
-   * have changed.
+   * Retry when the manifest, the live object or the definition of its kind changes. Also retry periodically, because an
+   * admission policy may have changed.
    */
   | { readonly kind: "on-change" }
   /** Read the live object again, then retry immediately. */
