@@ -6,7 +6,7 @@ import { ReviewAccess } from "./review-access.ts";
 import type { Route } from "./route.ts";
 import { type Answer, ask, ServerFixture } from "./server-fixture.case.ts";
 
-/** A fake of the TokenReview and SubjectAccessReview APIs, in which `TOKEN-NAME` is the token of the user NAME. */
+/** A fake of the TokenReview and SubjectAccessReview APIs. The token `TOKEN-alice` belongs to the user `alice`. */
 class Reviews {
   readonly asked: { readonly path: string; readonly spec: Record<string, unknown> }[] = [];
   readonly allowed: Set<string> = new Set(["get /metrics", "post /api/act"]);

@@ -16,8 +16,8 @@ export interface RouteRequest {
   /** A POST's JSON body, at most {@link Route.maxBodyBytes}; undefined if it has none. Untrusted: validate it. */
   readonly body: unknown;
   /**
-   * The authenticated user. For an unauthenticated request, this is `local` if the server listens on loopback. On other
-   * addresses it is "", and the request can reach only `open` routes.
+   * The authenticated user. An unauthenticated request has the user `local` if the server listens on loopback. If the
+   * server listens on another address, such a request has the user "" and can reach only `open` routes.
    */
   readonly user: string;
   /** Fires when the client disconnects or the server stops. */

@@ -13,8 +13,8 @@ const CONTENT_SECURITY_POLICY = [
 ].join("; ");
 
 /**
- * The headers that are sent with every reply. A route may override `cache-control` for content-addressed files, but should
- * not override the other headers.
+ * The headers that are sent with every reply. A route may override `cache-control` for files with a content hash in their
+ * name, but should not override the other headers.
  */
 export const SECURITY_HEADERS: Readonly<Record<string, string>> = {
   "cache-control": "no-store",
