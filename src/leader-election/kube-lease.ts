@@ -75,8 +75,9 @@ export function kubeLease(options: KubeLeaseOptions): LeaseStore & LeaseWatch {
 }
 
 /**
- * Converts a reflector event to a Lease event. After a list, the Lease is reported on "synced", and the list's "upsert" is
- * ignored. This way every relist is reported: it always emits "synced", but emits no "upsert" if the Lease is unchanged.
+ * Converts a reflector event to a Lease event. Every list of the Lease must be reported, even if the Lease is unchanged. A
+ * list always emits "synced", but emits "upsert" only for a change. So this function reports the Lease on "synced", and
+ * ignores the list's "upsert".
  */
 function leaseEvent(
   event: ReflectorEvent<StoredLease>,

@@ -15,9 +15,10 @@ export interface LeaseFollowerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   /**
-   * Called if there is no Lease, which happens if a single controller manager runs without leader election, as in k3s.
-   * Returns undefined if this host is provably the only control-plane node and may therefore lead. Otherwise returns the
-   * reason why it may not lead. If this option is absent, the host never leads without a Lease.
+   * Decides whether this host may lead if there is no Lease. There is none if a single controller manager runs without
+   * leader election, as in k3s. Returns undefined if this host is certain to be the only control-plane node, and may
+   * therefore lead. Otherwise returns the reason why it may not lead. If this option is absent, the host never leads
+   * without a Lease.
    */
   readonly obstacleToActingAlone?: (signal: AbortSignal) => Promise<string | undefined>;
   /** The Lease's name in messages; default `kube-system/kube-controller-manager`. */
@@ -25,9 +26,9 @@ export interface LeaseFollowerOptions {
 }
 
 /**
- * If the watch delivers no event for this long, the leader reads the Lease directly. A healthy holder renews every 2 s, so
- * silence may mean that the watch's connection is dead. Without the read, this instance could keep leading after another
- * controller manager has acquired the Lease, which is possible 15 s after the last renewal.
+ * If the watch delivers no event for this long, the leader reads the Lease directly. A healthy controller manager renews
+ * the Lease every 2 s, so silence may mean that the watch's connection is dead. Another controller manager can acquire the
+ * Lease 15 s after the last renewal. Without the read, this instance could miss that and keep leading.
  */
 const SILENCE_MS = 10_000;
 /**

@@ -21,7 +21,10 @@ export interface LeaseHolderOptions {
   readonly name: string;
 }
 
-/** client-go's defaults: the Lease expires after 15 s, its holder gives up after 10 s, and attempts are 2 s apart. */
+/**
+ * client-go's defaults: the Lease expires after 15 s. Its holder gives up leadership after 10 s without a renewal. Attempts
+ * to acquire or renew the Lease are 2 s apart.
+ */
 export const LEASE_DURATION_MS = 15_000;
 export const RENEW_DEADLINE_MS = 10_000;
 export const RETRY_PERIOD_MS = 2000;

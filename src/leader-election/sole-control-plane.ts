@@ -7,8 +7,8 @@ const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
 
 /**
  * Checks that this host is the only control-plane node. Returns undefined if it is, and otherwise the reason why this
- * cannot be confirmed. An empty list of control-plane Nodes is no confirmation, because hosted control planes have no such
- * Nodes.
+ * cannot be confirmed. The check also fails if the cluster lists no control-plane Nodes, because that is normal for a
+ * hosted control plane and proves nothing.
  */
 export async function obstacleToSoleControlPlane(
   client: KubeClient,
