@@ -16,10 +16,11 @@ export function engineListener(listener: Partial<EngineListener> = {}): EngineLi
 }
 
 /**
- * Fills in the defaults of a prune policy. Pruning is off by default: to enable it, set `isOff` to false and select the
- * kinds with `kinds` or `allKinds`. By default there is no prune limit, and objects that kube-addon-manager appears to have
- * applied are pruned only after a confirmation. As in the daemon, a file must have been gone for 2 s before its objects are
- * pruned.
+ * Fills in the defaults of a prune policy:
+ * - Pruning is off. To enable it, set `isOff` to false and select the kinds with `kinds` or `allKinds`.
+ * - There is no limit on the number of pruned objects.
+ * - If kube-addon-manager appears to have applied an object, a user must confirm its deletion.
+ * - As in the daemon, a file must have been gone for 2 s before its objects are pruned.
  */
 export function prunePolicy(policy: Partial<PrunePolicy> = {}): PrunePolicy {
   return { kinds: [], allKinds: false, isOff: true, legacy: "hold", limit: undefined, settleMs: 2_000, ...policy };

@@ -1,7 +1,7 @@
 import type { Source as CurrentSource } from "../source/index.ts";
 
 /**
- * Provides the desired objects. The method `look` was renamed to `scanNow`, but existing programs both call and implement
+ * Provides the desired objects. `look` is the deprecated name of `scanNow`. Existing programs both call and implement
  * `look`. To keep them working, `look` stays required and `scanNow` is optional.
  */
 export interface Source extends Omit<CurrentSource, "scanNow">, Partial<Pick<CurrentSource, "scanNow">> {
