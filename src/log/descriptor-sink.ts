@@ -89,9 +89,9 @@ class DescriptorSink implements LineSink {
 }
 
 /**
- * Reopens a pipe or terminal in non-blocking mode, without affecting other processes that share it. Returns undefined if
- * there is no /proc, and for other file types. Regular files are not reopened, because writes would then overwrite them
- * from the start. Sockets cannot be reopened, but Node.js already makes sockets on stdout and stderr non-blocking.
+ * Reopens a pipe or terminal in non-blocking mode, without affecting other processes that share it. Returns undefined for
+ * other file types, or if there is no /proc. Regular files are not reopened, because writes would then overwrite them from
+ * the start. Sockets cannot be reopened, but Node.js already makes sockets on stdout and stderr non-blocking.
  */
 function reopened(descriptor: number): number | undefined {
   try {
