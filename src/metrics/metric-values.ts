@@ -10,17 +10,14 @@ export interface HistoryMetrics {
   readonly revision: number | undefined;
   /** The number of revisions that this instance has recorded since it started. */
   readonly recorded: number;
-  /**
-   * The number of the pinned revision. Undefined if no revision is pinned, in which case Keelson applies the current
-   * source.
-   */
+  /** The revision to which all add-ons are pinned. Undefined if there is no such pin. */
   readonly heldRevision: number | undefined;
   /** The number of add-ons that a rollback has pinned individually to an earlier revision. */
   readonly pinnedAddons?: number | undefined;
   /** The number of active pauses. A pause suspends reconciliation of an add-on, a file or an object. */
   readonly pauses: number;
   readonly isJournalWritable: boolean;
-  /** The number of gaps in the audit journal since this instance started. */
+  /** How often the audit journal has recorded a loss of lines since this instance started. */
   readonly journalGaps: number;
   readonly journalLostLines: number;
 }
@@ -53,7 +50,10 @@ export interface SetMetrics {
   readonly isConverged: boolean;
   /** Whether every desired object is ready. False until the desired objects have been loaded for the first time. */
   readonly isHealthy: boolean;
-  /** The number of desired objects, by add-on mode and readiness. Readiness is a kstatus status, `NotFound` or `Unknown`. */
+  /**
+   * The number of desired objects, by add-on mode and readiness. Readiness is a kstatus value (such as `Current` or
+   * `InProgress`), `NotFound` or `Unknown`.
+   */
   readonly objects: readonly Count<"mode" | "readiness">[];
   readonly converged: number;
   readonly blocked: number;
