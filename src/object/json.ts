@@ -8,7 +8,8 @@ export function isJsonObject(value: unknown): value is JsonObject {
 
 /**
  * Matches a number literal with at least 16 integer digits. It can also match text inside a string, which is harmless: a
- * match only selects the slower parser. It does not match a digest (`v1:…`) whose hash starts with 16 digits.
+ * match only selects the slower parser. The pattern is written so that a digest string such as `"v1:1234567890123456…"`
+ * does not match.
  */
 const LONG_INTEGER = /(?:^\s*|":\s*|[,[]\s*|"\s+:\s*)-?\d{16}/;
 

@@ -20,9 +20,9 @@ const CANDIDATES: readonly (readonly [string, ...string[]])[] = [
 ];
 
 /**
- * Guesses which fields identify the items of these lists. A set of fields fits if every item has its first field, and no
- * two items of a list have the same values in those fields. Returns undefined if no set in `CANDIDATES` fits; items are
- * then identified by position.
+ * Guesses which fields identify the items of these lists. Returns the first set in `CANDIDATES` that fits. A set fits if
+ * its first field is present in every item, and its values are unique within each list. Returns undefined if no set fits;
+ * items are then identified by position.
  */
 export function guessKeyNames(...lists: readonly (readonly unknown[])[]): readonly string[] | undefined {
   if (lists.every((list) => list.length === 0)) return undefined;

@@ -29,8 +29,8 @@ export function looksEqual(desired: unknown, live: unknown): boolean {
 }
 
 /**
- * Whether the manifest omits `protocol`, which means TCP, while the live item has another protocol. This needs a special
- * case, because `protocol` is the only list key that manifests omit in order to get its default.
+ * Whether the manifest omits `protocol` (which means TCP), but the live item has another protocol. Only `protocol` needs
+ * this check: of the fields that identify list items, it is the only one that manifests leave to its default.
  */
 function isProtocolChanged(desired: JsonObject, live: JsonObject): boolean {
   return fieldOf(desired, "protocol") === undefined && ["UDP", "SCTP"].includes(String(fieldOf(live, "protocol")));

@@ -22,7 +22,7 @@ import {
 /** Helm's annotation: the value `keep` has the same effect as `keelson.dev/prune: disabled`. */
 const RESOURCE_POLICY = "helm.sh/resource-policy";
 
-/** Annotations that users write, each with its only valid value, or undefined if any text is valid. */
+/** Maps each annotation that users write to its only valid value, or to undefined if any text is valid. */
 const USER_ANNOTATIONS: ReadonlyMap<string, string | undefined> = new Map([
   [PRUNE_ANNOTATION, "disabled"],
   [RECREATE_ANNOTATION, "allowed"],

@@ -74,7 +74,8 @@ export function maskedLeaves(object: unknown): readonly Leaf[] {
 }
 
 /**
- * Replaces with `***` each field that a `keelson.dev/masked` annotation of `object` or `other` lists.
+ * Replaces the confidential fields of `object` with `***`. A field is confidential if a `keelson.dev/masked` annotation on
+ * `object` or on `other` lists it.
  *
  * @param isLater if true, a value that differs from the same field in `other` becomes `*** (changed)`
  */

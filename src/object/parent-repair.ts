@@ -11,10 +11,11 @@ const MOST_PATCHES = 6;
 type Causes = readonly { readonly field?: string }[];
 
 /**
- * Fixes an object whose apply is rejected, by replacing a parent of the invalid fields. Tries the patches from {@link
- * replaceParentPatches} in order, from the narrowest to the widest. If the API server rejects a patch, nothing was written,
- * and a wider patch is tried. If a patch succeeds but the next apply is rejected, a wider patch is tried only for errors
- * that the first apply also had. This keeps an unrelated error from making us overwrite other managers' fields.
+ * Fixes an object whose apply is rejected, by replacing a parent of the invalid fields. Tries the patches from
+ * {@link replaceParentPatches} in order. Each is wider than the one before: it replaces a larger part of the object.
+ * - If the API server rejects a patch, nothing was written, and the next patch is tried.
+ * - If a patch succeeds but the apply is rejected again, a wider patch is tried only for errors that the first apply also
+ *   had. Otherwise an unrelated error could make us overwrite other managers' fields.
  */
 export class ParentRepair {
   readonly #desired: KubeObject;

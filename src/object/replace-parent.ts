@@ -9,16 +9,19 @@ import type { KubeObject } from "./types.ts";
 /**
  * Builds patches for drift that an apply cannot fix. This happens if another manager changed a list item's key or switched
  * a one-of field (such as a volume's type), or if the manifest conflicts with a server default. The apply then merges the
- * old and new values and is always rejected with 422. `causes` (the response's `status.details.causes`) names the invalid
- * fields. Each patch replaces a parent (a list item or struct) of each such field with its desired value, guarded by
- * resourceVersion. The caller then applies again, and drops the Update entry that the patch added to managedFields.
+ * old and new values and is always rejected with 422.
  *
- * The narrowest patch comes first. That patch or the following apply may be rejected too, for example if a volume is
- * replaced without the field that refers to it. Each further patch is one level wider, up to a field of `spec`;
- * `parent-repair.ts` tries them in order. Returns no patches if no parent smaller than `spec` helps.
+ * `causes` (the response's `status.details.causes`) names the invalid fields. Each patch replaces a parent (a list item or
+ * struct) of each such field with its desired value, guarded by resourceVersion. The caller then applies again, and drops
+ * the Update entry that the patch added to managedFields.
  *
- * An index in a cause's path refers to the server's merged list, which the client never sees. So the index is ignored,
- * and the list items that differ from their desired content are replaced. If none is found, the whole list is replaced.
+ * The first patch replaces the smallest parent. That patch or the following apply may be rejected too, for example if a
+ * volume is replaced without the field that refers to it. Each further patch replaces the parent one level higher, up to a
+ * direct child of `spec`; `parent-repair.ts` tries them in order. Returns no patches if no parent smaller than `spec`
+ * helps.
+ *
+ * An index in a cause's path refers to the server's merged list, which the client never sees. So the index is ignored, and
+ * the list items that differ from their desired content are replaced. If none is found, the whole list is replaced.
  */
 export function replaceParentPatches(
   live: KubeObject,
@@ -65,8 +68,8 @@ function narrowest(root: Place, field: string | undefined): readonly Place[] {
 }
 
 /**
- * Follows the rejected field's path, and returns the deepest parents that exist in both the live and the desired object. If
- * that would be a whole top-level field such as `spec`, it returns the next field on the path instead, such as
+ * Follows the rejected field's path, and returns the deepest parents that exist in both the live and the desired object.
+ * Never returns a whole top-level field such as `spec`. In that case it returns the next field on the path, such as
  * `spec.selector`.
  */
 function descend(place: Place, [step, ...rest]: Steps): readonly Place[] {
@@ -81,7 +84,8 @@ function descendList(place: Place, rest: Steps): readonly Place[] {
   const { live, desired, pointer } = place;
   if (!Array.isArray(live) || !Array.isArray(desired)) return [place];
   // Pair the live and desired items by key fields, which `guessKeyNames` infers from the items. It prefers `name` to the
-  // schema's list key, so that a named port is still paired after its number has changed.
+  // key that the schema defines. For example, ports are paired by name, so a port is still found after its number has
+  // changed.
   const names = guessKeyNames(live, desired);
   if (names === undefined) return [place];
   const identity = (item: unknown): string => canonicalJson(keyOf(item, names));

@@ -7,7 +7,7 @@ export const MODE_LABEL = "addonmanager.kubernetes.io/mode";
 export const CLUSTER_SERVICE_LABEL = "kubernetes.io/cluster-service";
 /**
  * Annotation: `v1:<digest>@<hash>`. The digest identifies the desired object that was applied. The hash covers the object's
- * namespace and name, to detect copies.
+ * namespace and name, so it does not match on a copy of the object.
  */
 export const APPLIED_ANNOTATION = "keelson.dev/applied";
 /** Annotation: `true` on an object that already existed in the cluster before it was added to an add-on's manifests. */
@@ -56,8 +56,8 @@ export function holdsData(kind: GroupKind): boolean {
 }
 
 /**
- * Annotation on an object that a Helm hook created. Its value identifies the attempt to run the hook. The chart may also
- * contain the same object as a regular resource.
+ * Annotation on an object that a Helm hook created. Its value identifies the run of the hook that created the object, so
+ * that a new leader can resume that run. The chart may also contain the same object as a regular resource.
  */
 export const HOOK_ATTEMPT_ANNOTATION = "keelson.dev/hook-attempt";
 /**

@@ -8,10 +8,12 @@ export interface KeyedList {
 }
 
 /**
- * Returns, for each list item, the matching owned item from managedFields, or undefined. Items that set all key fields are
- * matched first. An item that omits a key field is matched only if exactly one remaining owned item fits. Each owned item
- * is used only once. Otherwise, the ports `53/UDP` and `53` (no protocol) would both match the owned `53/UDP`, and a change
- * to the port `53/TCP` would go undetected.
+ * Matches each list item to one of the items that managedFields list as owned. An item without a match gets undefined.
+ * Items that set all key fields are matched first. An item that omits a key field is matched only if exactly one of the
+ * remaining owned items fits.
+ *
+ * Each owned item is matched only once. For example, a manifest has the ports `53/UDP` and `53` (TCP by default), and we
+ * own only `53/UDP`. If both ports could match that item, a change to the TCP port would go undetected.
  */
 export function alignItems(items: readonly unknown[], owned: KeyedList): readonly (KeyedItem | undefined)[] {
   const free = new Map(owned.items.map((item) => [item.text, item]));

@@ -4,10 +4,10 @@ import { parseApiVersion } from "../ref.ts";
 import type { KubeObject } from "../types.ts";
 
 /**
- * Defaults that the API server adds inside atomic values of built-in kinds: `subjects[].apiGroup` (RBAC),
- * `fieldRef.apiVersion`, `resourceFieldRef.divisor`, `ports[].protocol` (NetworkPolicy),
- * `serviceAccountToken.expirationSeconds` (projected volumes). We own an atomic value as a whole, so these defaults look
- * like fields that we own but the manifest lacks. Any other extra field or value is a real difference.
+ * An atomic value is a list or map that one manager owns as a whole. In built-in kinds, the API server adds these defaults
+ * inside atomic values: `subjects[].apiGroup` (RBAC), `fieldRef.apiVersion`, `resourceFieldRef.divisor`, `ports[].protocol`
+ * (NetworkPolicy), `serviceAccountToken.expirationSeconds` (projected volumes). Comparisons with the manifest must ignore
+ * them, or they would look like extra fields that we own. Any other extra field or value is a real difference.
  */
 const DEFAULTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ["apiGroup", "rbac.authorization.k8s.io"],

@@ -6,10 +6,10 @@ import { assignItems } from "./assign-items.ts";
 import { type FieldSet, isLeaf, isMember, listFieldsOf, subtree } from "./fields.ts";
 
 /**
- * Whether `fieldsV1`, from our Apply entry in managedFields, lists exactly the fields that applying `desired` would make us
- * own. Every desired field must be listed, with list items matched one to one. No other field may be listed: another client
- * may have applied fields under our manager name, and our next apply would remove them. Returns false if list items cannot
- * be matched unambiguously. Values are not compared; {@link matchesDesired} does that.
+ * Whether we own exactly the fields that `desired` sets. `fieldsV1` comes from our Apply entry in managedFields. Every
+ * desired field must be listed, with list items matched one to one. No other field may be listed: another client may have
+ * applied fields under our manager name, and our next apply would remove them. Returns false if list items cannot be
+ * matched unambiguously. Values are not compared; {@link matchesDesired} does that.
  */
 export function coversDesired(fieldsV1: FieldSet | undefined, desired: KubeObject): boolean {
   return fieldsV1 !== undefined && coversObject(fieldsV1, desired, "root");
@@ -24,8 +24,8 @@ function covers(fields: FieldSet | undefined, value: unknown, level: Level): boo
 
 function coversObject(fields: FieldSet, value: object, level: Level): boolean {
   const names = appliedNames(value, level);
-  // A managedFields node without children means that the whole map is owned, so it covers any desired map. An empty desired
-  // map is covered only by such a node. Neither rule applies to the object's root or to `metadata`.
+  // A managedFields node without children means that the whole map is owned, so it matches any desired map. If the desired
+  // map is empty, the node must have no children. Neither rule applies to the object's root or to `metadata`.
   if (level === "content" && (names.length === 0 || isLeaf(fields))) return isLeaf(fields);
   let covered = 0;
   for (const name of names) {

@@ -5,8 +5,9 @@ import { appliedNames } from "./applied-fields.ts";
 import { type FieldSet, isLeaf, keyText, listFieldsOf, subtree } from "./fields.ts";
 
 /**
- * A sparse tree of the fields that the desired object sets to `{}`, `[]` or null; undefined if there are none. We own only
- * the existence of these fields. Any content that is added to them belongs to other managers.
+ * A tree of the fields that the desired object sets to `{}`, `[]` or null; undefined if there are none. We own such a
+ * field, but not its content. For example, if the manifest has `resources: {}`, limits that another manager adds there
+ * belong to that manager.
  */
 export type EmptyLeaves =
   | {
@@ -33,8 +34,8 @@ interface EmptyLeavesOfItem {
 
 /**
  * Finds the empty values (`{}`, `[]` and null) in `desired`, for {@link ownedRecord}. If the response of an apply is
- * available, pass it as `baseline`, so that empty values that the API server dropped are not later expected in the live
- * object.
+ * available, pass it as `baseline`. It shows which empty values the API server dropped, so that their absence is not
+ * reported as drift.
  */
 export function emptyLeavesOf(
   desired: KubeObject,

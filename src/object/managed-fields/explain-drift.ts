@@ -42,8 +42,8 @@ export interface DriftedField {
   readonly desired: unknown;
   readonly live: unknown;
   /**
-   * The field's owner: the other manager that wrote most recently, or our own manager name if no other manager owns the
-   * field. Absent if the field has no owner.
+   * The field's owner. If other managers own the field, this is the one that wrote most recently. If only we own it, this
+   * is our own manager. Absent if the field has no owner.
    */
   readonly owner?: FieldOwner;
 }
@@ -230,8 +230,8 @@ function compare(search: Search, { desired, live, fields, ours, path }: Place): 
 }
 
 /**
- * Whether the API server itself causes the difference. It drops null values and empty keyed lists. It also adds defaults to
- * a null value or an empty map that we own.
+ * Whether the API server itself causes the difference. The server drops null values, and empty lists of `listType: map`. If
+ * we applied null or `{}` and still own the field, the server may also have filled it with defaults.
  */
 function isServerForm(desired: unknown, live: unknown, isOurs: boolean): boolean {
   if (desired === null) return isOurs || live === undefined;

@@ -148,9 +148,9 @@ export type Ownership = "none" | "below" | "owned";
  * Whether `fields` owns the field at `path`. Returns `owned` if it contains the field or an atomic ancestor, and `below` if
  * it only contains something inside the field.
  *
- * An ancestor with no entries under it in `fields` is either atomic, or a map or list that this manager applied empty.
- * `shape`, the union of all managers' field sets, tells them apart: if `shape` has entries under the ancestor, it was
- * applied empty.
+ * If an ancestor has no children in `fields`, there are two possibilities. Either it is atomic, and this manager owns all
+ * its content. Or this manager applied it as `{}` or `[]`, and owns none of its content. `shape`, the union of all
+ * managers' field sets, decides: if the ancestor has children in `shape`, it is not atomic.
  */
 export function ownershipOf(fields: FieldSet | undefined, path: FieldPath, shape?: FieldSet): Ownership {
   // An empty `fieldsV1` owns nothing. Only below the root does an empty node mean that the field is owned.

@@ -14,10 +14,11 @@ export interface GivingUp {
 }
 
 /**
- * The fields that we own but that `desired` lacks, and whose live values must be kept. We must stop owning them before the
- * next apply, or it would remove them. Only `spec.replicas` and the fields listed in `keelson.dev/ignore-fields` qualify.
- * Users remove `spec.replicas` from a manifest when an autoscaler takes over. If the apply removed that field, the API
- * server's default would scale the workload to one replica.
+ * The fields that we must stop owning before the next apply, so that they keep their live values. An apply removes every
+ * field that we own but `desired` lacks. That must not happen to:
+ * - the fields listed in `keelson.dev/ignore-fields`;
+ * - `spec.replicas`. Users remove it from a manifest when an autoscaler takes over. If the apply removed the field, the API
+ *   server's default would scale the workload to one replica.
  */
 export function givenUpFields(
   live: KubeObject,

@@ -12,9 +12,9 @@ export interface KeeperOptions {
 }
 
 /**
- * The other field managers that manage an object with server-side apply: they own one of `classLabels`, or any field
- * outside `metadata` and `status`. Applying only an annotation, or writing through a subresource, does not count.
- * Nor does a manager that only injects a `caBundle`.
+ * The other field managers that manage an object with server-side apply. A manager counts if it owns one of `classLabels`,
+ * or any field outside `metadata` and `status`. It does not count if it only applies an annotation, writes through a
+ * subresource, or injects a `caBundle`.
  */
 export function keepersOf({ metadata }: KubeObject, { manager, classLabels }: KeeperOptions): readonly string[] {
   const isKeeper = (entry: ManagedFieldsEntry): boolean =>

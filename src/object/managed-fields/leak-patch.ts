@@ -8,13 +8,13 @@ import { type OwnedExtra, ownedBeyond } from "./owned-beyond.ts";
 const BEFORE_FIRST_APPLY = "before-first-apply";
 
 /**
- * A patch that removes leaked fields, or undefined if there are none. A field has leaked if an apply should have removed
- * it but did not: we owned it (`ownedBefore`), `desired` lacks it, `live` (the apply's response) still has it, and no
- * manager owns it now.
+ * A patch that removes leaked fields, or undefined if there are none. A field has leaked if an apply should have removed it
+ * but did not: we owned it (`ownedBefore`), `desired` lacks it, `live` (the apply's response) still has it, and no manager
+ * owns it now.
  *
  * Leaks have two causes: our managedFields entry was lost, or it named a removed API version. Call this only in those
- * cases. At other times, the patch would also remove fields that the API server defaulted after they were removed from the
- * manifest, because those fields have no owner either.
+ * cases. At other times, the patch could remove a default: if a field is removed from the manifest, the API server may set
+ * it to its default value, which has no owner either.
  */
 export function leakPatch(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): JsonPatch | undefined {
   const operations = leaks(live, ownedBefore, desired).map(
@@ -36,8 +36,9 @@ export function withoutLeaks(live: KubeObject, ownedBefore: FieldSet, desired: K
 
 function leaks(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): readonly OwnedExtra[] {
   const entries = (live.metadata.managedFields ?? []).filter((entry) => entry.manager !== BEFORE_FIRST_APPLY);
-  // Include the fields that we used to own in `shape`, because a field without children in `shape` counts as atomic. If we
-  // left them out, a list that we now apply as `[]` would look atomic, and we would still seem to own its old items.
+  // Add `ownedBefore` to `shape`, because a field without children in `shape` counts as atomic. Otherwise, if the manifest
+  // changed a list to `[]`, that list would look atomic. Its old items would then seem to be ours, and would not count as
+  // leaked.
   const shape = unionFields(shapeOf(live), ownedBefore);
   const isOwned = (path: FieldPath): boolean =>
     entries.some((entry) => ownershipOf(entry.fieldsV1, path, shape) !== "none");

@@ -47,8 +47,8 @@ function matches(place: Place<unknown>, level: Level): boolean {
 
 /**
  * Whether the live value matches a map or list that the manifest sets to `{}` or `[]`. The live value may contain fields
- * that other managers own. If it has content but no manager owns anything inside it, it does not match: the value may be
- * atomic, and an apply would then empty it.
+ * that other managers own. Content without any owner is a mismatch: the value may then be atomic, and an apply would empty
+ * it.
  */
 function matchesEmpty({ live, desired, shape }: Place<unknown>): boolean {
   if (equalJson(live, desired)) return true;

@@ -42,10 +42,12 @@ export interface TakeOverOptions {
 
 /**
  * Transfers the fields of client-side tools to our Apply entry, like client-go's csaupgrade. The next apply then removes
- * the fields that are no longer in the manifest. Returns undefined if there is nothing to do. Takes over the Update entries
- * of the managers in `options`, and of any manager that owns kubectl's last-applied annotation. Subresource entries stay.
- * If we have no Apply entry, the newest entry taken over becomes our Apply entry. The rest are merged into it. From an
- * entry with a different apiVersion, only the metadata fields are merged.
+ * the fields that are no longer in the manifest. Returns undefined if there is nothing to do.
+ *
+ * Takes over the Update entries of the managers in `options`, and of any manager that owns kubectl's last-applied
+ * annotation. These entries are merged into our Apply entry. If we have none, the newest of them becomes our Apply entry.
+ * If an entry's apiVersion differs from that of our Apply entry, only its metadata fields are merged. Subresource entries
+ * stay as they are.
  */
 export function takeOver(live: KubeObject, options: TakeOverOptions): ManagersMigration | undefined {
   const { manager, clientSideManagers = CLIENT_SIDE_MANAGERS, formerManager } = options;

@@ -37,9 +37,11 @@ const BY_KIND: Readonly<Record<string, JsonObject>> = {
 
 /**
  * The zero values (such as `false`) that manifests of this kind often set, but that the API server omits from the live
- * object. The result is nested like the object, except that a single map of item fields stands in for each list. Do not add
- * fields that are pointers in Go, because for those, absent and zero differ: an absent `automountServiceAccountToken` does
- * not mean `false`.
+ * object. The result is nested like the object, but has a map in place of each list. For example, `env: { value: "" }`
+ * applies to every item of `env`.
+ *
+ * Do not add fields that are pointers in the Go API types. For those, absent and zero differ: an absent
+ * `automountServiceAccountToken` does not mean `false`.
  */
 export function omittedZerosOf({ apiVersion, kind }: KubeObject): unknown {
   return fieldOf(BY_KIND, `${apiVersion} ${kind}`);

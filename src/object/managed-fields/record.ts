@@ -23,8 +23,8 @@ export interface OwnedRecord {
  * nothing. Compute both records with the same `emptyLeaves` ({@link emptyLeavesOf}).
  *
  * Each hash has 22 characters. If the entry is missing, both hashes are "", which never matches the record of an apply's
- * response. Fuzzing on a real API server showed that `setHash` alone is not enough: only `valueHash` detects reordered
- * items, and applies by other clients under our manager name.
+ * response. Fuzzing on a real API server showed that `setHash` alone is not enough: it does not change if list items are
+ * reordered, or if another client applies other values under our manager name. Only `valueHash` detects those changes.
  */
 export function ownedRecord(
   live: KubeObject,
@@ -109,8 +109,8 @@ function projectKeyed(
     const below = leaves === undefined ? undefined : emptyLeavesBelow(leaves, item.key);
     text += `${key}:${project(item.fields, value, below)}\n`;
   }
-  // If an owned item was not found and a live item lacks a key field, hash the whole list. This is unusual, because the API
-  // server fills in the key fields of every stored item.
+  // An owned item may not have been found because the live item lacks a key field. In that case, hash the whole list. This
+  // is unusual, because the API server fills in the key fields of every stored item.
   return found.size === ours.size || live.every((item) => hasAll(item, owned.names)) ? `${text}]` : canonicalJson(live);
 }
 

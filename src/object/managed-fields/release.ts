@@ -55,8 +55,8 @@ interface Removal {
   readonly map: "labels" | "annotations";
   readonly owners: Owners;
   /**
-   * Whether this label or annotation is one of Keelson's own markers. Markers are removed regardless of their owner, unless
-   * `isShared` is true.
+   * Whether this label or annotation marks the object as managed by Keelson. Such a key is removed even if another manager
+   * owns it, unless `isShared` is true.
    */
   readonly isMark: (name: string) => boolean;
   readonly isShared: boolean;

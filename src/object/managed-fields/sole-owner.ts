@@ -37,10 +37,11 @@ export function becomeSoleOwner(live: KubeObject, options: SoleOwnerOptions): Ma
 }
 
 /**
- * Returns another manager's field set (`theirs`) without the fields in `ours`. If that manager created a shared list item
- * with an Update (`created-item`), it also owns the server's defaults in the item, such as a probe's `timeoutSeconds`.
- * Those defaults are removed from `theirs` too, or they would stay in the object after the probe is removed from the
- * manifest.
+ * Returns another manager's field set (`theirs`) without the fields in `ours`.
+ *
+ * `within` is `created-item` inside a list item that the other manager created with an Update, such as a container. That
+ * manager also owns the server's defaults in the item, such as a probe's `timeoutSeconds`. If we own the item too, those
+ * defaults are removed from `theirs`. Otherwise they would stay in the object after the probe is removed from the manifest.
  */
 function unshared(theirs: FieldSet, ours: FieldSet, within: "apply" | "update" | "created-item"): FieldSet {
   const rest: Record<string, FieldSet> = {};

@@ -14,9 +14,9 @@ import {
 } from "./fields.ts";
 
 /**
- * Counts the maps and lists that were empty after our apply and now have content that no other manager owns. Such content
- * is drift: another manager would own anything that it had added. The content must therefore have been written under our
- * manager name, into a value that we own as a whole (an atomic value).
+ * Counts the maps and lists that were empty after our apply, but now have content that no other manager owns. If another
+ * manager had added the content, that manager would own it. So the content was written under our manager name, into a value
+ * that we own as a whole (an atomic value). That is drift.
  */
 export function countStrayContent(live: KubeObject, ours: ManagedFieldsEntry, leaves: EmptyLeaves): number {
   // Fast path: usually all these values are still empty, so the other managers' fields need not be computed.
