@@ -32,7 +32,7 @@ const STARTING: ReadonlySet<string> = new Set(["ContainerCreating", "PodInitiali
 
 /**
  * The first problem that blocks a Pod, in startup order: scheduling, then each container. Undefined if the Pod is ready,
- * has completed, or is being deleted. With `isAfterExit`, a Pod that is being deleted is examined too. Pure.
+ * has completed, or is being deleted. Set `isAfterExit` to also examine a Pod that is being deleted. Pure.
  */
 export function podProblem(
   pod: KubeObject,

@@ -40,17 +40,23 @@ const RULES: ReadonlyMap<string, (object: KubeObject) => Readiness> = new Map([
 ]);
 
 /**
- * The readiness of a live object by the rules of kstatus; `NotFound` for undefined. The checks run in this order:
- * deletion; a controller that has not observed the current generation; the conditions `Reconciling` and `Stalled`; the
- * rules of the kind; the condition `Ready`. If none applies, the object is Current.
+ * The readiness of a live object by the rules of kstatus; `NotFound` if `object` is undefined. The first of these cases
+ * that applies determines the result:
+ * 1. The object is being deleted.
+ * 2. Its controller has not observed the current generation.
+ * 3. It has the condition `Reconciling` or `Stalled`.
+ * 4. There are rules for its kind.
+ * 5. It has the condition `Ready`.
+ * If none applies, the object is Current.
  *
- * The annotation `keelson.dev/ready-when` replaces all checks except deletion. However, if the annotation's rule is not
- * met yet and the usual checks report Failed, the result is Failed.
+ * The annotation `keelson.dev/ready-when` replaces all checks except deletion. However, if the annotation's rule is not met
+ * yet and the usual checks report Failed, the result is Failed.
  *
  * Differences from kstatus:
  * - Rules that need a clock are left out, so an unschedulable Pod stays InProgress.
  * - A Job is InProgress until it is complete.
- * - There are extra rules for APIService, PersistentVolume, a Lost claim, and a DaemonSet with the OnDelete strategy.
+ * - There are extra rules for APIService, PersistentVolume, a PersistentVolumeClaim in the phase Lost, and a DaemonSet with
+ *   the OnDelete strategy.
  */
 export function readinessOf(object: KubeObject | undefined): Readiness {
   if (object === undefined) return { kind: "NotFound", message: "the object does not exist" };

@@ -56,7 +56,10 @@ export function replicaSetReadiness(object: KubeObject): Readiness {
   );
 }
 
-/** StatefulSet: ready if all replicas are ready, and every replica that the partition allows to update has been updated. */
+/**
+ * StatefulSet: ready if all replicas are ready, and all are updated. Replicas with an ordinal below the rolling update's
+ * `partition` need not be updated.
+ */
 export function statefulSetReadiness(object: KubeObject): Readiness {
   const [spec, status] = [section(object, "spec"), section(object, "status")];
   if (textOf(spec, "updateStrategy", "type") === "OnDelete") return current("updated on delete only");
