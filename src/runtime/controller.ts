@@ -12,7 +12,7 @@ export interface ControllerOptions {
   /** Used in logs, health checks and metrics. */
   readonly name: string;
   readonly watches: readonly Watch[];
-  /** Other informers that must be synced before the first reconcile. */
+  /** Informers that must be synced before the first reconcile, in addition to those of `watches`. */
   readonly needs?: readonly Informer<unknown>[];
   /** Keys to reconcile even if no object maps to them, such as the only key of a singleton controller. */
   readonly keys?: readonly string[];

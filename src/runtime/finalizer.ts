@@ -48,9 +48,9 @@ export async function removeFinalizer(
 }
 
 /**
- * Sends a merge patch of the finalizers only, because a PUT would drop fields that our schema does not know or treats as
- * empty (a reported bug in the upstream sriov-network-operator). The patch replaces the whole list, so it could remove a
- * finalizer that another controller has just added. A resourceVersion precondition prevents that.
+ * Sends a merge patch that contains only the finalizers. A PUT would drop the fields that our schema does not know or
+ * treats as empty; the upstream sriov-network-operator has a bug report about that. The patch replaces the whole list, so
+ * it could remove a finalizer that another controller has just added. A resourceVersion precondition prevents that.
  */
 async function patchFinalizers(
   client: KubeClient,

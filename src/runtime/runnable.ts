@@ -13,7 +13,7 @@ export interface HealthComponent {
 
 /** The dependencies that a manager passes to its runnables. */
 export interface RunnablePorts {
-  /** The client for reads, also while not leading. Writes must use `Term.client`. */
+  /** The client for reads. It works on followers too. Writes must use `Term.client`. */
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly log: Logger;
