@@ -8,8 +8,8 @@ import { type DirectorySourceOptions, isArtifactPath, openArtifact, parseReferen
 import type { Environment } from "./io.ts";
 
 /**
- * Creates the source for `--addon-path oci://…`. `isCached` is true only for the daemon, which caches the artifact between
- * runs.
+ * Creates the source for `--addon-path oci://…`. `isCached` is true only for the daemon, which caches the artifact on disk
+ * across restarts.
  */
 export function artifactSource(
   settings: Settings,

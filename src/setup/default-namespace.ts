@@ -9,8 +9,8 @@ import { type ClusterConfig, createClient, IN_CLUSTER, type KubeClient } from ".
  * `--namespace`.
  *
  * kubectl would use the Pod's namespace, but uninstalling Keelson deletes that namespace and the objects in it. So a new
- * add-on set uses `default`. An existing set keeps the namespace recorded in its saved state, so that upgrading Keelson
- * does not move objects to another namespace. Rejects if the saved state cannot be read.
+ * add-on set (one Keelson installation) uses `default`. An existing set keeps the namespace recorded in its saved state, so
+ * that upgrading Keelson does not move objects to another namespace. Rejects if the saved state cannot be read.
  */
 export async function withDefaultNamespace(
   config: ClusterConfig,

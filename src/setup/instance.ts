@@ -3,7 +3,10 @@ import { readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import type { Settings } from "../config/index.ts";
 
-/** A name for this process that is unique across hosts: `HOST_PID_PLACE_TIME`. PLACE identifies the boot and PID namespace. */
+/**
+ * A name for this process that is unique across hosts: `HOST_PID_PLACE_TIME`. PLACE identifies the machine's current boot
+ * and the process's PID namespace.
+ */
 export function instanceName(settings: Pick<Settings, "hostname">): string {
   const host = settings.hostname === "" ? hostname() : settings.hostname;
   return `${host}_${process.pid}_${processPlace()}_${Date.now().toString(36)}`;

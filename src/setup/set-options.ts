@@ -33,8 +33,9 @@ export function setOptions(
 }
 
 /**
- * This host's name, if several hosts are assumed to have their own copies of the add-on directory. Pods that elect a leader
- * with Keelson's own Lease are not: they share one source, and their names change with every rollout.
+ * This host's name, used to compare the hosts' copies of the add-on directory. Undefined if leader election is disabled.
+ * Also undefined for a Pod that uses Keelson's own Lease: such Pods share one source, and their names change with every
+ * rollout.
  */
 function nodeOf(
   { leaderElect, hostname: name }: Settings,

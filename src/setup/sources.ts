@@ -73,7 +73,10 @@ function rejectOverlap(directories: readonly string[]): void {
   }
 }
 
-/** The directory of admission controls; read on demand, never watched. */
+/**
+ * The directory `--admission-controls-path`, whose manifests (such as LimitRanges) are applied before the add-ons. It is
+ * read on demand, and never watched.
+ */
 export function admissionSource(settings: Settings, io: SourceIo): DirectorySource {
   const { admissionControlsPath: root, settleMs } = settings;
   return new DirectorySource({ root, settleMs, sops: sopsOf(settings, io) });
