@@ -29,8 +29,8 @@ const APART = {
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 
-// A plugin that splits off only the APART modules. esbuild's own code splitting would create a file for every import(), and
-// a running daemon must not load a file that an upgrade has since replaced.
+// A plugin that puts only the APART modules into separate files. esbuild's own code splitting would create a file for every
+// import(). That is unsafe: a running daemon could load such a file after an upgrade has replaced it.
 const apart = {
   name: "apart",
   setup({ onResolve }) {

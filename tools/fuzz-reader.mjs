@@ -34,7 +34,7 @@ const TOKENS = [
   ...["null", "true", "2001-01-01", "12:30", "{}", "[]", '""', "__proto__: ", "constructor: ", "9223372036854775808"],
 ];
 
-/** mulberry32: the same seed makes the same inputs. */
+/** A seeded random number generator (mulberry32), so that the same seed gives the same inputs. */
 function randomOf(seed) {
   let state = seed;
   return (below) => {

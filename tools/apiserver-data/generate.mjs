@@ -139,8 +139,8 @@ const SCALARS = {
 };
 
 /**
- * Encodes a type: a letter for a scalar, `@name` for a reference, or an object for a list (`l`), a map (`m`), or a
- * reference that overrides the map type.
+ * Encodes a type. A scalar is a letter, and a reference is `@name`. A list (`l`) or a map (`m`) is an object. So is a
+ * reference (`r`) that sets its own `x-kubernetes-map-type`.
  */
 function typeOf(schema) {
   const ref = refOf(schema);

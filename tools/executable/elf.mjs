@@ -1,10 +1,10 @@
 // Adds a blob to a 64-bit little-endian ELF binary as a note, which is where Node.js looks for a single executable
 // application.
 //
-// Parts that the loader does not map (symbols and section headers) are dropped. The program header table has no room
-// for two more entries, so it moves into the new segment at the end of the file. Older kernels compute the table's
-// address as its file offset plus the first segment's (address - offset), so the new segment must have the same
-// (address - offset) as the first segment.
+// Parts that the loader does not map (symbols and section headers) are dropped. The program header table has no room for
+// two more entries, so it moves into the new segment at the end of the file. Older kernels assume that the table is mapped
+// like the first segment, with the same difference between memory address and file offset. So the new segment must keep
+// that difference.
 
 const LOAD = 1;
 const NOTE = 4;

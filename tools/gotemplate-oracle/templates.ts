@@ -5,11 +5,12 @@ import type { OracleRequest } from "./oracle.ts";
 import { BUILTIN_CALLS, isKind, type Kind, MADE, RIGHT, SPRIG_CALLS, WRONG } from "./vocabulary.ts";
 
 /**
- * Generates templates from a grammar: careful ones, which mostly render, and sloppy ones with unknown fields and
- * arguments of the wrong type or number. One in ten sloppy templates has a missing character or an extra token.
+ * Generates templates from a grammar: careful ones, which mostly render, and sloppy ones with unknown fields and arguments
+ * of the wrong type or number. One in ten sloppy templates has a missing character or an extra token.
  *
- * It omits what is not deterministic in Go: the order of `keys` and `values`, addresses (`%p`), and the functions that
- * Keelson disables. Counts stay small, because Go would really repeat a string a billion times.
+ * The templates avoid output that is not deterministic in Go: the order of `keys` and `values`, and addresses (`%p`). They
+ * also avoid the functions that Keelson disables. Count arguments, such as that of `repeat`, stay small, because Go would
+ * really repeat a string a billion times.
  */
 
 type Text = fc.Arbitrary<string>;
@@ -193,7 +194,7 @@ class Grammar {
     });
   }
 
-  /** `last | function first…`: the function's last argument comes from the pipeline. */
+  /** Generates a call whose last argument comes from a pipe, such as `"abc" | trunc 2` instead of `trunc 2 "abc"`. */
   private fedPipeline(spec: string, depth: number): readonly Text[] {
     const words = spec.split(" ");
     const last = words.at(-1) ?? "";

@@ -81,7 +81,10 @@ export const RIGHT: Readonly<Record<Kind, readonly string[]>> = {
   key: words(`
     "a"  "c"  "k"  "name"  "zz"  "n"
   `),
-  /** New maps that a template may modify. Templates must not modify their input data, which could then contain itself. */
+  /**
+   * New maps that a template may modify. Templates must not modify their input data, because that could create a circular
+   * reference.
+   */
   fresh: words(`
     (dict)  (dict "k" "v" "n" nil)  (dict "a" 0 "b" (list) "c" (dict "d" "" "x" 1))  (dict "name" (list 1))  (deepCopy .map)
   `),

@@ -37,7 +37,10 @@ function isOurs(symbol: ts.Symbol): boolean {
   return symbol.declarations?.some((each) => !each.getSourceFile().fileName.includes("/node_modules/")) ?? false;
 }
 
-/** Lists what a type exposes. A library type is listed once under its name; JSON keys are listed by their full path. */
+/**
+ * Lists the members of a type, recursively. A library type is listed once under its name; JSON keys are listed by their
+ * full path.
+ */
 class Walk {
   readonly lines: Set<string> = new Set();
   readonly #checker: ts.TypeChecker;
