@@ -61,7 +61,10 @@ export function readable(message: string): string {
   return message.replace(ISO_TIME, fullTime).replaceAll(", as claimed", "");
 }
 
-/** Removes the edit time from a drift reason, because the timeline entry already shows it. Field values are not changed. */
+/**
+ * Removes " at TIME" from the description of a drift, because the timeline entry already shows the time. Other timestamps,
+ * such as field values, are kept.
+ */
 export function withoutTime(reason: string): string {
   return reason.replace(new RegExp(` at ${ISO_TIME.source}`, "g"), "");
 }

@@ -6,7 +6,7 @@ import { Panel } from "../parts/panel.tsx";
 import { Path } from "../parts/path.tsx";
 import { Place } from "../parts/place.tsx";
 
-/** The merged values of an add-on's chart, each with its source. */
+/** The merged Helm values of an add-on's chart, and where each value was set. */
 export function ChartValues({ addon: { values, leftOut } }: { readonly addon: AddonDetail }): JSX.Element | null {
   if (values === undefined) return null;
   if (values.length === 0)

@@ -118,8 +118,8 @@ export function Hooks({ hooks }: Pick<AddonDetail, "hooks">): JSX.Element | null
 }
 
 /**
- * A collapsible tree node. Its children are mounted, and fetch their data, only while it is open. `isOpen` applies until
- * the user clicks the node.
+ * A collapsible tree node. Its children are mounted, and fetch their data, only while it is open. The `isOpen` prop decides
+ * whether it is open, until the user first clicks it.
  */
 function Branch(props: {
   readonly isOpen: boolean;

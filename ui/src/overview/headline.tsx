@@ -83,8 +83,9 @@ const DECLARED: readonly Part[] = [
 const HEALTHY: readonly Part[] = [["notReady", "warn", "not ready", "not-ready"]];
 
 /**
- * Shows whether the add-ons as a whole are "In sync" or "Healthy" (`isTrue`), and how many objects are (`number`). `isTrue`
- * can be false even if `number` includes every object, for example while an add-on's new version is failing or waiting.
+ * Shows one of the states "In sync" and "Healthy". `isTrue` says whether the add-ons as a whole are in that state, and
+ * `number` counts the objects that are. `isTrue` can be false even if `number` includes every object, for example while an
+ * add-on's new version is failing or waiting.
  */
 function Fact(props: {
   readonly label: string;

@@ -3,8 +3,8 @@ import type { ArtifactView } from "../../../src/dashboard/api/history-types.ts";
 import { oneLine } from "../format.ts";
 
 /**
- * An OCI artifact on one line, with the full digest as a tooltip. The revision and source are supplied by the artifact's
- * publisher, so they are not rendered as links.
+ * An OCI artifact on one line, with the full digest as a tooltip. The revision and source are not rendered as links,
+ * because they are untrusted text from the artifact's publisher.
  */
 export function Artifact({ artifact }: { readonly artifact: ArtifactView }): JSX.Element {
   const { digest, revision, source } = artifact;

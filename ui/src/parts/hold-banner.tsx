@@ -6,7 +6,7 @@ import { useStore } from "../store.ts";
 import { Icon } from "./icon.tsx";
 import { Ago } from "./time.tsx";
 
-/** A banner for each pin to a revision. It explains to the user why changing a file has no effect. */
+/** Banners that show which add-ons are pinned to a revision, so that users see why changing a file has no effect. */
 export function HoldBanners({ hold, pins = [] }: Pick<Overview, "hold" | "pins">): JSX.Element {
   return (
     <>
