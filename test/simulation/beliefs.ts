@@ -13,16 +13,22 @@ export class Beliefs {
    */
   readonly misplaced: Set<string> = new Set();
   isSetPinned = false;
-  /** True while the unrelated chart of the disturbed run has a version that cannot be applied. */
+  /** True while an extra chart cannot be applied. That chart is not under test, and only one of the two runs has it. */
   hasBrokenNeighbour = false;
-  /** True once the previous release may have deleted earlier versions of any add-on: it keeps only `--revisions` revisions. */
+  /**
+   * True if earlier versions of any add-on may be missing, because the previous Keelson release has stored a revision. That
+   * release keeps only the newest revisions, as many as `--revisions` says.
+   */
   mayLackVersions = false;
   /**
    * Add-ons whose objects were deleted when all add-ons were rolled back together. This does not count as an uninstall, so
    * restoring such an add-on is an upgrade.
    */
   readonly deletedByRollback: Set<string> = new Set();
-  /** For each add-on, the versions that Keelson rolled back automatically. Each is recorded together with its override. */
+  /**
+   * For each add-on, the versions that Keelson rolled back automatically. An entry names the version and the replica count,
+   * which an override can change.
+   */
   readonly rejected: Map<string, Set<string>> = new Map();
   /**
    * For each add-on, the versions that consecutive edits have applied, oldest first. Some actions, such as a rollback,

@@ -12,7 +12,7 @@ type Statuses = readonly (StatusReport | undefined)[];
 
 /** An add-on's entry in the status. A pinned add-on is listed under the name that it had in the pinned revision. */
 function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
-  // A package that is not installed is listed under its folder while its keelson.yaml is unreadable.
+  // If a package is not installed and its keelson.yaml is unreadable, the status lists it by its folder name.
   const isFolder = (name: string): boolean => name === `${world.layoutOf(addon).folder}/`;
   const isIt = (name: string): boolean => shortAddonName(name) === world.nameOf(addon) || isFolder(name);
   const isPinned = (name: string): boolean =>
@@ -58,7 +58,8 @@ function comparableStatus(
   // forbids applies. Also treat `broken` as `failed`, because a kind that is no longer served can cause either state,
   // depending on when API discovery last ran.
   const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state.replace("broken", "failed");
-  // A new leader waits for a dependency before it renders, so it cannot report a render error that the previous one saw.
+  // If a chart has both a dependency and a render error, accept either stage. The previous leader may have reported
+  // `failed`, but a new leader reports `waiting`, because it waits for the dependency before it renders the chart.
   const failsToRender = addon.after !== undefined && source.addons[addon.id]!.release.flaw === "render";
   if (failsToRender && (entry.stage === "waiting" || entry.stage === "failed")) return "not rendered";
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
@@ -156,8 +157,9 @@ const isUpgrade = ({ key, what }: Effect): boolean =>
   what === "succeeded" || (what !== "deleted" && /^(Secret|Deployment)\//.test(key));
 
 /**
- * Whether a Deployment changed just as its add-on's hanging hook became ten minutes old. Keelson then applies the changes that
- * waited for the hook, whichever step is being played.
+ * Whether this is a Deployment change that happened ten minutes after the add-on's pre hook began to hang. Keelson suspends
+ * changes to an add-on during a pre hook, but resumes them after ten minutes if the hook's Pod has not started. Such a
+ * change can therefore happen during any simulation step.
  */
 function endsWaitForHook({ cluster }: World, { key, addon, at }: Effect): boolean {
   const hook = cluster.effects.all.findLast((each) => each.addon === addon && each.what === "started");

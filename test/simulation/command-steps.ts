@@ -44,7 +44,7 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   if (simulation.beliefs.misplaced.has(addon.id) && rollbackTarget(simulation, addon) === undefined) return;
   // Skip a pinned add-on that was once uninstalled: the revisions that contained its earlier versions may have expired.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
-  // The versions of an uninstalled add-on expire with the set's revisions.
+  // The earlier versions of an uninstalled add-on are lost when Keelson deletes the old revisions that contain them.
   const { beliefs, calm } = simulation;
   const mayBeExpired = beliefs.isPinned(addon.id) || beliefs.mayLackVersions || wasUninstalled(calm, addon);
   if (mayBeExpired || has(addon, "capabilities")) {
@@ -76,7 +76,8 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
 async function rollbackSet(simulation: Simulation, back: number): Promise<void> {
   const { beliefs, worlds, addons } = simulation;
   const revisions = beliefs.revisions.at(-2 - back);
-  // A resume of the whole set is one change, so a neighbour that cannot be applied would delay its deletions.
+  // Skip the rollback while an unrelated chart cannot be applied. A later `keelson resume` applies the changes of all
+  // add-ons together, so that chart would delay the deletions of the other add-ons.
   if (revisions === undefined || beliefs.hasBrokenNeighbour) return;
   const revisionIn = (world: World): string => String(revisions[worlds.indexOf(world)]);
   const previews = await simulation.both((world) => world.keelson(["rollback", revisionIn(world), "--dry-run"]));
@@ -119,7 +120,10 @@ async function checkRetry(simulation: Simulation, addon: Addon, how: string): Pr
   simulation.require(effects.length === 0, "Truth/retry", `${how}: ${effects.map(describeEffect).join(", ")}`);
 }
 
-/** While its files do not parse, Keelson cannot tell that a renamed folder belongs to a rolled-back add-on. */
+/**
+ * Whether Keelson may not know the add-on by its current name. If a rolled-back add-on's folder is renamed and its files do
+ * not parse, Keelson cannot tell that the folder belongs to that add-on.
+ */
 function hasLostName({ source, beliefs, disturbed }: Simulation, addon: Addon): boolean {
   const isRolledBack = beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id);
   return source.addons[addon.id]!.hasTypo === true && isRolledBack && disturbed.nameOf(addon) !== addon.id;
@@ -194,7 +198,8 @@ async function drift(simulation: Simulation, addon: Addon, how: string): Promise
     beliefs.paused.has(addon.id)
   )
     return;
-  // A rollback of the whole set may have removed the object, whose deletion is held. It is then not reconciled.
+  // Skip the ConfigMap if its prune is held, because Keelson does not revert drift in such an object. This can happen after
+  // all add-ons were rolled back to a revision without the ConfigMap.
   if ((await simulation.calm.status())?.held.objects.some(({ object }) => object.name === name)) return;
   const path = pathOf("ConfigMap", name);
   await simulation.both(({ cluster }) =>
@@ -285,7 +290,8 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     play: (simulation) => {
       for (const { id } of simulation.addons.filter((each) => has(each, "capabilities"))) {
         simulation.beliefs.lineage.delete(id);
-        // The new render may put a paused chart in sync, which ends the wait of its dependents.
+        // The API change makes Keelson render the chart again. A paused chart may be in sync with the new render, and then
+        // the add-ons that depend on it stop waiting. So allow those add-ons to change in this step.
         const dependents = simulation.addons.filter(({ after }) => after === id && simulation.beliefs.paused.has(id));
         simulation.touch(...dependents.map((each) => each.id));
       }

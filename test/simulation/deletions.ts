@@ -1,5 +1,5 @@
-// Checks that a removed object is deleted or kept as the status or a plan said it would be (the laws Prediction and Truth
-// in docs/reference/laws.md).
+// Checks that a removed object is deleted or kept, as the status or a plan announced. See the invariants "Prediction" and
+// "Truth" in docs/reference/laws.md.
 import type { HeldReport, StatusReport } from "../../src/controllers/addon/index.ts";
 import type { Simulation } from "./simulation.ts";
 import { type Addon, MOVABLES, type Source } from "./source.ts";

@@ -6,7 +6,7 @@ import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout, stampOf } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 
-/** The value of `release.note` in an add-on version that is published only in the disturbed run. */
+/** The `release.note` of a temporary add-on version that Keelson must never apply. Only one of the two runs gets it. */
 export const DETOUR = "detour";
 
 /** Changes an add-on in a way that must not affect its objects, and reverts the change. */
@@ -36,8 +36,8 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
 }
 
 /**
- * Temporarily puts a mistake into a chart's keelson.yaml. The mistake keeps Keelson from applying edits. Then reverts the
- * mistake and any edit made meanwhile.
+ * Puts a wrong name, namespace or mode into a chart's keelson.yaml for a while, and then corrects it. While the mode is
+ * wrong, also edits the chart's values and reverts the edit. Keelson must not apply that edit.
  */
 async function misdescribe(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine, addons } = simulation;
@@ -81,7 +81,8 @@ async function lend(simulation: Simulation, addon: Addon): Promise<void> {
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   const isRunning = simulation.running(addon)?.includes("/extra/") === true;
   if (!release.extra || !isRunning || isRemoved || hasTypo || beliefs.isHeld(addon.id)) return;
-  // An unhealthy version that a user has resumed becomes a new version if it loses an object, and is rolled back.
+  // Skip an unhealthy version that a user may have reapplied with `keelson resume`. If an object moved out of the add-on,
+  // Keelson would treat the result as a new version and roll it back again.
   if (release.flaw !== undefined && has(addon, "auto-rollback") && !beliefs.isRejected(source, addon.id)) return;
   await withLayout(simulation, addon, { lendsExtra: true }, () => machine.sleep(9_000));
 }
@@ -106,8 +107,9 @@ async function packageJob(simulation: Simulation): Promise<void> {
 }
 
 /**
- * Upgrades an add-on, rolls the whole set back, reverts the files and resumes. In the disturbed run, the add-on's folder or the
- * whole directory is missing during the resume. Checks that nothing happens after the rollback.
+ * Upgrades an add-on, rolls all add-ons back, reverts the files and runs `keelson resume`. In one of the two runs, the
+ * add-on's folder or the whole directory is missing during the resume. Checks that the steps after the rollback do not
+ * change the add-on.
  */
 async function undoSet(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, beliefs, disturbed, worlds, machine } = simulation;

@@ -18,8 +18,9 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
   const fresh = Math.floor(machine.now());
   const { beliefs, source: current, addons } = simulation;
   const isBroken = ["render", "slow-render", "pre-fails", "pre-hangs"].includes(how);
-  // An object that an unreadable file or an unrendered package hides may have moved into any add-on that changes meanwhile.
-  // Its deletion rightly waits for a chart that cannot be applied.
+  // Add no broken chart while a manifest file is unreadable or a prune is held. If an object is missing because of an
+  // unreadable file or an unrendered package, Keelson assumes that it may have moved into any add-on that has changed. Its
+  // deletion would then correctly wait for the broken chart, and the two runs would differ.
   const isUnreadable = addons.some((each) => !isPackage(each) && current.addons[each.id]!.hasTypo);
   if (isBroken && (isUnreadable || (await disturbed.status())?.held.objects.length)) return;
   if (how === "gone") {
@@ -76,7 +77,10 @@ async function crash(world: World, n: number): Promise<void> {
 const heldIn = async (world: World): Promise<readonly string[]> =>
   (await world.status())?.held.objects.map(({ object }) => `${object.kind}/${object.name}`) ?? [];
 
-/** Checks that a lagging leader reconciles the Deployments that ran before the other nodes lost their files. */
+/**
+ * Checks that a leader with outdated files keeps reconciling the Deployments after the other nodes have lost their files.
+ * No Deployment may be newly listed as a held prune. `before` lists the prunes that were already held.
+ */
 async function requireReconciled(simulation: Simulation, world: World, before: readonly string[]): Promise<void> {
   const dropped = (await heldIn(world)).filter((key) => key.startsWith("Deployment/") && !before.includes(key));
   simulation.require(dropped.length === 0, "Writer/lagging", `the lagging leader does not reconcile ${dropped}`);
@@ -115,7 +119,8 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
 /** Stops the other nodes for a while, and lets a node write without holding kube-controller-manager's Lease. */
 async function writeAlone(simulation: Simulation, node: Node, how: "forced-apply" | "own-lease"): Promise<void> {
   const { disturbed: world } = simulation;
-  // If the node's entry was lost while it was down, a forced apply cannot tell it from a workstation that reverts a change.
+  // Skip the forced apply if the node's entry in the ConfigMap `keelson-nodes` was lost while the node was down. Without
+  // the entry, Keelson treats the node as a workstation, and would apply its outdated files as a deliberate revert.
   const entries = (await world.cluster.get(pathOf("ConfigMap", "keelson-nodes", SYSTEM)))?.data;
   if (how === "forced-apply" && entries?.[node.name] === undefined) return;
   const up = world.nodes.filter(({ isDown }) => !isDown);
@@ -202,8 +207,9 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     else if (code === 0) requireApplied(simulation, world, saved?.plan);
     requireRolledBack(simulation, world, out);
     for (const node of up) world.start(node);
-    // `keelson apply` refuses a revert while the stopped daemons' entries name the newer files. The leader applies it once
-    // two checks have found no node with those files.
+    // `keelson apply` may mistake the reverted files for outdated ones, because the ConfigMap `keelson-nodes` still says
+    // that the stopped daemons have the newer files. In that case, wait for the restarted leader to apply the revert. It
+    // does so after two checks have found no node with the newer files.
     if (isRevert && err.includes("upgrade this node")) await machine.sleep(LAG_ENDS_MS);
   };
 }

@@ -63,7 +63,7 @@ export function requireApplied(simulation: Simulation, world: World, saved: Plan
   simulation.require(left.length === 0, "Prediction/saved-plan", `apply --wait exits with 0, but left ${left}`);
 }
 
-/** Checks that no add-on still has a missing image if the output of `keelson apply` says that it is rolled back. */
+/** If `keelson apply` printed that an add-on is rolled back, checks that the version with the missing image is gone. */
 export function requireRolledBack(simulation: Simulation, world: World, out: string): void {
   for (const { id } of simulation.addons.filter(({ id }) => !simulation.beliefs.isHeld(id))) {
     const running = world.cluster.effects.running(id) ?? "v0/good";

@@ -33,8 +33,10 @@ export interface Failure {
 
 /**
  * How long to wait before each retry of a failed check. The invariants under test have no time limit, so a failure is
- * reported only if it remains after the last retry. The total exceeds the five minutes after which a prune that waits for a
- * dependency can be confirmed. A restarted daemon does not wait for that time again.
+ * reported only if it remains after the last retry.
+ *
+ * The total must exceed five minutes. If a prune waits for a dependency, Keelson lets a user confirm it only after five
+ * minutes. A restarted daemon does not wait those five minutes again.
  */
 const PATIENCE_MS = [15_000, 35_000, 70_000, 200_000];
 

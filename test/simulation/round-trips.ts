@@ -1,5 +1,5 @@
-// Steps that play a short sequence of operations, which single random steps would rarely put together. Each starts only if
-// all add-ons run the source's version.
+// Simulation steps that each run a fixed sequence of operations. Random single steps would rarely produce these sequences.
+// A step starts only if every add-on runs the version that is in the source.
 import { isPlain } from "./backups.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, has } from "./source.ts";
@@ -76,8 +76,9 @@ async function returnDuringUninstall(simulation: Simulation, addon: Addon): Prom
 }
 
 /**
- * Removes a package that has the claim, confirms all deletions during a pause, and restores it. Then removes it again, and
- * confirms only the objects without data. Checks that the claim stays.
+ * Checks that the confirmation of an abandoned uninstall cannot delete a PersistentVolumeClaim later. Pauses and removes
+ * the package that contains the PVC, confirms all deletions, and then restores and unpauses the package. Then removes the
+ * package again, and confirms only the deletion of objects without data. The PVC must still exist.
  */
 async function abandonUninstall(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, addons, calm } = simulation;

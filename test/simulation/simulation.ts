@@ -54,7 +54,10 @@ export class Simulation {
   readonly worlds: readonly World[];
   /** Every state of the source so far. */
   readonly sources: Source[];
-  /** Every source that was written to the nodes, including those that only one cluster had, or only for a moment. */
+  /**
+   * Every state of the source that was written to the nodes. Unlike `sources`, this includes temporary states, and states
+   * that only one of the two clusters got.
+   */
   readonly published: Set<Source> = new Set();
   readonly beliefs: Beliefs = new Beliefs();
   readonly deletions: Deletions = new Deletions(this);

@@ -73,8 +73,8 @@ const edit: StepKind["play"] = (simulation, addon, step) =>
   );
 
 /**
- * Changes the add-on to a broken release. Then checks that Keelson rolls it back, if the defect is a missing image and the
- * add-on was healthy and has automatic rollback.
+ * Changes the add-on to a broken release. If the defect is a missing image, checks that Keelson rolls the add-on back. That
+ * check applies only to an add-on that was healthy and has automatic rollback enabled.
  */
 const breakRelease: StepKind["play"] = async (simulation, addon, step) => {
   const { source, beliefs } = simulation;

@@ -60,7 +60,7 @@ export interface AddonSource {
   readonly hasTypo?: boolean;
 }
 
-/** Objects that move between add-ons. */
+/** The objects that can move between add-ons: the PersistentVolumeClaim `claim` and the ConfigMap `settings`. */
 export const MOVABLES = ["claim", "settings"] as const;
 export type Movable = (typeof MOVABLES)[number];
 

@@ -45,8 +45,8 @@ export class World {
   readonly checkout: Node = { name: "checkout", files: {}, isDown: false };
   readonly layouts: Map<string, Layout> = new Map();
   /**
-   * Maps an add-on's id to its name in the status. That may be an earlier name, restored by a rollback. Normally only
-   * removed add-ons have an entry. While the whole set of add-ons is pinned to a revision, all of them do.
+   * Maps an add-on's id to its name in the status. The name may be an earlier one that a rollback has restored. Normally
+   * only removed add-ons have an entry, but every add-on has one while all add-ons are pinned to a revision.
    */
   readonly removedAs: Map<string, string> = new Map();
   /** The files of extra add-ons that exist in this cluster but not in the one it is compared with. The keys are arbitrary. */
