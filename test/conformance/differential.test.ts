@@ -11,7 +11,10 @@ import type { Target } from "./target.ts";
 const COUNT = Number(process.env.KEELSON_DIFFERENTIAL_SEQUENCES ?? 2000);
 /** The seed of the first sequence. Later sequences count up from it. A failing sequence prints its seed. */
 const FIRST_SEED = Number(process.env.KEELSON_DIFFERENTIAL_SEED ?? 1);
-/** Seeds that have found a bug, and run in addition. 194729053: a no-op patch of a terminating PersistentVolumeClaim. */
+/**
+ * Extra seeds that always run, because each has revealed a bug. Seed 194729053 sends a no-op patch to a terminating
+ * PersistentVolumeClaim.
+ */
 const REGRESSIONS = [194_729_053];
 const WORKERS = 8;
 const MAX_DEVIATIONS = 15;
