@@ -116,8 +116,9 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
   }
 
   /**
-   * Whether this is the first document seen for its object. The directory declares some objects twice. In that case
-   * kube-addon-manager applies the last document in Reconcile mode or, if there is none, the first document.
+   * Whether this is the first document seen for its object. The directory declares some objects twice. kube-addon-manager
+   * then applies the last document in Reconcile mode or, if there is none, the first document. The caller orders the
+   * documents so that this one comes first.
    */
   function isFirst(text: string, seen: Set<string>): boolean {
     const kind = /^kind: (.+)$/m.exec(text)?.[1];
