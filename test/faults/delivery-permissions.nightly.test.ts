@@ -51,8 +51,8 @@ describeWithControlPlane("least privilege for delivery", (plane) => {
     );
     await daemon.outputOf("pause", "paused");
     await daemon.end();
-    // Push an artifact that contains only the object of the add-on `web`, now in a different file. The move must not count
-    // as a removal of `web`.
+    // Push an artifact that removes all add-ons except `web`, and moves the ConfigMap of `web` to another file. The plan
+    // must not report that move as a removal of `web`.
     registry.push({ "a.yaml": file(configMap("a", "2")) });
     const planned = await daemon.outputOf("plan", `--kubeconfig=${await as("pipeline")}`, "--may-remove=old");
 

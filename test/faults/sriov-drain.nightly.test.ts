@@ -12,8 +12,8 @@ const CORDONED = "n3";
 const CURRENT = "sriovnetwork.openshift.io/current-state";
 const WRITE = /fieldManager=keelson-sriov-drain/;
 /**
- * How many writes each operator process makes before it is killed. Draining and uncordoning a node take six writes. This
- * number is one less, so that each process dies at a different step of the drain.
+ * How many writes each operator process makes before it is killed. Draining and uncordoning a node take six writes, so with
+ * five each process dies at a different step of the drain.
  */
 const EACH_LIFE = 5;
 /** The maximum number of operator processes to start. Three drains need fewer. */

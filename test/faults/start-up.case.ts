@@ -17,7 +17,7 @@ const FAULTS: readonly (readonly [string, FaultAction])[] = [
   ["responses that are not JSON", { kind: "respond", status: 200, body: "<html>who are you?</html>" }],
 ];
 
-/** The daemon's startup requests. Each gets its own fault, so that one fault does not hide the later requests. */
+/** The daemon's startup requests. Each gets its own fault, because the first requests would use up a shared fault. */
 const REQUESTS: readonly FaultMatch[] = [
   { path: /\/serviceaccounts\/default$/ },
   { method: "GET", path: /\/configmaps\/keelson-status-[^/]+$/ },

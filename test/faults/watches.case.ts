@@ -120,8 +120,9 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
     const files = { "a.yaml": file(...names.map((name) => configMap(name))) };
     const keelson = start(context, through, { set, env, files, kubectlOptions: "--request-timeout=120s" });
     await keelson.converged(admin(), 2);
-    // Cause drift on each object first. If an object has drifted before and is missing from a list, the daemon reads it
-    // with a GET instead of applying it at once.
+    // Cause drift on each object first, so that the daemon sends the GET requests that this test delays. When an object is
+    // missing from a list response, the daemon normally applies it at once. If the object has drifted before, the daemon
+    // reads it first.
     for (const name of names) {
       await admin().patch(configMapPath(name), { data: { a: "drift" } });
       await keelson.untilLogged(new RegExp(`${name} configured: drift`));
