@@ -5,7 +5,8 @@ import type { KubeObject } from "../../src/object/index.ts";
 import { chartOf, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS, writeFiles } from "../../src/render/packages.case.ts";
 import { repositoryRoot } from "../control-plane/index.ts";
 
-// test/faults/delivery.nightly.test.ts tests a daemon that watches the ConfigMaps and Secrets in `valuesFrom`.
+// This file tests only the RBAC rules for `valuesFrom`. For the daemon's watches of those ConfigMaps and Secrets, see
+// test/faults/delivery.nightly.test.ts.
 
 it.skipIf(LACKS_PROGRAMS)("keelson rbac allows watching the objects of valuesFrom", () => {
   const root = folderOf();

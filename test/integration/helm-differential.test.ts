@@ -12,9 +12,8 @@ import { Release } from "./helm-differential/release.ts";
 const SEQUENCES = Number(process.env.KEELSON_HELM_SEQUENCES || (IS_NIGHTLY ? 60 : 1));
 const SEEDS = Array.from({ length: SEQUENCES }, (_, at) => TEST_SEED + at);
 /**
- * The test may leave the release unmanaged for a while. These are the tools that can take it over afterwards. `undefined`
- * means that the release stays managed throughout. The seed picks one entry, so three consecutive seeds cover all three
- * cases.
+ * The tool that takes over the release after the test has left it unmanaged for a while. With `undefined`, the release
+ * stays managed throughout. The seed picks one entry, so three consecutive seeds cover all three cases.
  */
 const HEIRS = ["helm", "keelson", undefined] as const;
 

@@ -28,8 +28,8 @@ const OTHER_FILES = { code: 4, err: expect.stringContaining("are not those of") 
 
 describeWithApiServer("keelson wait after a delivery", (plane) => {
   /**
-   * SHORT is for `keelson wait` calls that must time out. It is long enough that the command would have returned by then if
-   * it mistook the old version for the new one.
+   * SHORT is for `keelson wait` calls that must time out. If the command mistook the old version for the new one, it would
+   * succeed within this time, and the test would notice.
    */
   const [SHORT, LONG] = ["--timeout=3s", "--timeout=50s"];
   const wait = (set: string, ...args: string[]) =>

@@ -39,7 +39,7 @@ export class Model {
   readonly nodes: Set<string> = new Set(WORKERS);
   rdmaMode: string | undefined;
   readonly maxUnavailable: number;
-  /** Policies that have lost VFs through a valid edit since the cluster last converged. */
+  /** Policies that were deleted, or whose VF range was reduced, since the cluster last converged. */
   readonly shrunk: Set<string> = new Set();
   /**
    * Policies whose MTU the NICs reject. Their nodes never finish configuring, which prevents other nodes from being

@@ -214,9 +214,9 @@ export class Worker {
       annotations[DESIRED_ANNOTATION] === "Idle" &&
       annotations[CURRENT_ANNOTATION] === "DrainComplete" &&
       generation <= this.#finishedGeneration;
-    // Pods without VFs must have been evicted only if the daemon requested a reboot. A request for just a drain evicts only
-    // Pods with VFs, and the daemon cannot change its request during the drain. So it may then reboot the node while the
-    // other Pods still run.
+    // Pods with VFs must always have been evicted. Other Pods must have been evicted only if the daemon requested a reboot,
+    // because a plain drain request leaves them running. The daemon cannot change its request during a drain, so it may
+    // reboot the node after a plain drain, while those Pods still run.
     const victims = this.#pods.filter(
       (pod) => pod.startsWith("vf-") || (kind === "reboot" && request === "Reboot_Required"),
     );
