@@ -137,8 +137,8 @@ export class Directory {
       rmSync(this.root, { recursive: true });
       renameSync(copy, this.root);
       this.#files.clear();
-      // Reset `wasSeen`. Keelson has read other files since the save and no longer remembers these documents, so restored
-      // invalid documents do not protect their objects from a prune.
+      // Reset `wasSeen`, because Keelson has read other files since these were saved, and has forgotten these documents. A
+      // restored invalid document therefore does not protect its object from a prune.
       for (const [path, documents] of files)
         this.#files.set(
           path,

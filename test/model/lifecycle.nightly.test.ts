@@ -22,7 +22,7 @@ import { Random } from "../random.ts";
 import { playAll } from "./play-all.ts";
 
 const COUNT = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 5);
-/** Seeds that once deleted an object while its replacement failed. They run in addition to the random ones. */
+/** Extra seeds that always run. Each has revealed a bug: Keelson deleted an object although its replacement had failed. */
 const REGRESSIONS = [194_728_505, 7_000_012, 7_000_015, 7_000_022];
 const STEPS = 12;
 const SETTLE_MS = 300;

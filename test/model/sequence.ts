@@ -114,9 +114,11 @@ export class Sequence {
   }
 
   /**
-   * Corrupts one file on the node that {@link addNode} added, and returns a function that restores it. Chooses the file so
-   * that an intact file still declares an outdated object (one that was since changed or removed on the first node).
-   * Keelson needs that object to detect that the added node's files are older. Does nothing if no file can be chosen.
+   * Corrupts one file on the node that {@link addNode} added, and returns a function that restores the file.
+   *
+   * Keelson recognizes that node's files as older only if they declare an outdated object: one that was since changed or
+   * removed on the first node. So at least one file with such an object must stay intact. Does nothing if that is
+   * impossible.
    */
   breakFile(seed: number): () => void {
     const random = new Random(seed);
