@@ -11,6 +11,7 @@ import { type Addon, changed, type Flaw, isPackage, isSameSource, type Layout, V
 import type { Node, World } from "./world.ts";
 
 const LAG_ENDS_MS = 21_000;
+const OWN_LEASE = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
 
 async function neighbour(simulation: Simulation, how: string, n: number): Promise<void> {
   const { disturbed, machine } = simulation;
@@ -127,11 +128,36 @@ async function writeAlone(simulation: Simulation, node: Node, how: "forced-apply
   await Promise.all(up.map((each) => world.stop(each)));
   if (how === "forced-apply") await world.keelson(["apply", "--yes", "--force-leader"], node);
   else {
-    world.start(node, undefined, ["--leader-elect=lease"]);
+    world.start(node, undefined, OWN_LEASE);
     await simulation.settle();
     await world.stop(node);
   }
   for (const each of up) world.start(each);
+}
+
+/**
+ * Replaces the daemons by two Pods that mount the same ConfigMaps. The change reaches the first Pod's volume, that Pod stops,
+ * and the second one leads for a while before its volume is updated.
+ */
+async function throughStaleVolume(simulation: Simulation): Promise<void> {
+  const { disturbed: world, machine } = simulation;
+  const [first, second] = [world.leader, followers(world)[0]];
+  if (second === undefined || world.nodes.some(({ isDown }) => isDown)) return simulation.publish(world);
+  await Promise.all(world.nodes.map((node) => world.stop(node)));
+  for (const pod of [first, second]) {
+    world.start(pod, undefined, { ...OWN_LEASE, KUBERNETES_SERVICE_HOST: "127.0.0.1" });
+    await machine.sleep(3_000);
+  }
+  second.isDown = true;
+  await simulation.publish(world);
+  await machine.sleep(6_000);
+  await world.stop(first);
+  await machine.sleep(8_000);
+  second.isDown = false;
+  world.deliver();
+  await machine.sleep(LAG_ENDS_MS);
+  await world.stop(second);
+  for (const node of world.nodes) world.start(node);
 }
 
 /** Saves a plan on the leader's node. Undefined if the plan has errors. */
@@ -152,6 +178,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
   const { disturbed: world, machine, addons } = simulation;
   if (how === "rename") return () => relayout(simulation, addon, (fresh) => ({ folder: `${addon.id}-${fresh}` }));
   if (how === "busy-neighbour") return () => neighbour(simulation, n % 2 === 0 ? "busy" : "upgrade", n);
+  if (how === "stale-volume") return () => throughStaleVolume(simulation);
   if (how === "kill")
     return async () => {
       let left = 1 + n * 2 + (Math.floor(machine.now()) % 2);
@@ -260,7 +287,16 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     law: "Writer",
     weight: 7,
     hasNumber: true,
-    variants: ["kill", "apply", "saved-plan", "stalled-copy", "stalled-overwrite", "rename", "busy-neighbour"],
+    variants: [
+      "kill",
+      "apply",
+      "saved-plan",
+      "stalled-copy",
+      "stalled-overwrite",
+      "stale-volume",
+      "rename",
+      "busy-neighbour",
+    ],
     play: async (simulation, addon, { how, n }) => {
       simulation.delivery = deliveryBy(simulation, addon, how!, n!);
     },

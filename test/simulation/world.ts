@@ -173,7 +173,7 @@ export class World {
     await this.cluster.apply(`/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`, lease);
   }
 
-  start(node: Node, program: Program = this.#options.machine.program, flags: readonly string[] = []): void {
+  start(node: Node, program: Program = this.#options.machine.program, variables: Record<string, string> = {}): void {
     if (node.daemon !== undefined) return;
     const { log, machine } = this.#options;
     const stop = new AbortController();
@@ -183,8 +183,8 @@ export class World {
       this.onWrite?.(node);
     });
     const print = (text: string): void => void (stop.signal.aborted || log(`${node.name}: ${text.trimEnd()}`));
-    const environment = { ...this.#environment(node), KUBECONFIG: kubeconfig };
-    const args = ["run", "--http-address=off", ...flags];
+    const environment = { ...this.#environment(node), KUBECONFIG: kubeconfig, ...variables };
+    const args = ["run", "--http-address=off"];
     const ended = program
       .keelson({ args, environment, hostname: node.name, signal: stop.signal, onOut: print, onErr: print })
       .then((code) => stop.signal.aborted || this.crashes.push(`the daemon on ${node.name} exited with ${code}`));

@@ -31,6 +31,8 @@ import { Packages } from "./install/packages.ts";
 import { confirmationEntry, type Entry, pauseEntry, pinEntry } from "./journal-entries.ts";
 import { noteDirectory } from "./revisions/directory-note.ts";
 import { LagCheck, NodeSets, Retention, RevisionRecorder, SetDigests, UnrecordedVersions } from "./revisions/index.ts";
+import type { NodeSetsPorts } from "./revisions/node-sets.ts";
+import { sharedSource } from "./revisions/shared-source.ts";
 import type { PartsContext, SetOptions, SetPorts } from "./set-options.ts";
 import { ApplySetKeeper } from "./state/applyset-keeper.ts";
 import { writeEnvironment } from "./state/environment.ts";
@@ -118,10 +120,12 @@ export class SetParts {
     this.unrecorded = new UnrecordedVersions({ ...ports, ...this, node: options.node });
     this.nodes = this.#buildNodes();
     this.records = new AddonRecords({ ...this, keepsRevisions: Boolean(revisions?.limit), signal });
+    const isShared =
+      mode === "daemon" && !options.isUnelected && options.isRemote !== true && Boolean(revisions?.limit);
     this.lag = new LagCheck({
       ...ports,
       ...this,
-      nodes: this.nodes,
+      nodes: this.nodes ?? (isShared ? sharedSource({ ...ports, ...this.#directoryPorts }) : undefined),
       usesRevisions: mode === "daemon" && Boolean(revisions?.limit),
       onEnd: () => void this.versions.declare().then(() => this.#updatePackages()),
       signal,
@@ -326,21 +330,21 @@ export class SetParts {
   #buildNodes(): NodeSets | undefined {
     const [{ client, noteClient = client }, { node, revisions, isRemote }] = [this.#ports, this.#options];
     if (node === undefined || isRemote === true || !revisions?.limit) return undefined;
-    const ports = {
-      store: this.store,
+    return new NodeSets({
+      ...this.#directoryPorts,
+      client: noteClient,
       names: this.names,
-      digests: this.#digests,
-      evidence: this.evidence,
+      node,
       unrecorded: () => this.unrecorded.stored,
       access: this.#context.mode === "plan" ? "read" : (this.#options.nodeAccess ?? "join"),
       isLeading: () => this.#context.term() !== undefined,
-    };
-    return new NodeSets({
-      ...ports,
-      client: noteClient,
-      node,
-      resolve: (input, signal) => this.#resolve(input, signal),
     });
+  }
+
+  /** What is needed to compare the directory with the stored revisions. */
+  get #directoryPorts(): Pick<NodeSetsPorts, "store" | "digests" | "evidence" | "resolve"> {
+    const { store, evidence } = this;
+    return { store, evidence, digests: this.#digests, resolve: (input, signal) => this.#resolve(input, signal) };
   }
 
   #buildVersions(): ActiveVersions {

@@ -9,7 +9,7 @@ import type { Lag, NodeSets } from "./node-sets.ts";
 
 /** The dependencies of a {@link LagCheck}. */
 export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
-  /** Undefined if the manifest source is not a local directory on a node. */
+  /** Undefined if no other copy of the source can be newer than this one. */
   readonly nodes: Pick<NodeSets, "findLag"> | undefined;
   readonly store: Pick<RevisionStore, "load" | "list">;
   /** If true, the newest revision is applied while the source is unavailable. Default: false. */
@@ -159,6 +159,8 @@ export class LagCheck {
 }
 
 function describeLag({ own, newest, node, has }: Lag): string {
+  if (node === undefined)
+    return `this Pod's files are those of revision ${own}, the cluster is at ${newest}, which stays active: waiting up to three minutes for the kubelet to update the volume`;
   const what = has === "newest" ? "it" : "a newer one";
   const [state, alternative] =
     typeof own === "number"

@@ -23,8 +23,8 @@ export interface Lag {
    */
   readonly own: number | "expired" | undefined;
   readonly newest: number;
-  /** A node that has a newer directory than this node. */
-  readonly node: string;
+  /** A node that has a newer directory than this node. Absent for a Pod whose volume is not updated yet. */
+  readonly node?: string;
   /** The directory that `node` has: `newest` if it matches the newest revision, `news` if no revision records it yet. */
   readonly has: "newest" | "news";
   /** The add-ons that have changed since the newest revision. */
@@ -165,7 +165,7 @@ export class NodeSets {
         expired: knownIn(own),
         unrecorded: this.#ports.unrecorded(),
       });
-      if (lag === undefined || !(await this.#isGone(lag.node, signal))) return lag;
+      if (lag?.node === undefined || !(await this.#isGone(lag.node, signal))) return lag;
       noted.delete(lag.node);
     }
   }
