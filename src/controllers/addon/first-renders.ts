@@ -4,6 +4,7 @@ import type { Term } from "../../runtime/index.ts";
 import type { SetParts } from "./parts.ts";
 import { activeRevisionsOf, wereIgnored } from "./state/active-revisions.ts";
 import type { OwnConfigMap } from "./state/own-config-map.ts";
+import { decodeState, STATE_KEY } from "./state/saved-state.ts";
 
 const RENDER_WITHIN_MS = 4_000;
 
@@ -26,6 +27,9 @@ export async function endPreview(parts: SetParts, stored: OwnConfigMap | undefin
   // so it must not count as removed from the file.
   for (const key of previewed)
     if (!engine.desired.objects.has(key)) evidence.inventory.setOrigin(key, { files: [], set: undefined });
+  // The preview treated earlier changes as applied, so restore which of them are pending.
+  const state = decodeState(stored?.data[STATE_KEY]);
+  if (state !== undefined) engine.remember(state);
   // Sync again, because the versions to apply may now differ from those that the preview compared.
   if (dependencies.isUsed || !packages.isEmpty) await engine.sync(term.signal);
 }
