@@ -79,11 +79,17 @@ export function unappliedFor(object: Removed, { unappliedWith, policies }: Prune
 
 /** Builds the rule result that delays a deletion until another object or a package is applied. */
 export function awaiting(
-  { state, reason, isDelayed, addon }: Unapplied,
-  { entry }: Removed,
+  { state, reason, isDelayed, addon, mayDeclare }: Unapplied,
+  { entry, live }: Removed,
   { now }: PruneFacts,
 ): Found {
   if (state === "soon") return { effect: "wait", message: "", untilMs: now + SOON_MS };
+  // An object that a waiting version names has probably moved there, so do not offer to confirm its deletion.
+  if (state === "waiting" && mayDeclare?.(live.ref) === true) {
+    const until = `package ${addon} is applied and does not declare the object`;
+    const message = `the files of a new version name it: ${reason}`;
+    return { effect: "wait", isFirm: true, message, until, untilMs: now + LATER_MS, after: addon };
+  }
   const message = `it may be replaced by a change that is not complete: ${reason}`;
   const until = `${addon === undefined ? "that change" : `the change of ${addon}`} is applied`;
   const isStuck = state === "failed" || (isDelayed === true && now - entry.sinceMs > DEADLOCK_MS);

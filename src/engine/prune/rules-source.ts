@@ -4,6 +4,7 @@ import type { ObjectRule, PruneFacts, Removed } from "./facts.ts";
 import type { Found } from "./finding.ts";
 import { LASTING, type LastingDoubt } from "./removal-source.ts";
 import { awaiting, unappliedFor } from "./rules-change.ts";
+import type { Unapplied } from "./unapplied.ts";
 
 /** The reason shown for a prune that is held because a file is unreadable or a package does not render. */
 export function describeUnreadable(file: string): string {
@@ -149,7 +150,10 @@ function untilSettled(
  * that last declared the object, or an add-on that the object has just moved to.
  */
 function ofUnknownAddon(object: Removed, facts: PruneFacts): Found | undefined {
-  const coming = unappliedFor(object, facts).find(({ file, isNew }) => file === undefined && isNew);
+  const growing = unappliedFor(object, facts).filter(({ file, isNew }) => file === undefined && isNew);
+  const isNaming = ({ state, mayDeclare }: Unapplied): boolean =>
+    state !== "failed" && mayDeclare?.(object.live.ref) === true;
+  const coming = growing.find(isNaming) ?? growing[0];
   if (coming !== undefined && coming.state !== "failed") return awaiting(coming, object, facts);
   const own = object.live.package === undefined ? undefined : object.policy.unknown;
   const message = coming === undefined ? own : `it may belong to a package without a render: ${coming.reason}`;
