@@ -49,18 +49,13 @@ describe("a small directory without packages", () => {
 
     expect(objects.map(addonOf)).toEqual(["app.yaml", "dns/"]);
   });
-
-  it("continues in the next ConfigMap when one is full", () => {
-    const text = "x".repeat(600_000);
-
-    expect(keysOf({ "a.yaml": text, "b.yaml": text }).slice(0, 3)).toEqual([["a.yaml", ORIGIN], ["b.yaml"], []]);
-  });
 });
 
 describe("a bundle", () => {
   it.each<[string, Files]>([
     ["a package", release("one")],
     ["a file larger than a ConfigMap", { "crds/big.yaml": labelled("big", "x".repeat(1_400_000)) }],
+    ["files that fit only into several ConfigMaps", { "a/a.yaml": "x".repeat(600_000), "b.yaml": "y".repeat(600_000) }],
     ["UTF-16", { "a.yaml": Buffer.from(`\ufeff${labelled("a")}`, "utf16le") }],
     ["a chart that lost its descriptor", { "a.yaml": labelled("a"), "dns/dns.tgz": randomBytes(9) }],
   ])("carries %s byte for byte", (_, files) => {

@@ -62,20 +62,18 @@ interface Content {
   readonly binaryData?: Record<string, string>;
 }
 
-/** ConfigMap contents with one key per file. Undefined if a file is not UTF-8, or if the files do not fit. */
+/**
+ * ConfigMap contents with one key per file. Undefined if a file is not UTF-8, or if the files do not fit into the first
+ * ConfigMap. Several ConfigMaps are not updated atomically, and only a bundle shows that one is missing or outdated.
+ */
 function asText(files: readonly DirectoryFile[]): readonly Content[] | undefined {
-  const contents = Array.from({ length: COUNT }, (): Content => ({ data: {} }));
+  const size = files.reduce((sum, { path, bytes }) => sum + path.length + bytes.length, 0);
+  if (size > BUDGET || !files.every(({ bytes }) => isUtf8(bytes))) return undefined;
   const keys = new Set<string>();
-  let [index, used] = [0, 0];
-  for (const { path, bytes } of files) {
-    const size = bytes.length + path.length;
-    if (used + size > BUDGET) [index, used] = [index + 1, 0];
-    used += size;
-    const content = contents[index];
-    if (content === undefined || size > BUDGET || !isUtf8(bytes)) return undefined;
-    content.data[keyFor(path, keys)] = new TextDecoder().decode(bytes);
-  }
-  return contents;
+  const data = Object.fromEntries(
+    files.map(({ path, bytes }) => [keyFor(path, keys), new TextDecoder().decode(bytes)]),
+  );
+  return Array.from({ length: COUNT }, (_, index) => ({ data: index === 0 ? data : {} }));
 }
 
 function asBundle(files: readonly DirectoryFile[]): readonly Content[] {
