@@ -43,6 +43,16 @@ export function rejectionOf(report: StatusReport | undefined, digest: string | u
 }
 
 /**
+ * Returns why the artifact that the tag points to is invalid, for example unsigned. No add-on then runs the source's
+ * version, whatever its own status says.
+ */
+export function rejectionOfSource({ problems, rejectedArtifacts = [] }: StatusReport): string | undefined {
+  return rejectedArtifacts.find(({ reason }) =>
+    problems.some(({ file, message }) => file === "" && message.includes(reason)),
+  )?.reason;
+}
+
+/**
  * For `wait --digest`: treats the status as in sync if the only error is a failure to check the OCI tag for updates. That
  * failure does not affect the active artifact.
  */

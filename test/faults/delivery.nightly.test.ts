@@ -103,11 +103,32 @@ describeWithControlPlane(
 
         expect(await wait(`sha256:${"0".repeat(64)}`, "--timeout=3s")).toContain(`the active artifact is ${first}`);
         expect(await wait(registry.push(filesOf({ a: "unsigned" })))).toContain("it has no signature");
+        expect(await daemon.outputOf("wait", "a.yaml", "--timeout=3s")).toMatch(
+          /not ready within 3s.*it has no signature/,
+        );
         const [second, began] = [release({ a: "2" }), performance.now()];
         expect(await wait(second, "--stable=3s", "-o", "json")).toContain(`"digest": "${second}"`);
         expect(performance.now() - began).toBeGreaterThan(3_000);
         await daemon.outputOf("rollback", "1", "--yes");
         expect(await wait(second)).toContain("the set was rolled back to revision 1");
+      });
+
+      it("fails wait --digest while the leader has only an older artifact", async (context) => {
+        const { release, start, setDown } = await open(context, "older");
+        release({ a: "1" });
+        const first = start();
+        await first.untilLogged(/Revision 1:/);
+        await first.end();
+        const digest = release({ a: "2" });
+        const second = start();
+        await second.untilLogged(/Revision 2:/);
+        await second.end();
+
+        setDown(true);
+        const daemon = start({ env: { KEELSON_STATE_DIR: first.stateDirectory } });
+        await reports(daemon, "HTTP 503");
+
+        expect(await daemon.outputOf("wait", "--digest", digest, "--timeout=3s")).toContain("not ready within 3s");
       });
 
       it("lets wait --digest pass while only the check of the tag fails, and is clean afterwards", async (context) => {

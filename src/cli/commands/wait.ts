@@ -3,7 +3,7 @@ import type { StatusReport } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import type { ObjectRef } from "../../object/index.ts";
-import { despiteFailedCheck, lackOfArtifact, parseDigest, rejectionOf } from "../artifact.ts";
+import { despiteFailedCheck, lackOfArtifact, parseDigest, rejectionOf, rejectionOfSource } from "../artifact.ts";
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -249,6 +249,8 @@ function unreadyWorkloads({
 /** Describes the unmet condition; undefined if it is met. */
 function missing(report: StatusReport, isReady: boolean): string | undefined {
   if (!report.asDeclared) return whyNotInSync(report);
+  const rejection = rejectionOfSource(report);
+  if (rejection !== undefined) return rejection;
   if (report.overrides?.changing !== undefined) return `${report.overrides.changing} is changing`;
   return isReady && !report.healthy ? notHealthy(report) : undefined;
 }

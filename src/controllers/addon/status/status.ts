@@ -146,7 +146,9 @@ export function statusReport(input: StatusInput): StatusReport {
       isReady: files.every((file) => file.ready === file.objects),
     });
   const facts = factsWith(problems.length);
-  const isUnchecked = snapshot?.failure !== undefined && snapshot.failure.rejected === undefined;
+  // A lagging leader does not have the active artifact, so it cannot tell whether all of that artifact was applied.
+  const isUnchecked =
+    snapshot?.failure !== undefined && snapshot.failure.rejected === undefined && input.lag === undefined;
   return {
     version: 1,
     set: input.set,
