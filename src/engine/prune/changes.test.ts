@@ -12,7 +12,7 @@ interface Commit {
   readonly unapplied: readonly Version[];
   /** The commit removes an object of the package `a`. */
   readonly removes?: true;
-  /** The objects that the source declares after this commit. If undefined, `Changes` is not told. */
+  /** The objects that the source declares after this commit. If undefined, the test does not call `takeInputs`. */
   readonly declares?: readonly (typeof old)[];
 }
 

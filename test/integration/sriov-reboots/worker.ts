@@ -214,9 +214,9 @@ export class Worker {
       annotations[DESIRED_ANNOTATION] === "Idle" &&
       annotations[CURRENT_ANNOTATION] === "DrainComplete" &&
       generation <= this.#finishedGeneration;
-    // Pods with VFs must always have been evicted. Other Pods must have been evicted only if the daemon requested a reboot,
-    // because a plain drain request leaves them running. The daemon cannot change its request during a drain, so it may
-    // reboot the node after a plain drain, while those Pods still run.
+    // A Pod is a victim if it should have been evicted by now. That is always so if it has a VF, and otherwise only if the
+    // daemon requested a reboot. A plain drain leaves Pods without VFs running. The daemon cannot change its request during
+    // a drain, so it may reboot the node while those Pods still run.
     const victims = this.#pods.filter(
       (pod) => pod.startsWith("vf-") || (kind === "reboot" && request === "Reboot_Required"),
     );

@@ -129,8 +129,8 @@ export class ProgramRenders {
     if (before?.version === capabilities.version && !hasLostApis(before, capabilities)) {
       const groups = this.#capabilities.groupsAddedSince(before);
       const unavailable = before.unavailable.filter((group) => capabilities.unavailable.includes(group));
-      // Also check the API groups that have become available again. Discovery may have listed them from its cache, so
-      // `groups` may lack them.
+      // Also check the API groups that have become available again. `groups` has only groups with new kinds. The kinds of
+      // these groups may not be new, because discovery may have listed them from its cache during the outage.
       const recovered = before.unavailable
         .filter((group) => !unavailable.includes(group))
         .map((each) => each.replace(/\/.*/, ""));
