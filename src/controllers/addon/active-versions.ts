@@ -69,6 +69,7 @@ export class ActiveVersions {
   #cause: string | undefined;
   /** The objects that run in the cluster with the add-on versions that were chosen last. */
   #running: Objects["running"] = [];
+  #followed: { readonly directory: AddonSnapshot; readonly control: Control } | undefined;
   #moves: { readonly inputs: readonly unknown[]; readonly moves: Moves } | undefined;
 
   constructor(ports: ActiveVersionsPorts) {
@@ -145,7 +146,14 @@ export class ActiveVersions {
     const { records, lag, guards, evidence, pauses } = this.#ports;
     const [directory, last] = [this.#directory, this.#latest];
     if (directory === undefined || this.#stored === undefined || !lag.isKnown) return;
-    if (lag.lag === undefined) followRejected(this.#ports.healthy, records.control, directory);
+    // Search for renames only after a change, because the search can compute the digests of all add-ons.
+    if (
+      lag.lag === undefined &&
+      (this.#followed?.directory !== directory || this.#followed.control !== records.control)
+    ) {
+      this.#followed = { directory, control: records.control };
+      followRejected(this.#ports.healthy, records.control, directory);
+    }
     const objects = this.#objectsOf(directory);
     const { decisions, moves } = this.#decide(directory, objects);
     const { stage, reason } = decisions.of();
