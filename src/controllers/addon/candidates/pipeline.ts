@@ -15,6 +15,7 @@ import { desiredAddons } from "./labels.ts";
 import type { PackageView } from "./package-view.ts";
 import type { UpgradeRules } from "./rules.ts";
 import { upgradeRules, withRuleProblems } from "./rules.ts";
+import { withEarlierOverrides } from "./upgrading.ts";
 
 /** The packages of a source, with their stored rendered manifests. */
 type Renders = Omit<OverrideStagePorts["packages"], "views"> & {
@@ -111,6 +112,8 @@ export class Pipeline {
   /** The overrides that the set was last applied with. */
   #usedOverrides: v.InferOutput<typeof USED_OVERRIDES> | undefined;
   #current: AddonSnapshot | undefined;
+  /** The last result with overrides. Undefined after a restore, because another leader may have applied something else. */
+  #applied: Pick<AddonSnapshot, "snapshot" | "packages"> | undefined;
   #declared: Promise<void> = Promise.resolve();
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -163,6 +166,7 @@ export class Pipeline {
       this.#environment.onStored(environment);
       packages.reset(packageFoldersOf(status));
       this.#overrides?.reset();
+      this.#applied = undefined;
       const used = v.safeParse(USED_OVERRIDES, status?.data[STATUS_KEY]);
       this.#usedOverrides = used.success ? used.output : undefined;
       if (this.#offered !== undefined) await this.#take(this.#offered, signal);
@@ -262,8 +266,10 @@ export class Pipeline {
     if (!this.#isStale && files === before && isSame(packages, this.#current?.packages ?? [])) return;
     this.#isStale = false;
     const overridden = this.#overrides?.merge();
+    const merged = overridden && withEarlierOverrides({ snapshot: overridden.snapshot, packages }, this.#applied);
+    this.#applied = { snapshot: merged ?? withPackages(files, packages), packages };
     const snapshot = {
-      ...(overridden?.snapshot ?? withPackages(files, packages)),
+      ...this.#applied.snapshot,
       sequence: (this.#current?.snapshot.sequence ?? 0) + 1,
     };
     const labelled = desiredAddons(snapshot, applySet);
