@@ -1,3 +1,5 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { descriptorOf, type Files, writeFiles } from "../operations/files.case.ts";
 import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
@@ -72,6 +74,21 @@ describe.skipIf(LACKS_PROGRAMS).each(Object.entries(VOLUMES))(
       expect((await run("rollback db --yes")).code).toBe(0);
       expect((await run("apply -R -f DIR")).out).toContain("may need its generated values");
 
+      expect(await password()).toBe(before);
+    });
+
+    it("stays with the volume when the chart is removed later", async () => {
+      const { root, apply, run, password } = await database();
+      await apply(db(volume, ON));
+      const before = await password();
+      await apply(db(volume, ""));
+      rmSync(join(root, "db"), { recursive: true });
+      await apply();
+
+      expect((await run("prune db")).out).toContain("may need its generated values");
+
+      writeFiles(root, db(volume, ON));
+      expect((await run("apply -R -f DIR")).out).toContain("keelson adopt helm/db");
       expect(await password()).toBe(before);
     });
 

@@ -230,7 +230,8 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
 export function keepsRender(record: PackageRecord, live: LiveObjects): boolean {
   // An EnsureExists package needs no stored render, because an uninstall deletes none of its objects. If the package is
   // added again, Keelson takes over those objects with their live values.
-  const passwords = record.active?.isEnsureExists === true ? [] : [...passwordsOf(record)];
+  const own = record.active?.isEnsureExists === true ? [] : passwordsOf(record);
+  const passwords = [...own, ...(record.leftPasswords ?? [])];
   if (passwords.some((key) => live.exists(record.name, key))) return true;
   return passwords.length > 0 && live.remainingKinds(record.name).includes("PersistentVolumeClaim");
 }
