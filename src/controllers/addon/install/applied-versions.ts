@@ -26,6 +26,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { withOverrides } from "../candidates/pipeline.ts";
 import { inputKey } from "../versions/digests.ts";
+import { dataObjectsOf } from "./passwords.ts";
 import { type AliasedPackage, inMode, mergedOf } from "./record-sync.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
 import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
@@ -186,6 +187,24 @@ export async function stillRuns(earlier: Render, active: Render, context: DryRun
   return located.every((each) =>
     isBeside ? each.live === undefined || runs(each) : appliedOf(each.live) !== each.object.digest,
   );
+}
+
+/**
+ * Of an uninstalled package's `renders`, newest first, the one whose generated passwords were left in the cluster. That is
+ * an earlier render if the package was uninstalled after a rollback. Undefined if the live Secrets match none.
+ */
+export async function renderOfLivePasswords(
+  record: PackageRecord,
+  renders: readonly Render[],
+  context: DryRunContext,
+): Promise<Render | undefined> {
+  const secrets = dataObjectsOf(record).filter(({ kind }) => kind === "Secret");
+  const located = await mapInParallel(secrets, (object) => locate(object, context));
+  const applied = located.flatMap(({ live }) => appliedOf(live) ?? []);
+  return renders.find(({ objects }) => {
+    const own = new Set([...objects, ...context.overridden(objects)].map(({ digest }) => digest));
+    return applied.every((digest) => own.has(digest));
+  });
 }
 
 /**

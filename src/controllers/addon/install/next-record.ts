@@ -8,6 +8,7 @@ import {
   compareInput,
   isContradicted,
   type RevisionInputPorts,
+  renderOfLivePasswords,
   stillRuns,
   withLiveHookSecrets,
 } from "./applied-versions.ts";
@@ -63,11 +64,10 @@ export async function syncedRecord(
  * Checks a record that was restored from a backup against the live objects. If those objects come from another version,
  * discards the record. The objects must then be adopted again, which compares the package's files with the cluster.
  */
-export async function verifiedRecord(record: PackageRecord, { ports, term }: ChangeContext): Promise<PackageRecord> {
-  const { situation, overridden, revisions, clock, store } = ports;
-  const [{ name, active, earlier = [] }, { found, running, requests }] = [record, situation()];
-  const opened = await Promise.all(earlier.map((each) => store.open(each, term.signal)));
-  const [replaced, isWanted] = [opened.filter((each) => each !== undefined), found?.input === active?.input];
+export async function verifiedRecord(record: PackageRecord, context: ChangeContext): Promise<PackageRecord> {
+  const [{ situation, overridden, revisions, clock }, { term }] = [context.ports, context];
+  const [{ name, active }, { found, running, requests }] = [record, situation()];
+  const [replaced, isWanted] = [await earlierOf(record, context), found?.input === active?.input];
   if (await isContradicted(record, { running, replaced, isWanted }, { ...term, overridden, revisions }))
     return { name, isInstalled: true, refreshed: requests.refresh };
   return { ...record, isRestored: undefined, verifiedAt: clock.now() };
@@ -106,6 +106,30 @@ async function returnedRecord(
   return render && (record.isInstalled ? continuingWith : withRender)(record, render, randomUUID());
 }
 
+/** Reads the record's earlier renders, oldest first. Omits those that are lost. */
+async function earlierOf({ earlier = [] }: PackageRecord, { ports, term }: ChangeContext): Promise<readonly Render[]> {
+  const opened = await Promise.all(earlier.map((each) => ports.store.open(each, term.signal)));
+  return opened.filter((each) => each !== undefined);
+}
+
+/**
+ * If the files move the package back to a namespace in which an earlier render still runs, as when a typo is corrected,
+ * returns a record in which that render is active. The files then upgrade it, instead of being installed over it.
+ */
+async function movedBack(
+  record: PackageRecord,
+  found: AliasedPackage,
+  { ports, term }: ChangeContext,
+): Promise<PackageRecord | undefined> {
+  const [{ active, earlier }, { namespace }] = [record, found.descriptor.metadata];
+  if (active === undefined || active.namespace === namespace || found.descriptor.spec.chart === undefined)
+    return undefined;
+  const former = earlier?.findLast((each) => each.namespace === namespace);
+  const render = former && synced(await ports.store.open(former, term.signal), found);
+  const isRunning = render !== undefined && (await stillRuns(render, active, { ...ports, ...term }));
+  return isRunning ? continuingWith(record, render, randomUUID()) : undefined;
+}
+
 /** Continues with the record's pending or active render if the files match it. */
 function continuedRecord(record: PackageRecord, { input }: AliasedPackage): PackageRecord | undefined {
   const { active, next } = record;
@@ -125,8 +149,10 @@ async function reinstalledRecord(
   const { ports, term, isPlan } = context;
   const { programs, overridden, situation } = ports;
   const { refresh = before.refreshed } = situation().requests;
-  const record = { ...before, isUninstalled: undefined, run: undefined, refreshed: refresh };
-  const { name, active } = record;
+  const renders = [before.active ?? [], (await earlierOf(before, context)).toReversed()].flat();
+  const active = (await renderOfLivePasswords(before, renders, { ...term, overridden })) ?? before.active;
+  const record = { ...before, active, isUninstalled: undefined, run: undefined, refreshed: refresh };
+  const { name } = record;
   if (active?.input === found.input)
     return withRender({ ...record, active: undefined }, await withLiveHookSecrets(active, term), randomUUID());
   if (!(await hasLeftovers(record, term))) return renderedRecord({ ...record, active: undefined }, found, context);
@@ -171,6 +197,8 @@ export async function renderedRecord(
   if (before.isUninstalled === true) return reinstalledRecord(before, found, context);
   const returned = await returnedRecord(before, found, context);
   if (returned !== undefined) return returned;
+  const back = await movedBack(before, found, context);
+  if (back !== undefined) return renderedRecord(back, found, context);
   const { live, programs, overridden } = ports;
   const situation = ports.situation();
   const { refresh = before.refreshed } = situation.requests;

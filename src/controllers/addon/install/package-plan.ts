@@ -63,10 +63,10 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
   };
 }
 
-/** A package's state once the hooks of its previewed record have succeeded. Unchanged if one of them has failed. Pure. */
+/** A package's state once the hooks of its previewed record have succeeded. Unchanged if one of them has failed, or if its return after an uninstall was refused. Pure. */
 export function stateAfterHooks(state: PackageState, previewed: PackageRecord): PackageState {
   const { found } = state.situation;
-  if (found === undefined || previewed.run?.failure !== undefined) return state;
+  if (found === undefined || previewed.isUninstalled === true || previewed.run?.failure !== undefined) return state;
   const { name, isRestored, earlier, refreshed } = previewed;
   const active = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
   const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);

@@ -1,0 +1,57 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { descriptorOf, type Files, writeFiles } from "../operations/files.case.ts";
+import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { cluster } from "./addons.case.ts";
+
+const HOOKS = ["pre-install", "pre-upgrade"].map((event) => configMap(event, "1", `helm.sh/hook: ${event}`));
+const TEMPLATE = `${configMap("a", "{{ .Values.v }}")}${HOOKS.join("")}---
+{apiVersion: v1, kind: Secret, metadata: {name: db}, data: {password: "{{ randAlphaNum 12 | b64enc }}"}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: db}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+`;
+
+const db = (v: string, namespace = "default"): Files => ({
+  ...Object.fromEntries(Object.entries(chartOf(TEMPLATE)).map(([path, text]) => [`db/${path}`, text])),
+  "db/keelson.yaml": descriptorOf(`db, namespace: ${namespace}`).replace(
+    /manifests.*/,
+    `{chart: chart, values: {v: ${v}}}`,
+  ),
+});
+
+describe.skipIf(LACKS_PROGRAMS)("a chart that returns", { timeout: 60_000 }, () => {
+  it("after a rollback and an uninstall, is accepted only in the version that ran last", async () => {
+    const { root, apply, run, json, client } = await cluster();
+    const password = async (): Promise<string> =>
+      JSON.parse((await client.raw("GET", "/api/v1/namespaces/default/secrets/db")).body).data.password;
+    await apply(db("one"));
+    const before = await password();
+    await apply(db("two"));
+    await run("rollback db --yes");
+    await apply();
+    rmSync(join(root, "db"), { recursive: true });
+    await run("resume db");
+    await apply();
+
+    writeFiles(root, db("two"));
+    expect((await json("plan DIR")).steps).toMatchObject([{ action: "hold" }, { action: "hold" }]);
+    expect((await run("apply -R -f DIR")).out).toContain("its input has changed since");
+    await apply(db("one"));
+
+    expect(await password()).toBe(before);
+  });
+
+  it("to the namespace in which it still runs, is upgraded there", async () => {
+    const { root, apply, run, json } = await cluster();
+    await apply(db("one"));
+    writeFiles(root, db("two", "defualt"));
+    await run("apply -R -f DIR");
+
+    writeFiles(root, db("two"));
+
+    expect((await json("plan DIR")).packages).toMatchObject([
+      { action: "upgrade", hooks: ["pre-upgrade ConfigMap pre-upgrade"] },
+    ]);
+  });
+});
