@@ -39,6 +39,14 @@ describe("previewRollback", () => {
 });
 
 describe("previewResume", () => {
+  it("warns that it does not know the objects of a package whose files have changed", () => {
+    const waiting = { added: 0, changed: 0, removed: 0, objects: [], packages: ["db"] };
+
+    expect(previewResume({ revision: 2, by: "alice", waiting }).warnings).toEqual([
+      expect.stringContaining("The files of db have changed"),
+    ]);
+  });
+
   it("lists the pending changes", () => {
     const objects = [{ action: "removed", object: name("ConfigMap", "a"), file: "a.yaml", line: 1 }] as const;
     const hold = { revision: 7, by: "alice", waiting: { added: 0, changed: 0, removed: 3, objects } };

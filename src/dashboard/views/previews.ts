@@ -107,14 +107,18 @@ export function previewRollback(diff: RevisionDiff, unserved: readonly string[],
  */
 export function previewResume(hold: PinReport | undefined): Preview {
   if (hold === undefined) return refusal("No revision is pinned.");
-  const { objects = [], added = 0, changed = 0, removed = 0 } = hold.waiting ?? {};
+  const { objects = [], added = 0, changed = 0, removed = 0, packages = [] } = hold.waiting ?? {};
   const steps = objects.map(({ action, object, file, line }) => {
     const place = file === undefined ? "" : `${file}${line === undefined ? "" : `:${line}`}`;
     return stepOf(ACTIONS[action], object, action === "removed" ? "not in the directory" : place);
   });
   const total = added + changed + removed;
   const summary = `${hold.addon ?? "The set"} is unpinned from revision ${hold.revision} and follows the directory again: ${counted(total, "object differs", "objects differ")}.`;
-  return { ...previewOf(summary, steps, warningsOf(steps)), more: Math.max(0, total - steps.length) };
+  const unknown = packages.map(
+    (name) =>
+      `The files of ${name} have changed and are not rendered yet, so its objects will differ from this list. Its upgrade can run hooks and replace generated values.`,
+  );
+  return { ...previewOf(summary, steps, [...unknown, ...warningsOf(steps)]), more: Math.max(0, total - steps.length) };
 }
 
 const ACTIONS = { added: "create", changed: "apply", removed: "delete" } as const;
