@@ -75,6 +75,24 @@ async function returnDuringUninstall(simulation: Simulation, addon: Addon): Prom
   await change(simulation, source, addon);
 }
 
+/** Rolls a chart back and uninstalls it. The version that ran last must be able to return, with the password of its claim. */
+async function uninstallAfterRollback(simulation: Simulation, addon: Addon): Promise<void> {
+  const { source, addons, beliefs, calm } = simulation;
+  if (!isIdle(simulation) || source.owners.claim !== addon.id || addons.some(({ after }) => after === addon.id)) return;
+  const password = (): string | undefined => calm.cluster.effects.live(`Secret/${addon.id}-generated`)?.data.password;
+  const before = password();
+  await upgrade(simulation, addon, "version");
+  for (const verb of ["rollback", "resume"]) {
+    await simulation.command([verb, "ADDON", ...(verb === "rollback" ? ["--yes"] : [])], addon);
+    beliefs.commanded(verb, addon.id);
+    await simulation.settle();
+    await change(simulation, changed(source, addon.id, { isRemoved: verb === "rollback" }), addon);
+    await simulation.settle();
+  }
+  const isBack = calm.cluster.effects.live(`Deployment/${addon.id}`) !== undefined && password() === before;
+  simulation.require(isBack, "Undo/reinstall", `${addon.id} did not return with the password of its claim`);
+}
+
 /**
  * Checks that the confirmation of an abandoned uninstall cannot delete a PersistentVolumeClaim later. Pauses and removes
  * the package that contains the PVC, confirms all deletions, and then restores and unpauses the package. Then removes the
@@ -124,6 +142,11 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
     play: (simulation, addon, { how }) => rollBackFailedHook(simulation, addon, how!),
   },
   "abandon-uninstall": { weight: 2, fits: (addon) => has(addon, "delete-hook"), play: abandonUninstall },
+  "uninstall-after-rollback": {
+    weight: 2,
+    fits: (addon) => has(addon, "generated") && !has(addon, "delete-hook"),
+    play: uninstallAfterRollback,
+  },
   "return-during-uninstall": {
     weight: 1,
     fits: (addon) => has(addon, "delete-hook") && has(addon, "pre-hooks"),
