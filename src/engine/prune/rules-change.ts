@@ -84,13 +84,12 @@ export function awaiting(
   { now }: PruneFacts,
 ): Found {
   if (state === "soon") return { effect: "wait", message: "", untilMs: now + SOON_MS };
+  const message = `it may be replaced by a change that is not complete: ${reason}`;
   // An object that a waiting version names has probably moved there, so do not offer to confirm its deletion.
   if (state === "waiting" && mayDeclare?.(live.ref) === true) {
     const until = `package ${addon} is applied and does not declare the object`;
-    const message = `the files of a new version name it: ${reason}`;
     return { effect: "wait", isFirm: true, message, until, untilMs: now + LATER_MS, after: addon };
   }
-  const message = `it may be replaced by a change that is not complete: ${reason}`;
   const until = `${addon === undefined ? "that change" : `the change of ${addon}`} is applied`;
   const isStuck = state === "failed" || (isDelayed === true && now - entry.sinceMs > DEADLOCK_MS);
   return { effect: "wait", message, until, ...(isStuck ? { isStuck } : { untilMs: now + LATER_MS, after: addon }) };
