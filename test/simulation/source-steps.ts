@@ -147,9 +147,11 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { id } = addon;
   const stamp = simulation.running(addon);
   if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id)) return;
-  // Skip a pinned add-on that was uninstalled: restoring its files is a new installation, even if a rollback has restored
-  // its objects.
-  if (wasUninstalled(calm, addon) && beliefs.isPinned(id)) return;
+  // Skip an uninstalled add-on whose objects a rollback may have restored: restoring its files is a new installation. The
+  // restored version also runs after the pin has ended, if the source's version cannot be installed.
+  const last = calm.cluster.effects.all.findLast(({ key }) => key === `Deployment/${id}`);
+  const mayBeRestored = beliefs.isPinned(id) || (last?.what === "created" && stamp !== stampOf(source, id));
+  if (wasUninstalled(calm, addon) && mayBeRestored) return;
   const release = releaseOf(stamp);
   // Skip the undo if an object has moved between add-ons since this version was applied. Also skip it if the running
   // version is broken, because Keelson is then still trying to apply it.
