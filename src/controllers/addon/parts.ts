@@ -31,8 +31,7 @@ import { Packages } from "./install/packages.ts";
 import { confirmationEntry, type Entry, pauseEntry, pinEntry } from "./journal-entries.ts";
 import { noteDirectory } from "./revisions/directory-note.ts";
 import { LagCheck, NodeSets, Retention, RevisionRecorder, SetDigests, UnrecordedVersions } from "./revisions/index.ts";
-import type { NodeSetsPorts } from "./revisions/node-sets.ts";
-import { sharedSource } from "./revisions/shared-source.ts";
+import { type DirectoryPorts, sharedSource } from "./revisions/shared-source.ts";
 import type { PartsContext, SetOptions, SetPorts } from "./set-options.ts";
 import { ApplySetKeeper } from "./state/applyset-keeper.ts";
 import { writeEnvironment } from "./state/environment.ts";
@@ -117,7 +116,8 @@ export class SetParts {
       removeOverrides: () => void this.pipeline.removeOverrides(signal).catch(() => {}),
       onConfirmed: (confirmation, objects) => note(confirmationEntry(confirmation, objects, clock.now())),
     });
-    this.unrecorded = new UnrecordedVersions({ ...ports, ...this, node: options.node });
+    const files = (): string | undefined => this.pipeline.current?.snapshot.contentDigest;
+    this.unrecorded = new UnrecordedVersions({ ...ports, ...this, node: options.node, files });
     this.nodes = this.#buildNodes();
     this.records = new AddonRecords({ ...this, keepsRevisions: Boolean(revisions?.limit), signal });
     const isShared =
@@ -335,16 +335,14 @@ export class SetParts {
       client: noteClient,
       names: this.names,
       node,
-      unrecorded: () => this.unrecorded.stored,
       access: this.#context.mode === "plan" ? "read" : (this.#options.nodeAccess ?? "join"),
       isLeading: () => this.#context.term() !== undefined,
     });
   }
 
-  /** What is needed to compare the directory with the stored revisions. */
-  get #directoryPorts(): Pick<NodeSetsPorts, "store" | "digests" | "evidence" | "resolve"> {
-    const { store, evidence } = this;
-    return { store, evidence, digests: this.#digests, resolve: (input, signal) => this.#resolve(input, signal) };
+  get #directoryPorts(): DirectoryPorts {
+    const [{ store, evidence }, resolve] = [this, this.#resolve.bind(this)];
+    return { store, evidence, resolve, digests: this.#digests, unrecorded: () => this.unrecorded.stored };
   }
 
   #buildVersions(): ActiveVersions {

@@ -160,7 +160,7 @@ export class LagCheck {
 
 function describeLag({ own, newest, node, has }: Lag): string {
   if (node === undefined)
-    return `this Pod's files are those of revision ${own}, the cluster is at ${newest}, which stays active: waiting up to three minutes for the kubelet to update the volume`;
+    return `another Pod has applied newer files, so revision ${newest} stays active: waiting up to three minutes for the kubelet to update the volume`;
   const what = has === "newest" ? "it" : "a newer one";
   const [state, alternative] =
     typeof own === "number"

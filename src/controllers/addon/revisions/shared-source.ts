@@ -4,6 +4,7 @@ import type { Clock } from "../../../async/index.ts";
 import type { RevisionSummary } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
+import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
 import type { Lag, NodeSetsPorts } from "./node-sets.ts";
 
 /** A kubelet updates a volume within two minutes. Older files that stay for longer than this are a revert. */
@@ -15,34 +16,58 @@ interface VolumeInput {
   readonly directory: Digest;
   /** Oldest first. */
   readonly revisions: readonly Pick<RevisionSummary, "revision" | "digest" | "source" | "time">[];
-  readonly startedAt: number;
+  /** The digest of this Pod's files, in the form that `unrecorded` has. */
+  readonly files?: string | undefined;
+  readonly unrecorded?: Unrecorded | undefined;
+  /** When this Pod got its files. */
+  readonly arrivedAt: number;
   readonly now: number;
 }
 
 /**
- * The lag of a Pod whose files were superseded so recently that its volume may not be updated yet. A Pod that started after
- * they were superseded got a fresh volume, so its older files are a revert. Pure.
+ * The lag of a Pod whose volume may not be updated yet: another Pod has just applied other files. If this Pod got its files
+ * after that, they are the newer ones, even if they revert a change. Pure.
  */
-export function volumeLagOf({ directory, revisions, startedAt, now }: VolumeInput): Lag | undefined {
-  const at = revisions.findLastIndex((each) => (each.source ?? each).digest === directory);
-  const [own, next, newest] = [revisions[at], revisions[at + 1], revisions.at(-1)];
-  if (own === undefined || next === undefined || newest === undefined) return undefined;
-  const supersededAt = Date.parse(next.time);
-  if (startedAt > supersededAt || now > supersededAt + VOLUME_DELAY_MS) return undefined;
-  return { own: own.revision, newest: newest.revision, has: "newest" };
+export function volumeLagOf({ directory, revisions, files, unrecorded, arrivedAt, now }: VolumeInput): Lag | undefined {
+  const digests = revisions.map((each) => (each.source ?? each).digest);
+  const [newest, digest] = [revisions.at(-1)?.revision, digests.at(-1)];
+  if (newest === undefined) return undefined;
+  // The newest files were applied in the first revision that has them, or later if they have no revision yet.
+  const first = revisions[digests.findLastIndex((each) => each !== digest) + 1];
+  const changed = unrecordedSince(newest, unrecorded);
+  const applied =
+    changed.length > 0 && unrecorded?.files !== undefined
+      ? { at: unrecorded.files.at, isOwn: unrecorded.files.digest === files }
+      : { at: Date.parse(first?.time ?? ""), isOwn: digest === directory };
+  if (applied.isOwn || arrivedAt > applied.at || Math.abs(now - applied.at) > VOLUME_DELAY_MS) return undefined;
+  return {
+    own: revisions[digests.lastIndexOf(directory)]?.revision ?? "expired",
+    newest,
+    has: "newest",
+    unrecorded: changed,
+  };
 }
 
+/** What is needed to compare a directory with the stored revisions. */
+export type DirectoryPorts = Pick<NodeSetsPorts, "store" | "digests" | "evidence" | "resolve" | "unrecorded">;
+
 /** Finds the lag of a Pod. Unlike `NodeSets`, it stores nothing, because the Pods' names change with every rollout. */
-export function sharedSource(
-  ports: Pick<NodeSetsPorts, "store" | "digests" | "evidence" | "resolve"> & { readonly clock: Clock },
-): { findLag(snapshot: AddonSnapshot, signal: AbortSignal): Promise<Lag | undefined> } {
+export function sharedSource(ports: DirectoryPorts & { readonly clock: Clock }): {
+  findLag(snapshot: AddonSnapshot, signal: AbortSignal): Promise<Lag | undefined>;
+} {
   const { store, digests, evidence, resolve, clock } = ports;
   const startedAt = clock.now();
   return {
     async findLag(snapshot, signal) {
       const [revisions, desired] = await Promise.all([store.list(signal), resolve(snapshot.addons.input, signal)]);
       const directory = digests.ofFiles(snapshot, desired, evidence.mounts);
-      return volumeLagOf({ directory, revisions, startedAt, now: clock.now() });
+      const [{ contentDigest: files, lastChange }, unrecorded, now] = [
+        snapshot.snapshot,
+        ports.unrecorded(),
+        clock.now(),
+      ];
+      const arrivedAt = Math.max(startedAt, now - clock.monotonic() + (lastChange?.at ?? Number.NEGATIVE_INFINITY));
+      return volumeLagOf({ directory, revisions, files, unrecorded, arrivedAt, now });
     },
   };
 }

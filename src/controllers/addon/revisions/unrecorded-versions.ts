@@ -1,4 +1,4 @@
-import { Limiter, withTimeout } from "../../../async/index.ts";
+import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
 import type { DesiredSet } from "../../../engine/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import { addonOfEntry, type RevisionStore, type SetMember, setDigest } from "../../../history/index.ts";
@@ -15,6 +15,9 @@ export interface UnrecordedPorts {
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly names: SetNames;
   readonly node: string | undefined;
+  /** The digest of the source's current files. */
+  readonly files?: () => string | undefined;
+  readonly clock: Clock;
   readonly changeLog: ChangeLog;
 }
 
@@ -103,15 +106,17 @@ export class UnrecordedVersions {
   }
 
   async #update(change: (signal: AbortSignal) => Promise<void>): Promise<void> {
-    const [term, { names, node, changeLog }] = [this.#term, this.#ports];
+    const [term, { names, node, clock, changeLog }] = [this.#term, this.#ports];
     if (term === undefined || term.signal.aborted) return;
     const run = async (): Promise<void> => {
       const signal = withTimeout(term.signal, WRITE_WITHIN_MS);
       await change(signal);
       const [after, addons] = [this.#newest, [...this.#addons].sort().slice(0, MAX_NAMED)];
       if (after === undefined || equalJson(addons, unrecordedSince(after, this.#stored))) return;
-      await writeUnrecorded({ client: term.client, signal }, names, { after, addons, node });
-      this.#stored = { after, addons, node };
+      const digest = node === undefined ? this.#ports.files?.() : undefined;
+      const value = { after, addons, node, ...(digest !== undefined && { files: { digest, at: clock.now() } }) };
+      await writeUnrecorded({ client: term.client, signal }, names, value);
+      this.#stored = value;
       changeLog.clear("unrecorded");
     };
     await this.#turns.run(run).catch((error: unknown) => {

@@ -11,13 +11,23 @@ export interface Unrecorded {
   readonly addons: readonly string[];
   /** The node whose directory the changed add-ons were read from. */
   readonly node?: string | undefined;
+  /**
+   * If there is no `node`: the digest of the files that the changed add-ons were read from, and the time in milliseconds
+   * since the epoch.
+   */
+  readonly files?: { readonly digest: string; readonly at: number } | undefined;
 }
 
 const ANNOTATION = "keelson.dev/unrecorded";
 const SCHEMA = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ after: v.number(), addons: v.array(v.string()), node: v.optional(v.string()) }),
+  v.object({
+    after: v.number(),
+    addons: v.array(v.string()),
+    node: v.optional(v.string()),
+    files: v.optional(v.object({ digest: v.string(), at: v.number() })),
+  }),
 );
 
 /** Reads from the status ConfigMap which add-ons have changes that are not yet stored as a revision. */
