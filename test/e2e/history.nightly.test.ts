@@ -173,12 +173,12 @@ describeWithControlPlane(
       expect(await contentOf(`${set}-new`)).toBeUndefined();
       const planned = await fixture.run("plan", "-o", "json");
       expect(JSON.parse(planned.out)).toMatchObject({ steps: [], hold: { revision: 1 } });
-      expect(await fixture.history()).toHaveLength(3);
+      // The edits during the pin are recorded in a revision that changes no object.
+      expect((await fixture.revisions(4))[3]).toMatchObject({ added: 0, changed: 0, removed: 0 });
 
       expect(await fixture.json("resume")).toMatchObject({ was: { revision: 1, reason: "2 is broken" } });
       await Promise.all([comesTo(`${set}-a`, "3"), comesTo(`${set}-b`, undefined), comesTo(`${set}-new`, "1")]);
-      const [, , , fourth] = await fixture.revisions(4);
-      expect(fourth?.cause).toMatch(/^resume by /);
+      expect((await fixture.revisions(5))[4]?.cause).toMatch(/^resume by /);
       const causes = (await fixture.lines()).map(({ action, cause }) => `${action}: ${cause}`);
       expect(causes.some((cause) => /^apply: rollback to 1 by .*alice@/.test(cause))).toBe(true);
       expect(causes.some((cause) => /^delete: rollback to 1 by /.test(cause))).toBe(true);

@@ -65,6 +65,10 @@ describeWithControlPlane(
         await each(async (sequence, { after }) => {
           sequence.changeNode();
           await sequence.take(after);
+          // Deliver these changes to the other node too. If they revert the release, its copy would count as the newer one.
+          sequence.changeNode();
+          sequence.upgrade();
+          sequence.changeNode();
           await sequence.end();
         });
       });
