@@ -303,6 +303,7 @@ export class SetParts {
     ];
     const store = new OverrideStore({ client, set, namespace: SYSTEM_NAMESPACE });
     return new Pipeline({
+      isFollowing: (addon) => this.versions.isFollowing(addon),
       overrides: {
         store,
         defaultNamespace: client.defaultNamespace,

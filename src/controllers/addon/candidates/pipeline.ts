@@ -26,6 +26,8 @@ type Renders = Omit<OverrideStagePorts["packages"], "views"> & {
 
 /** The dependencies of a {@link Pipeline}. */
 export interface PipelinePorts {
+  /** See `ActiveVersions.isFollowing`. Default: true. */
+  readonly isFollowing?: (addon: string) => boolean;
   readonly packages: Renders;
   readonly overrides: Omit<OverrideStagePorts, "packages">;
   readonly environment: EnvironmentPorts;
@@ -266,7 +268,10 @@ export class Pipeline {
     if (!this.#isStale && files === before && isSame(packages, this.#current?.packages ?? [])) return;
     this.#isStale = false;
     const overridden = this.#overrides?.merge();
-    const merged = overridden && withEarlierOverrides({ snapshot: overridden.snapshot, packages }, this.#applied);
+    // A package that is pinned, or whose files lag, is not being upgraded, and its earlier overrides were not applied.
+    const following = packages.filter(({ name }) => overridden && this.#ports.isFollowing?.(name) !== false);
+    const merged =
+      overridden && withEarlierOverrides({ snapshot: overridden.snapshot, packages: following }, this.#applied);
     this.#applied = { snapshot: merged ?? withPackages(files, packages), packages };
     const snapshot = {
       ...this.#applied.snapshot,
