@@ -149,10 +149,6 @@ describeWithControlPlane("rollbacks with Pods", (plane) => {
       pods.crashing.set("down:2", new Date());
       first.write(A, plain(release("down", "2")));
       await runs("down", "2,2");
-      await eventually(
-        "the start of the upgrade is stored",
-        async () => (await stateOf(first))?.healthy?.[0]?.[1].leftAt,
-      );
       await first.stop();
 
       pods.lost.set("n2", new Date(Date.now() + 1_000));

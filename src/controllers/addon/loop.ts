@@ -98,6 +98,8 @@ export class AddonLoop {
       onDeclared: () => {
         listener.onDeclared?.(this.parts.engine.desired.remarks);
         void this.parts.noteDirectory(signal);
+        if (this.#term?.signal.aborted === false && this.parts.rollback.times.noteUpgrades())
+          this.#writer?.changed(true);
         this.#reportNewInput();
         this.changed();
       },

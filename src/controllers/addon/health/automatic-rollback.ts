@@ -17,6 +17,7 @@ import { OutageCheck } from "./outage-check.ts";
 import { Renames, type RenamesPorts } from "./renames.ts";
 import { podError } from "./rollback-requests.ts";
 import { UpgradeFacts, type UpgradeFactsPorts, type UpgradeReport } from "./upgrade-facts.ts";
+import { UpgradeTimes } from "./upgrade-times.ts";
 
 /** The dependencies of {@link AutomaticRollback}. */
 export interface AutomaticRollbackPorts
@@ -61,6 +62,7 @@ const MAX_CAUSE = 600;
  */
 export class AutomaticRollback {
   readonly facts: UpgradeFacts;
+  readonly times: UpgradeTimes;
   readonly #ports: AutomaticRollbackPorts;
   readonly #timers: Map<string, HealthTimer> = new Map();
   readonly #crashes: CrashWatch;
@@ -77,6 +79,7 @@ export class AutomaticRollback {
     this.#stored = new Map(ports.healthy);
     this.#renames = new Renames(ports, (addon) => this.facts.versionOf(addon));
     this.#crashes = new CrashWatch(ports);
+    this.times = new UpgradeTimes(ports, this.facts, this.#crashes);
     this.#crashes.noteOutage();
     this.#outages = new OutageCheck({
       ...ports,
@@ -240,7 +243,7 @@ export class AutomaticRollback {
   #observeAddon(addon: string, rows: readonly DesiredRow[], isComplete: () => boolean): Upgrade | undefined {
     const { engine, clock, revisionOf, healthy: all } = this.#ports;
     const [now, limit, version = ""] = [clock.monotonic(), this.facts.limitOf(addon), this.facts.versionOf(addon)];
-    const healthy = this.#dated(addon);
+    const healthy = this.times.update(addon);
     const unready =
       this.facts.unreadyIn(addon, rows) ?? (healthy?.version === version ? undefined : this.facts.unfinishedIn(addon));
     const running = this.#timers.get(addon);
@@ -267,41 +270,13 @@ export class AutomaticRollback {
       all.set(addon, {
         ...common(),
         revision,
-        previous: this.#previousOf(addon, rows, timer),
+        previous: this.times.previousOf(addon, rows, timer),
         ...this.facts.keyOf(addon),
       });
     // Forget the last healthy version if it has itself been unhealthy past the time limit, so no rollback uses it.
     else if (healthy?.version === version && timer.isExpired(limit, now)) all.delete(addon);
     else if (healthy !== undefined || unready === undefined) this.#timers.set(addon, timer);
     return healthy !== undefined && this.facts.isUpgraded(addon) ? { addon, timer, healthy, unready, rows } : undefined;
-  }
-
-  /**
-   * Updates and returns the record of an add-on's last healthy version. Sets `leftAt` if an upgrade has replaced that
-   * version, and drops the `previous` field once it has expired.
-   */
-  #dated(addon: string): HealthyVersion | undefined {
-    const { healthy, clock } = this.#ports;
-    const before = healthy.get(addon);
-    if (before === undefined) return undefined;
-    const isWatched = before.version === this.facts.versionOf(addon) && !this.facts.isPinned(addon);
-    const dated = {
-      ...before,
-      leftAt: this.facts.isUpgraded(addon) ? this.facts.lostBy(addon) : undefined,
-      previous: isWatched && clock.now() < (before.previous?.until ?? 0) ? before.previous : undefined,
-    };
-    healthy.set(addon, dated);
-    return dated;
-  }
-
-  /** For an upgrade that has just become healthy: the version to roll back to in case the upgraded Pods crash later. */
-  #previousOf(addon: string, rows: readonly DesiredRow[], timer: HealthTimer): HealthyVersion["previous"] {
-    const { healthy, clock } = this.#ports;
-    const [before, remainingMs] = [healthy.get(addon), timer.appliedAt + this.facts.limitOf(addon) - clock.monotonic()];
-    if (before === undefined || !this.facts.isUpgraded(addon) || remainingMs <= 0) return undefined;
-    const { version, revision, storedAs, key, templates, leftAt } = before;
-    if (!rows.some((row) => this.#crashes.isChanged(row, templates))) return undefined;
-    return { version, revision, storedAs, key, templates, leftAt, until: Math.round(clock.now() + remainingMs) };
   }
 
   #report({ addon, healthy: { revision }, unready, rows, timer }: Upgrade): UpgradeReport {

@@ -1,0 +1,65 @@
+import type { Clock } from "../../../async/index.ts";
+import type { HealthyVersion } from "../state/saved-state.ts";
+import type { DesiredRow } from "./addon-rows.ts";
+import type { CrashWatch } from "./crash-watch.ts";
+import type { HealthTimer } from "./health-timer.ts";
+import type { UpgradeFacts } from "./upgrade-facts.ts";
+
+/** The dependencies of {@link UpgradeTimes}. */
+interface UpgradeTimesPorts {
+  readonly healthy: Map<string, HealthyVersion>;
+  readonly clock: Clock;
+}
+
+/**
+ * Maintains two times in the record of an add-on's last healthy version: when an upgrade began, and until when a crash loop
+ * causes a rollback.
+ */
+export class UpgradeTimes {
+  readonly #ports: UpgradeTimesPorts;
+  readonly #facts: UpgradeFacts;
+  readonly #crashes: CrashWatch;
+
+  constructor(ports: UpgradeTimesPorts, facts: UpgradeFacts, crashes: CrashWatch) {
+    [this.#ports, this.#facts, this.#crashes] = [ports, facts, crashes];
+  }
+
+  /**
+   * Records the start time of each new upgrade, and returns whether there was one. Call it as soon as the desired objects
+   * change: the next health check comes too late if the upgrade takes down the leader's node.
+   */
+  noteUpgrades(): boolean {
+    const { healthy } = this.#ports;
+    const begun = [...healthy].filter(([addon, { leftAt }]) => leftAt === undefined && this.#facts.isUpgraded(addon));
+    for (const [addon] of begun) this.update(addon);
+    return begun.length > 0;
+  }
+
+  /**
+   * Updates and returns the record of an add-on's last healthy version. Sets `leftAt` if an upgrade has replaced that
+   * version, and drops the `previous` field once it has expired.
+   */
+  update(addon: string): HealthyVersion | undefined {
+    const [{ healthy, clock }, facts] = [this.#ports, this.#facts];
+    const before = healthy.get(addon);
+    if (before === undefined) return undefined;
+    const isWatched = before.version === facts.versionOf(addon) && !facts.isPinned(addon);
+    const updated = {
+      ...before,
+      leftAt: facts.isUpgraded(addon) ? facts.lostBy(addon) : undefined,
+      previous: isWatched && clock.now() < (before.previous?.until ?? 0) ? before.previous : undefined,
+    };
+    healthy.set(addon, updated);
+    return updated;
+  }
+
+  /** For an upgrade that has just become healthy: the version to roll back to in case the upgraded Pods crash later. */
+  previousOf(addon: string, rows: readonly DesiredRow[], timer: HealthTimer): HealthyVersion["previous"] {
+    const [{ healthy, clock }, facts] = [this.#ports, this.#facts];
+    const [before, remainingMs] = [healthy.get(addon), timer.appliedAt + facts.limitOf(addon) - clock.monotonic()];
+    if (before === undefined || !facts.isUpgraded(addon) || remainingMs <= 0) return undefined;
+    const { version, revision, storedAs, key, templates, leftAt } = before;
+    if (!rows.some((row) => this.#crashes.isChanged(row, templates))) return undefined;
+    return { version, revision, storedAs, key, templates, leftAt, until: Math.round(clock.now() + remainingMs) };
+  }
+}
