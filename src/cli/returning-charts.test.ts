@@ -54,4 +54,20 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that returns", { timeout: 60_000 }, () 
       { action: "upgrade", hooks: ["pre-upgrade ConfigMap pre-upgrade"] },
     ]);
   });
+
+  it("cannot go to a revision in which only its CRDs were applied", async () => {
+    const { root, apply, run, json } = await cluster();
+    const crd = `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: as.example.test},
+ spec: {group: example.test, scope: Cluster, names: {kind: A, plural: as}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}`;
+    const failing = "db/chart/templates/failing.yaml";
+    writeFiles(root, { ...db("one"), "db/chart/crds/a.yaml": crd });
+    writeFiles(root, { [failing]: configMap("not_a_name", "1", "helm.sh/hook: pre-install") });
+    await run("apply -R -f DIR");
+    const [{ revision }] = (await json("history db")).revisions;
+    rmSync(join(root, failing));
+    await apply();
+
+    for (const flag of ["--dry-run", "--yes"])
+      expect((await run(`rollback db ${revision} ${flag}`)).err).toContain("db was not installed yet");
+  });
 });

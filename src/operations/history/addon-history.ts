@@ -10,10 +10,10 @@ import {
 } from "../../history/index.ts";
 import { versionInRevision } from "../status/addon-name.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
-import { type AddonInRevision, readLineage } from "./addon-lineage.ts";
+import { type AddonInRevision, precedesInstallation, readLineage } from "./addon-lineage.ts";
 import { type HistoryPorts, isoOf, storeOf } from "./history-ports.ts";
 import type { AddonOutcome, HistoryReport } from "./reports.ts";
-import { hasRun, ifUnreadable, storedVersionOf } from "./stored-version.ts";
+import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
 type Row = HistoryReport["revisions"][number];
 
@@ -29,9 +29,7 @@ export async function historyOfAddon(
   for (const [at, each] of stored.entries()) {
     const isPinned = each.summary.revision === pin;
     if (each.change === undefined && !isPinned) continue;
-    // Skip a revision that contains only a chart's Namespace and CRDs, which are applied before the chart is installed.
-    // Such a revision is not a version of the add-on.
-    if (each.members.size > 0 && !hasRun(each.members) && hasRun(stored.at(-1)?.members ?? each.members)) continue;
+    if (!isPinned && precedesInstallation(stored, at)) continue;
     const version = await readVersion(ports, each);
     const outcome = isPinned ? "pinned" : outcomeOf(stored, at);
     revisions.push({ ...rowOf(each, at === 0), outcome, ...(version && { version }) });

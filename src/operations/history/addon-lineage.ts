@@ -12,7 +12,7 @@ import {
 import { findAddon, requireAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
 import { type HistoryPorts, storeOf } from "./history-ports.ts";
-import { ifUnreadable } from "./stored-version.ts";
+import { hasRun, ifUnreadable } from "./stored-version.ts";
 
 /** An add-on in one revision. */
 export interface AddonInRevision {
@@ -104,6 +104,16 @@ function changeOfInput(
     : undefined;
 }
 
+/**
+ * Whether `stored[at]` has only a chart's Namespace and CRDs, which are applied before the chart is installed. Such a revision
+ * is not a version of the add-on.
+ */
+export function precedesInstallation(stored: readonly AddonInRevision[], at: number): boolean {
+  const [own, ...later] = stored.slice(at);
+  if (own === undefined || own.members.size === 0 || own.summary.renders?.[own.name] !== undefined) return false;
+  return !hasRun(own.members) && later.some(({ members }) => hasRun(members));
+}
+
 /** The names and objects that the rollback of one add-on covers. */
 export interface RollbackScope {
   /** The add-on's name in the target revision. */
@@ -119,7 +129,7 @@ export interface RollbackScope {
 
 /**
  * Finds the names and objects that a rollback of the add-on to `revision` affects. Reads that revision and all later ones.
- * Rejects with `NotFound` if `revision` lacks the add-on.
+ * Rejects with `NotFound` if `revision` lacks the add-on, and with `Refused` if the add-on was not installed yet.
  */
 export async function readRollbackScope(ports: HistoryPorts, text: string, revision: number): Promise<RollbackScope> {
   const place = `revision ${revision}`;
@@ -128,6 +138,10 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const [target, newest] = [stored[0], stored.at(-1)];
   const known = target === undefined ? [] : [...addonsOf(target.all)];
   const addon = requireAddon(target?.members.size ? target.name : text, known, place);
+  if (precedesInstallation(stored, 0)) {
+    const message = `${addon} was not installed yet in ${place}, so a rollback would uninstall it: name a revision from keelson history ${addon}`;
+    throw new KeelsonError("Refused", message, { object: place });
+  }
   const isOfOther = (key: string, { all, members }: AddonInRevision): boolean => all.has(key) && !members.has(key);
   // Restore the target revision's objects, except those that now belong to another add-on. If this add-on has no objects in
   // the newest revision, restore all of them, so that a rollback under its old name still works.
