@@ -45,10 +45,7 @@ export class DashboardHistory {
   async revisions(signal: AbortSignal, text?: string): Promise<Revisions> {
     const ports = this.ports(signal);
     const { revisions, hold, pins, addon } = await readHistory(ports, text);
-    const rejected = await findRejectedRevisions(
-      ports,
-      revisions.map(({ revision }) => revision),
-    );
+    const rejected = await findRejectedRevisions(ports, revisions);
     const newestFirst = revisions
       .map((summary): RevisionView => {
         const addons = rejected.get(summary.revision)?.filter((name) => name === (addon ?? name)) ?? [];

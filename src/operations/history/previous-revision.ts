@@ -55,7 +55,7 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn: latestIn(lineage) }));
   // Start over if a revision was stored in the meantime: the leader may have just stored the newer version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
-  const rejectedVersions = new Set(lineage.flatMap(({ name }) => rejected?.get(name)?.versions ?? []));
+  const rejectedVersions = [...new Set(lineage.flatMap(({ name }) => rejected?.get(name) ?? []))];
   const targetIn = (stored: readonly AddonInRevision[]): number | undefined =>
     rollbackTarget(stored, { latest: latestIn(stored), hasNewer, rejected: rejectedVersions });
   const stored = await withoutEmptyChanges(ports, lineage, targetIn);

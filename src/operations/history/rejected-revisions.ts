@@ -1,5 +1,6 @@
+import type { RevisionSummary } from "../../history/index.ts";
 import { controlOf, type HistoryPorts, storeOf } from "./history-ports.ts";
-import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
+import { ifUnreadable, wasRejected } from "./stored-version.ts";
 
 /**
  * Finds the add-on versions in these revisions that were rolled back automatically. Returns the add-ons' names by revision
@@ -7,17 +8,16 @@ import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
  */
 export async function findRejectedRevisions(
   ports: HistoryPorts,
-  revisions: readonly number[],
+  revisions: readonly RevisionSummary[],
 ): Promise<ReadonlyMap<number, readonly string[]>> {
   const { rejected } = await controlOf(ports);
   const found = new Map<number, readonly string[]>();
   if (rejected === undefined) return found;
-  for (const revision of revisions) {
-    const members = await storeOf(ports).members(revision, ports.signal).catch(ifUnreadable);
-    const addons = [...rejected].flatMap(([addon, { versions }]) =>
-      versions?.includes(storedVersionOf(addon, members ?? new Map())) ? addon : [],
-    );
-    if (addons.length > 0) found.set(revision, addons);
+  for (const summary of revisions) {
+    const members = await storeOf(ports).members(summary.revision, ports.signal).catch(ifUnreadable);
+    if (members === undefined) continue;
+    const addons = [...rejected].flatMap(([name, own]) => (wasRejected({ name, members, summary }, own) ? name : []));
+    if (addons.length > 0) found.set(summary.revision, addons);
   }
   return found;
 }

@@ -28,6 +28,7 @@ function historyOf(text: string): AddonInRevision[] {
     const members = membersOf(versions[at]!);
     const summary = {
       revision: at + 1,
+      inputs: { db: `input of ${versions[at]!.replace("-encrypted", "")}` },
       ...(word.endsWith("!") && { unapplied: ["db"] }),
     } as unknown as RevisionSummary;
     const change = versions[at] === versions[at - 1] ? undefined : { added: 0, changed: 1, removed: [], files: [] };
@@ -46,6 +47,7 @@ it.each([
   { name: "counts a version that was applied later", history: "a b! b c", target: 2 },
   { name: "does not go to the version that has run all the time", history: "a b c! b", target: 1 },
   { name: "skips a rejected version", history: "a b c", rejected: "b", target: 1 },
+  { name: "skips it if its values were encrypted since", history: "a b b-encrypted c", rejected: "b", target: 1 },
   { name: "stays at a rejected version that runs again", history: "a b", rejected: "b", hasNewer: true, target: 2 },
   { name: "goes further back from a pin", history: "a b c b", latest: 2, target: 1 },
   { name: "never goes to a chart's CRDs alone", history: "crds a" },
@@ -54,9 +56,9 @@ it.each([
   { name: "does not count a package in EnsureExists mode as a version", history: "a b ensured b", target: 1 },
   { name: "brings a removed add-on back", history: "a b gone", target: 2 },
 ])("keelson rollback ADDON $name", ({ history, hasNewer = false, latest = 99, rejected = "none", target }) => {
-  const versions = new Set([storedVersionOf("db", membersOf(rejected))]);
+  const rejections = [{ rejected: [`input of ${rejected}`], versions: [storedVersionOf("db", membersOf(rejected))] }];
 
-  expect(rollbackTarget(historyOf(history), { latest, hasNewer, rejected: versions })).toBe(target);
+  expect(rollbackTarget(historyOf(history), { latest, hasNewer, rejected: rejections })).toBe(target);
 });
 
 it.each([

@@ -1,9 +1,10 @@
 // Chooses the target revision of `keelson rollback ADDON`. Pure.
+
+import type { Rejections } from "../../controllers/addon/index.ts";
 import { VERSIONS_PER_ADDON } from "../../history/index.ts";
-import type { Digest } from "../../object/index.ts";
 import { outcomeOf } from "./addon-history.ts";
 import type { AddonInRevision } from "./addon-lineage.ts";
-import { hasRun, storedVersionOf } from "./stored-version.ts";
+import { hasRun, storedVersionOf, wasRejected } from "./stored-version.ts";
 
 /** The inputs for choosing the target, other than the add-on's history. */
 export interface TargetFacts {
@@ -15,7 +16,7 @@ export interface TargetFacts {
   /** True if the add-on has a newer version that is not in any revision yet. */
   readonly hasNewer: boolean;
   /** The versions that were rolled back automatically, under any name that the add-on has had. */
-  readonly rejected: ReadonlySet<Digest>;
+  readonly rejected: readonly Rejections[];
 }
 
 /** The revision of the last version that ran before the newest version; undefined if there is none. */
@@ -24,12 +25,12 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
   const versions = [...stored.entries()].filter(
     ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
   );
-  const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, { name, members }]) => {
+  const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, version]) => {
     // Allow the running version even if it was once rolled back automatically. A user may since have restored it with
     // `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
-    const isAllowed = isRunning || !rejected.has(storedVersionOf(name, members));
-    return canRestore(members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
+    const isAllowed = isRunning || !rejected.some((each) => wasRejected(version, each));
+    return canRestore(version.members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
   });
   return found?.[1].summary.revision;
 }

@@ -1,6 +1,6 @@
-import { versionDigest } from "../../controllers/addon/index.ts";
+import { type Rejections, versionDigest } from "../../controllers/addon/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
-import { addonOfEntry, type IndexEntry, type Members } from "../../history/index.ts";
+import { addonOfEntry, type IndexEntry, type Members, type RevisionSummary } from "../../history/index.ts";
 import { type Digest, parseRefKey } from "../../object/index.ts";
 import { isFromCrds } from "../../source/index.ts";
 
@@ -11,6 +11,17 @@ import { isFromCrds } from "../../source/index.ts";
 export function storedVersionOf(addon: string, members: ReadonlyMap<string, IndexEntry>): Digest {
   const own = [...members].filter(([, entry]) => addonOfEntry(entry) === addon && !entry.isLeaving);
   return versionDigest(own.map(([key, { mode, digest }]) => ({ kind: parseRefKey(key).kind, mode, digest })));
+}
+
+/**
+ * Whether an add-on's version in a revision was rolled back automatically. A chart is also recognized by its input, because
+ * its objects can change without an upgrade, for example when its values are encrypted.
+ */
+export function wasRejected(
+  { name, members, summary }: { readonly name: string; readonly members: Members; readonly summary: RevisionSummary },
+  { rejected, versions = [] }: Rejections,
+): boolean {
+  return versions.includes(storedVersionOf(name, members)) || rejected.includes(summary.inputs?.[name] ?? "");
 }
 
 /** A `catch` handler that ignores a damaged or just expired revision, so that the other revisions can still be read. */

@@ -27,6 +27,7 @@ export {
   type PauseTarget,
   type Pin,
   parseControl,
+  type Rejections,
   staleConfirmation,
   targetId,
   watchControl,
