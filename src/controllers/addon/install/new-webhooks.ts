@@ -2,7 +2,8 @@ import type { Clock } from "../../../async/index.ts";
 import type { PackageRecord } from "../../../history/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import type { PackageStep } from "./next-step.ts";
-import { identityOf, type PackageState } from "./package-view.ts";
+import { identityOf } from "./object-identity.ts";
+import type { PackageState } from "./package-view.ts";
 
 const LIMIT_MS = 2 * 60_000;
 

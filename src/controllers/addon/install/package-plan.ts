@@ -3,10 +3,11 @@ import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import { formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
-import { identityOf, type PackageState } from "./package-view.ts";
+import { identityOf } from "./object-identity.ts";
+import type { PackageState } from "./package-view.ts";
 import { passwordsLeftBy } from "./passwords.ts";
 import { synced } from "./record-sync.ts";
-import { hooksOf, isSkipped, latestOf, postEventOf } from "./records.ts";
+import { hookNames, latestOf, postEventOf } from "./records.ts";
 
 /** The steps that reconciling a chart would run, apart from applying its objects. */
 export interface PackagePlan {
@@ -54,16 +55,16 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
     ...changesOfValues(before, situation.found),
     ...((error ?? run?.failure) !== undefined && { failed: true }),
     ...(situation.isPaused && { paused: true }),
-    hooks: events
-      .filter((event) => !isSkipped(render, event))
-      .flatMap((event) => hooksOf(render, event).map((hook) => `${event} ${describe(hook)}`))
-      .slice(run?.done),
+    hooks: hookNames(render, events).slice(run?.done),
     generated: generatedIn(render),
     ...(replaced.length > 0 && { replaced }),
   };
 }
 
-/** A package's state once the hooks of its previewed record have succeeded. Unchanged if one of them has failed, or if its return after an uninstall was refused. Pure. */
+/**
+ * A package's state once the hooks of its previewed record have succeeded. Unchanged if one of them has failed, or if its
+ * return after an uninstall was refused. Pure.
+ */
 export function stateAfterHooks(state: PackageState, previewed: PackageRecord): PackageState {
   const { found } = state.situation;
   if (found === undefined || previewed.isUninstalled === true || previewed.run?.failure !== undefined) return state;
@@ -76,7 +77,7 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
 function generatedIn({ objects }: Render, isMeant = (_object: ManifestObject, _field: string) => true): string[] {
   return objects.flatMap((object) =>
     (object.generated?.fields ?? []).flatMap((field) =>
-      isMeant(object, field) ? `${describe(object)}: ${field}` : [],
+      isMeant(object, field) ? `${object.kind} ${object.name}: ${field}` : [],
     ),
   );
 }
@@ -96,8 +97,4 @@ function changesOfValues(
   if (before?.parts === undefined || parts === undefined) return {};
   const values = valueChanges(before.parts, parts);
   return values.length === 0 ? {} : { values, ...(parts.rest === before.parts.rest && { isOnlyValues: true }) };
-}
-
-function describe({ kind, name }: ManifestObject): string {
-  return `${kind} ${name}`;
 }

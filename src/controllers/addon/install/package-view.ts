@@ -1,6 +1,6 @@
 import { type RemovalHold, UNTIL_RESUMED } from "../../../engine/index.ts";
 import { type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
-import { addonOf, type ManifestObject, namespaceOf, type Problem } from "../../../manifest/index.ts";
+import { addonOf, type ManifestObject, type Problem } from "../../../manifest/index.ts";
 import { groupVersionKindOf, type ObjectRef } from "../../../object/index.ts";
 import {
   chartOfPackage,
@@ -23,9 +23,10 @@ import {
   returnsToChosen,
   type Situation,
 } from "./next-step.ts";
+import { identityOf } from "./object-identity.ts";
 import { passwordsLeftBy, passwordsOf } from "./passwords.ts";
 import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
-import { hooksOf, isFromProgram, latestOf } from "./records.ts";
+import { hookNames, hooksOf, isFromProgram, latestOf } from "./records.ts";
 
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
 const DELETE_EVENTS = ["pre-delete", "post-delete"] as const;
@@ -155,9 +156,7 @@ export function holdOf({ record, situation: { found, isFollowing }, error }: Pac
   if (found === undefined) {
     if (record.isOrphaning === true || !hasDeleteHooks(record) || run?.event === "post-delete") return undefined;
     const failure = error ?? run?.failure?.message;
-    const hooks = DELETE_EVENTS.flatMap((event) =>
-      hooksOf(active, event).map((each) => `${event} ${each.kind} ${each.name}`),
-    );
+    const hooks = hookNames(active, DELETE_EVENTS);
     return {
       reason: `package ${name} has delete hooks, which can destroy data: confirming runs them (${hooks.join(", ")})`,
       waitsFor:
@@ -197,16 +196,6 @@ export function keptPasswords({ record, situation: { found, running } }: Package
 export function describeHook(record: PackageRecord, { event, done }: HookRun): string {
   const hook = hooksOf(latestOf(record), event)[done];
   return hook === undefined ? `the ${event} hooks` : `the ${event} hook ${hook.kind} ${hook.name}`;
-}
-
-/** The key that identifies an object within its package. */
-export function identityOf(object: ManifestObject): string {
-  return `${object.kind} ${namespaceOf(object)} ${object.name}`;
-}
-
-/** Objects by {@link identityOf}. */
-export function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> {
-  return new Map(objects.map((each) => [identityOf(each), each]));
 }
 
 /** The objects to apply. They include the next render's `crds/`, which must be applied before its `pre-*` hooks run. */

@@ -3,6 +3,7 @@
 import type { PackageRecord, Render } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
 import { fieldOf, parseJson, refKey } from "../../../object/index.ts";
+import { byIdentity, identityOf } from "./object-identity.ts";
 import { latestOf } from "./records.ts";
 
 function isSecret({ apiVersion, kind }: ManifestObject): boolean {
@@ -59,9 +60,10 @@ export function passwordsOf(record: PackageRecord): ReadonlySet<string> {
 export function passwordsLeftBy(record: PackageRecord, objects: readonly ManifestObject[]): readonly string[] {
   const { active, leftPasswords = [] } = record;
   if (active === undefined || active.objects === objects) return leftPasswords;
-  const stays = (old: ManifestObject): boolean =>
-    objects.some((each) => each.kind === old.kind && each.name === old.name && namespaceOf(each) === namespaceOf(old));
-  const added = active.objects.some((each) => isVolume(each) && !stays(each)) ? passwordsOf(record) : [];
+  const staying = byIdentity(objects);
+  const added = active.objects.some((each) => !staying.has(identityOf(each)) && isVolume(each))
+    ? passwordsOf(record)
+    : [];
   const declared = new Set(objects.filter(isSecret).map((secret) => secretKey(secret, active)));
   return [...new Set([...leftPasswords, ...added])].filter((key) => !declared.has(key));
 }

@@ -16,7 +16,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
 import { rejectEmptiedFiles } from "./emptied-files.ts";
-import { byIdentity, identityOf } from "./package-view.ts";
+import { byIdentity, identityOf } from "./object-identity.ts";
 import { generatedSecrets, mayHavePasswords } from "./passwords.ts";
 import { type AliasedPackage, detailsOf } from "./record-sync.ts";
 import { latestOf, withRender } from "./records.ts";

@@ -44,6 +44,13 @@ export function hooksOf(render: Render | undefined, event: HookEvent): readonly 
     );
 }
 
+/** Names the hooks of these events for a message, in the order in which they run: `pre-upgrade Job migrate`. */
+export function hookNames(render: Render | undefined, events: readonly HookEvent[]): readonly string[] {
+  return events
+    .filter((event) => !isSkipped(render, event))
+    .flatMap((event) => hooksOf(render, event).map(({ kind, name }) => `${event} ${kind} ${name}`));
+}
+
 /** The newest render of a record. Its hooks are the ones that run. */
 export function latestOf({ next, active }: PackageRecord): Render | undefined {
   return next ?? active;

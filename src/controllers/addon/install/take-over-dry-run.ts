@@ -15,7 +15,7 @@ import {
 } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { APPLYSET_PART_OF_LABEL, addonIdentity, namesOf } from "../state/identity.ts";
-import { identityOf } from "./package-view.ts";
+import { identityOf } from "./object-identity.ts";
 import {
   asFormer,
   FORMER_MANAGER,

@@ -7,7 +7,7 @@ import type { ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, holdsData, isPruneDisabled, MODE_LABEL, PACKAGE_LABEL } from "../../../object/index.ts";
 import { differences } from "../../../render/index.ts";
 import { type ValidPackage, withSubcharts } from "../../../source/index.ts";
-import { byIdentity, identityOf } from "./package-view.ts";
+import { byIdentity, identityOf } from "./object-identity.ts";
 import { hasHooks, latestOf } from "./records.ts";
 import type { Candidate, TakeOverContext } from "./take-over-candidate.ts";
 import { dryRun, withSucceededJobs } from "./take-over-dry-run.ts";

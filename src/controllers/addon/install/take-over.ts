@@ -10,7 +10,7 @@ import { firstExpiry } from "../../../render/index.ts";
 import { chartValues, isFromCrds, type ValidPackage } from "../../../source/index.ts";
 import { type HelmRelease, NO_RELEASE, readRelease } from "./helm-release.ts";
 import { inputDifferences } from "./helm-release-inputs.ts";
-import { identityOf } from "./package-view.ts";
+import { identityOf } from "./object-identity.ts";
 import { withRender } from "./records.ts";
 import type { Candidate, TakeOverContext } from "./take-over-candidate.ts";
 import { type DryRun, dryRun, withSucceededJobs } from "./take-over-dry-run.ts";

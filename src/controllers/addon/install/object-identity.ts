@@ -1,0 +1,12 @@
+// Identifies an object across the renders of one package. Pure.
+import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
+
+/** The key that identifies an object within its package. */
+export function identityOf(object: ManifestObject): string {
+  return `${object.kind} ${namespaceOf(object)} ${object.name}`;
+}
+
+/** Objects by {@link identityOf}. */
+export function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> {
+  return new Map(objects.map((each) => [identityOf(each), each]));
+}
