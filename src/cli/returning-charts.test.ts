@@ -1,5 +1,6 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { descriptorOf, type Files, writeFiles } from "../operations/files.case.ts";
 import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
@@ -69,5 +70,30 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that returns", { timeout: 60_000 }, () 
 
     for (const flag of ["--dry-run", "--yes"])
       expect((await run(`rollback db ${revision} ${flag}`)).err).toContain("db was not installed yet");
+  });
+
+  it.each([
+    { after: "mode: Unmanaged", hooks: [] },
+    { after: "an uninstall", hooks: ["pre-install ConfigMap pre-install"] },
+  ])("by a rollback after $after, runs the hooks $hooks when it is resumed", async ({ after, hooks }) => {
+    const { root, apply, run, json } = await cluster();
+    const files = { ...db("one"), "db/chart/templates/all.yaml": `${configMap("a", "1")}${HOOKS.join("")}` };
+    await apply(files);
+    // Creation times are in whole seconds.
+    await setTimeout(1_000);
+    if (after === "an uninstall") rmSync(join(root, "db"), { recursive: true });
+    else
+      writeFiles(root, {
+        "db/keelson.yaml": String(db("one")["db/keelson.yaml"]).replace("{chart:", "{mode: Unmanaged, chart:"),
+      });
+    await apply();
+    await run("rollback db --yes");
+    await apply();
+
+    writeFiles(root, files);
+    await run("resume db");
+
+    const { packages = [] } = await json("plan DIR");
+    expect(packages.flatMap((each: { hooks: string[] }) => each.hooks)).toEqual(hooks);
   });
 });

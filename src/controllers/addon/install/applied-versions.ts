@@ -189,6 +189,12 @@ export async function stillRuns(earlier: Render, active: Render, context: DryRun
   );
 }
 
+/** Whether all objects of a render have existed ever since the revision was stored, so that no uninstall has deleted one. */
+export async function existedSince({ time }: RevisionSummary, { objects }: Render, term: Term): Promise<boolean> {
+  const located = await mapInParallel(objects, (object) => locate(object, term));
+  return located.every(({ live }) => Date.parse(live?.metadata.creationTimestamp ?? "") <= Date.parse(time));
+}
+
 /**
  * Of an uninstalled package's `renders`, newest first, the one whose generated passwords were left in the cluster. That is
  * an earlier render if the package was uninstalled after a rollback. Undefined if the live Secrets match none.

@@ -6,6 +6,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
 import {
   compareInput,
+  existedSince,
   isContradicted,
   type RevisionInputPorts,
   renderOfLivePasswords,
@@ -101,9 +102,12 @@ async function returnedRecord(
   if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
   const input = kept ? "other" : await compareInput(running, found, context);
   const render = input === "other" ? kept : await (await programs()).fromRevision(running, found, context, input);
+  if (render === undefined) return undefined;
   // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
-  // restored the package's objects, but not what those hooks had set up.
-  return render && (record.isInstalled ? continuingWith : withRender)(record, render, randomUUID());
+  // restored the package's objects, but not what those hooks had set up. A package that was only orphaned has no record
+  // either, but it has kept its objects.
+  const isInstalled = record.isInstalled || (await existedSince(running, render, term));
+  return (isInstalled ? continuingWith : withRender)(record, render, randomUUID());
 }
 
 /** Reads the record's earlier renders, oldest first. Omits those that are lost. */
