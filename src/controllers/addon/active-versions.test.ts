@@ -6,7 +6,7 @@ import type { Revision } from "../../history/index.ts";
 import { ChangeLog, silentLogger } from "../../log/index.ts";
 import { ActiveVersions } from "./active-versions.ts";
 import { LagCheck, type LagCheckPorts } from "./revisions/lag.ts";
-import type { Lag } from "./revisions/node-sets.ts";
+import type { Lag } from "./revisions/node-lag.ts";
 import { configMap, desiredSet, directoryOf } from "./samples.case.ts";
 import { EMPTY_CONTROL, parseControl } from "./state/control.ts";
 import { namesOf } from "./state/identity.ts";

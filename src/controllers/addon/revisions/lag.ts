@@ -5,7 +5,8 @@ import type { ChangeLog, Logger } from "../../../log/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { Facts } from "../versions/decide.ts";
 import type { RecordsPorts } from "../versions/records.ts";
-import type { Lag, NodeSets } from "./node-sets.ts";
+import type { Lag } from "./node-lag.ts";
+import type { NodeSets } from "./node-sets.ts";
 
 /** The dependencies of a {@link LagCheck}. */
 export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {

@@ -5,7 +5,8 @@ import type { RevisionSummary } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
-import type { Lag, NodeSetsPorts } from "./node-sets.ts";
+import type { Lag } from "./node-lag.ts";
+import type { NodeSetsPorts } from "./node-sets.ts";
 
 /** A kubelet updates a volume within two minutes. Older files that stay for longer than this are a revert. */
 const VOLUME_DELAY_MS = 3 * 60_000;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { setDigest } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
-import { lagOf } from "./node-sets.ts";
+import { lagOf } from "./node-lag.ts";
 
 const [OLD, NEW, UNKNOWN] = ["v1:old", "v1:new", "v1:unknown"] as readonly string[] as readonly [
   Digest,
