@@ -28,6 +28,8 @@ describe("the simulation with environments", { timeout: 600_000 }, () => {
       { do: "other-environment", addon: "db", how: "typo" },
       { do: "node-down-or-leads", addon: "db", n: 0 },
       { do: "override", addon: "dns", n: 2, probe: "wait" },
+      { do: "edit", addon: "db", how: "version" },
+      { do: "switch-environment", addon: "db" },
       { do: "node-down-or-leads", addon: "db", n: 1 },
       { do: "production-away", addon: "db" },
       { do: "wrong-environment", addon: "db", how: "daemon" },

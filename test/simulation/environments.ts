@@ -9,6 +9,8 @@ import { type Addon, changed, stampOf } from "./source.ts";
 import type { Node, World } from "./world.ts";
 
 const SELECTED = "production,eu";
+/** Adds a layer that overrides an object which does not exist. That changes the digest of every directory, but no add-on. */
+const EXTENDED = `${SELECTED},extra`;
 const FOLDER = "addons/_environments";
 
 /** How the Keelson environments are set up in one run of the simulation. */
@@ -18,6 +20,8 @@ interface Arrangement {
   /** The content of the overrides file in the environment `staging`; undefined if that environment does not exist. */
   staging: string | undefined;
   isProductionAway: boolean;
+  /** The environment that the cluster remembers. */
+  selected: string;
   /** A node that is configured for staging by mistake. */
   misconfigured: Node | undefined;
 }
@@ -39,12 +43,18 @@ const wrongOverrides = ({ addons }: Simulation): string => addons.map(({ id }) =
  */
 export function useEnvironments(simulation: Simulation): void {
   for (const world of simulation.worlds) {
-    const own: Arrangement = { inEu: new Set(), staging: undefined, isProductionAway: false, misconfigured: undefined };
+    const own: Arrangement = {
+      inEu: new Set(),
+      staging: undefined,
+      isProductionAway: false,
+      selected: SELECTED,
+      misconfigured: undefined,
+    };
     arrangements.set(world, own);
     world.arrange = (files) => arranged(files, own);
     world.variablesOf = (node) => ({
       KEELSON_OVERRIDES: "",
-      KEELSON_ENVIRONMENT: node === own.misconfigured ? "staging" : node === world.nodes[0] ? SELECTED : "",
+      KEELSON_ENVIRONMENT: node === own.misconfigured ? "staging" : node === world.nodes[0] ? own.selected : "",
     });
   }
 }
@@ -65,6 +75,7 @@ function arranged(files: Node["files"], { inEu, staging, isProductionAway }: Arr
   });
   // Add a README to each environment, because Git does not keep empty folders.
   for (const name of SELECTED.split(",")) entries.push([`${FOLDER}/${name}/README.md`, "Overrides.\n"]);
+  entries.push([`${FOLDER}/extra/all.yaml`, replicas("unknown", 2)]);
   if (staging !== undefined) entries.push([`${FOLDER}/staging/all.yaml`, staging]);
   return Object.fromEntries(
     entries.filter(([path]) => !(isProductionAway && path.startsWith(`${FOLDER}/production/`))),
@@ -132,6 +143,18 @@ async function applyStaging(simulation: Simulation): Promise<void> {
   simulation.require(code === 3, "Truth/environment", `apply --environment=staging exits with ${code}: ${err}`);
 }
 
+/** Adds or removes a layer of the cluster's environment, and restarts the node whose flag names the environment. */
+async function switchEnvironment(simulation: Simulation): Promise<void> {
+  const [{ disturbed }, own] = [simulation, arrangementOf(simulation)];
+  const [first] = disturbed.nodes;
+  own.selected = own.selected === SELECTED ? EXTENDED : SELECTED;
+  const { code, err } = await disturbed.keelson(["environment", own.selected]);
+  simulation.require(code === 0, "Truth/environment", `keelson environment ${own.selected} failed: ${err}`);
+  if (first!.isDown) return;
+  await disturbed.stop(first!);
+  disturbed.start(first!);
+}
+
 /** The simulation steps that change or misconfigure Keelson environments. They require {@link useEnvironments}. */
 export const ENVIRONMENT_STEPS: Readonly<Record<string, StepKind>> = {
   "production-away": { law: "Undo", weight: 5, play: productionAway },
@@ -153,6 +176,7 @@ export const ENVIRONMENT_STEPS: Readonly<Record<string, StepKind>> = {
       return simulation.publish(simulation.disturbed);
     },
   },
+  "switch-environment": { law: "Writer", weight: 5, play: switchEnvironment },
   "wrong-environment": {
     law: "Writer",
     weight: 5,

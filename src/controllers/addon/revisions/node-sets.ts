@@ -6,7 +6,7 @@ import type { Digest } from "../../../object/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { SetNames } from "../state/identity.ts";
-import { releaseMark } from "../state/node-releases.ts";
+import { environmentMark, releaseMark } from "../state/node-releases.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "../state/own-config-map.ts";
 import type { Unrecorded } from "../state/unrecorded.ts";
 import { addKnown, appended, knownIn, shortened, withKnown } from "./known-directories.ts";
@@ -19,6 +19,12 @@ interface NotedDirectory {
   /** True if the directory was found not to lag. */
   readonly isActive: boolean;
   readonly filesSequence: number | undefined;
+  /** The environment whose overrides the digest includes; null if there is none. */
+  readonly environment: string | null;
+}
+
+function environmentOf({ snapshot }: AddonSnapshot): string | null {
+  return snapshot.environments?.selected.map(({ name }) => name).join() || null;
 }
 
 const NODES = defineResource("v1", "Node", "nodes", { namespaced: false });
@@ -63,13 +69,17 @@ export class NodeSets {
 
   /** Records the digest of a directory that does not lag. Pass its objects as `desired` if they are already resolved. */
   async note(snapshot: AddonSnapshot, desired: DesiredSet | undefined, signal: AbortSignal): Promise<void> {
-    const { digests, resolve, evidence } = this.#ports;
+    const { digests, resolve, evidence, isLeading } = this.#ports;
+    const environment = environmentOf(snapshot);
+    const isSwitched = this.#noted !== undefined && this.#noted.environment !== environment;
+    // A follower does not know whether it lags. It must find out before it replaces its entry: see `findLag`.
+    if (isSwitched && !isLeading() && (await this.findLag(snapshot, signal)) !== undefined) return;
     const digest = digests.ofFiles(
       snapshot,
       desired ?? (await resolve(snapshot.addons.input, signal)),
       evidence.mounts,
     );
-    await this.#note({ digest, filesSequence: snapshot.filesSequence, isActive: true }, signal);
+    await this.#note({ digest, filesSequence: snapshot.filesSequence, environment, isActive: true }, signal);
     await this.#outdateFormer(signal);
   }
 
@@ -87,24 +97,26 @@ export class NodeSets {
     // Leave out the nodes that have the same directory as this one: they cannot be ahead of it.
     const same = this.#ports.digests.ofFiles(snapshot, desired, this.#ports.evidence.mounts);
     const noted = new Map(Object.entries(own?.data ?? {}).filter(([name, digest]) => name !== node && digest !== same));
-    const directory = await this.#standsFor(
+    const lagWith = async (directory: Digest): Promise<Lag | undefined> => {
+      const unrecorded = this.#ports.unrecorded();
+      const lag = lagOf({ node, directory, revisions, noted, expired: knownIn(own), unrecorded });
+      if (lag?.node === undefined || !(await this.#isGone(lag.node, signal))) return lag;
+      noted.delete(lag.node);
+      return lagWith(directory);
+    };
+    // Another environment gives the same files another digest, so old files would look new. A node that lags therefore
+    // keeps its entry from the former environment until it has the files of the nodes that are ahead.
+    const [entry, environment] = [own?.data[node], environmentOf(snapshot)];
+    const isSwitched = (own?.annotations[environmentMark(node)] ?? null) !== environment;
+    const former = isSwitched && entry !== undefined && entry !== NOTHING ? await lagWith(entry) : undefined;
+    if (former !== undefined) return former;
+    const digest = await this.#standsFor(
       { ...snapshot, desired, own: same },
       noted.size === 0 ? [] : revisions,
       signal,
     );
-    await this.#note({ digest: directory, filesSequence: snapshot.filesSequence, isActive: false }, signal);
-    for (;;) {
-      const lag = lagOf({
-        node,
-        directory,
-        revisions,
-        noted,
-        expired: knownIn(own),
-        unrecorded: this.#ports.unrecorded(),
-      });
-      if (lag?.node === undefined || !(await this.#isGone(lag.node, signal))) return lag;
-      noted.delete(lag.node);
-    }
+    await this.#note({ digest, filesSequence: snapshot.filesSequence, environment, isActive: false }, signal);
+    return lagWith(digest);
   }
 
   /**
@@ -188,7 +200,7 @@ export class NodeSets {
     const [before, noted] = [this.#noted, changed ?? this.#noted];
     if (noted === undefined || this.#ports.access === "read") return;
     const directory = noted.digest;
-    if (before?.digest === changed?.digest) {
+    if (before?.digest === changed?.digest && before?.environment === changed?.environment) {
       this.#noted = noted;
       return;
     }
@@ -199,7 +211,12 @@ export class NodeSets {
     // count as ahead of nodes with older directories.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (before === undefined && own?.data[node] !== entry) this.#former = own?.data[node];
-    if (own?.data[node] !== entry || own.annotations[releaseMark(node)] !== entry) {
+    const environment = directory === NOTHING ? (own?.annotations[environmentMark(node)] ?? null) : noted.environment;
+    const marks = { [releaseMark(node)]: entry, [environmentMark(node)]: environment };
+    if (
+      own?.data[node] !== entry ||
+      Object.entries(marks).some(([key, value]) => (own.annotations[key] ?? null) !== value)
+    ) {
       // On the leader, record the previous directory digest as outdated, even if it was never stored as a revision. Skip
       // this if the files are unchanged. The digest then differs only because a package's input got an alias.
       const isReplaced = this.#ports.isLeading() && before?.filesSequence !== noted.filesSequence;
@@ -209,7 +226,7 @@ export class NodeSets {
       const write = {
         data: { [node]: entry },
         annotations: {
-          [releaseMark(node)]: entry,
+          ...marks,
           ...(replaced && replaced !== entry && withKnown(own, [replaced], current)),
         },
         manager: `${names.manager}-nodes`,

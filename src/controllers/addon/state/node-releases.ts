@@ -9,7 +9,16 @@ import { readOwn } from "./own-config-map.ts";
 
 /** The key of the annotation that copies a node's digest. It has a hash, because a node name may be too long for a key. */
 export function releaseMark(node: string): string {
-  return `keelson.dev/environments-${contentDigest(node).replace(/\W/g, "").slice(-16)}`;
+  return `keelson.dev/environments-${hashOf(node)}`;
+}
+
+/** The key of the annotation that names the environment in which a node's digest was computed. */
+export function environmentMark(node: string): string {
+  return `keelson.dev/environment-of-${hashOf(node)}`;
+}
+
+function hashOf(node: string): string {
+  return contentDigest(node).replace(/\W/g, "").slice(-16);
 }
 
 /** The nodes whose directory digest was last recorded by a Keelson release that does not support environments. */
