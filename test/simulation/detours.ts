@@ -68,7 +68,8 @@ async function mistype(simulation: Simulation, addon: Addon, how: string): Promi
   const { release, isRemoved, hasTypo, replicas } = source.addons[addon.id]!;
   if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
   if (beliefs.isHeld(addon.id) || (how === "override" && replicas === 1)) return;
-  await withLayout(simulation, addon, { mistake: how as Layout["mistake"] }, async () => {
+  const values = how === "moved-values" ? "override" : disturbed.layoutOf(addon).values;
+  await withLayout(simulation, addon, { mistake: how as Layout["mistake"], values }, async () => {
     await machine.sleep(4_000);
     const { code } = await disturbed.keelson(["wait", disturbed.nameOf(addon), "--timeout=4s"]);
     simulation.require(code !== 0, "Truth/wait", `keelson wait ${addon.id} exits with 0, but its ${how} has a typo`);
@@ -178,8 +179,8 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
   mistype: {
     law: "Undo",
     weight: 2,
-    variants: ["override", "label"],
-    fits: (addon, how) => how === "override" || !isPackage(addon),
+    variants: ["override", "label", "moved-values"],
+    fits: (addon, how) => (how === "moved-values" ? addon.kind === "chart" : how === "override" || !isPackage(addon)),
     play: (simulation, addon, { how }) => mistype(simulation, addon, how!),
   },
   "undo-set": {

@@ -150,7 +150,8 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   if (layout.values === "descriptor") spec += `${inline}\n`;
   // Pad the line to a fixed length, so that the file never shrinks. Keelson waits before it uses a file that has shrunk.
   else if (layout.values === "override")
-    files[`overrides/${id}-values.yaml`] = `${descriptorHead(id)}spec:\n${inline.padEnd(80)}\n`;
+    files[`overrides/${id}-values.yaml`] =
+      `${descriptorHead(id)}spec:\n${inline.padEnd(80)}\n${layout.mistake === "moved-values" ? "typo: [\n" : ""}`;
   else if (layout.values === "valuesFrom" || layout.values === "declared") {
     // Put a hash of the chart into the ConfigMap's name. When both the chart and its values change, the old chart then
     // never sees the new values, so Keelson applies one change instead of two.

@@ -84,9 +84,9 @@ export interface Layout {
   /**
    * A deliberate mistake. With `name` or `namespace`, that field is wrong in a chart's keelson.yaml. With `mode`,
    * keelson.yaml sets the mode EnsureExists. With `override`, the add-on's override does not parse. With `label`, the mode
-   * label of a plain ConfigMap is mistyped.
+   * label of a plain ConfigMap is mistyped. With `moved-values`, the override that has a chart's values is invalid YAML.
    */
-  readonly mistake?: "name" | "namespace" | "mode" | "override" | "label" | undefined;
+  readonly mistake?: "name" | "namespace" | "mode" | "override" | "moved-values" | "label" | undefined;
   /** If true, the chart has one more pre-upgrade hook. Unlike the other layout fields, this changes the chart's content. */
   readonly hasOtherHook?: boolean;
   /** If true, the add-on's extra ConfigMap is moved into a separate package. Not for charts. */

@@ -277,7 +277,10 @@ export class SetParts {
         this.evidence.isRemoved(name) &&
         (this.#context.mode !== "daemon" || this.evidence.settlesAt() <= this.#ports.clock.monotonic()) &&
         !prune.isOff,
-      awaitedBy: (found) => this.dependencies.awaitedBy(found),
+      awaitedBy: (found) => {
+        const file = this.pipeline.invalidOverrideOf(found.name);
+        return file === undefined ? this.dependencies.awaitedBy(found) : `a fix of ${file}`;
+      },
       onChange: () => {
         this.#updatePackages();
         this.#context.onChange();

@@ -196,6 +196,16 @@ export class Pipeline {
     return this.#overrides?.overridesOf(addon) ?? [];
   }
 
+  /** An override file with an error that names a package or one of its objects. */
+  invalidOverrideOf(addon: string): string | undefined {
+    const objects = (): readonly ManifestObject[] =>
+      this.#current?.packages.find(({ name }) => name === addon)?.objects ?? [];
+    return this.#overrides?.invalidFileFor(() => [
+      `Addon ${addon}`,
+      ...objects().map(({ kind, name }) => `${kind} ${name}`),
+    ]);
+  }
+
   /** Merges the active overrides into objects that have not been passed to the engine yet. */
   overridden(objects: readonly ManifestObject[]): readonly ManifestObject[] {
     return this.#overrides?.mergeInto(objects) ?? objects;

@@ -21,7 +21,7 @@ export interface Situation {
    * explains its absence, and pruning is on. Only then may its record be deleted.
    */
   readonly isRemoved?: boolean;
-  /** The dependencies that have to be ready before new files are rendered. */
+  /** What new files wait for before they are rendered: dependencies, or the fix of an override. */
   readonly awaited?: string | undefined;
   /** True if the package tracks the source: it is not pinned, and this node's files do not lag behind the cluster. */
   readonly isFollowing: boolean;

@@ -53,7 +53,7 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   readonly versionOf: (name: string) => Pick<Situation, "isFollowing" | "running" | "isReviewed" | "barred">;
   /** See `Situation.isRemoved`. */
   readonly isRemoved: (name: string) => boolean;
-  /** The dependencies that the package must wait for before it is rendered. */
+  /** What the package must wait for before it is rendered: its dependencies, or the fix of an override. */
   readonly awaitedBy: (found: ValidPackage) => string | undefined;
   /** Called when a package's step has ended or was requested. */
   readonly onChange: () => void;

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type { ManifestSnapshot, Problem } from "../../../manifest/index.ts";
-import { compareBytes, isInFolder } from "../../../source/index.ts";
+import { compareBytes, isInFolder, namedIn } from "../../../source/index.ts";
 import { keyOf, type Layer, placeOf } from "./layers.ts";
 import { type Override, overrideProblem, targetKey } from "./override.ts";
 import { type OverrideFile, parseOverrides } from "./parse.ts";
@@ -20,6 +20,15 @@ export interface ReadOverrides extends ActiveFiles {
   /** In the order of merging. */
   readonly overrides: readonly Override[];
   readonly problems: readonly Problem[];
+  /** The targets that are named in files with an error, by kind and name: `Deployment db`. */
+  readonly doubted: ReadonlyMap<string, DoubtedTarget>;
+}
+
+/** A target whose overrides are not fully known. A setting may just have moved from the add-on into the file with the error. */
+export interface DoubtedTarget {
+  readonly file: string;
+  /** True if the last good version of that file has no override of the target. */
+  readonly isNew: boolean;
 }
 
 const NONE: ActiveFiles = { files: new Map(), mounts: [] };
@@ -59,7 +68,24 @@ export function readOverrides(
     mounts: [...new Set([...mounted, ...lastGood.mounts.filter(isKept)])].sort(),
     overrides: [...files.values()].flatMap((each) => each.overrides),
     problems,
+    doubted: doubtedIn(layers, problems, lastGood),
   };
+}
+
+function doubtedIn(
+  layers: readonly Layer[],
+  problems: readonly Problem[],
+  { files }: ActiveFiles,
+): ReadOverrides["doubted"] {
+  const doubted = new Map<string, DoubtedTarget>();
+  for (const { id, root, directory } of problems.length === 0 ? [] : layers)
+    for (const [path, { bytes }] of directory?.nested ?? []) {
+      const file = join(root, path);
+      if (bytes === undefined || !problems.some((problem) => problem.file === file)) continue;
+      const known = files.get(keyOf(id, path))?.overrides.map(({ kind, name }) => `${kind} ${name}`) ?? [];
+      for (const target of namedIn(bytes)) doubted.set(target, { file, isNew: !known.includes(target) });
+    }
+  return doubted;
 }
 
 /** Whether any file in these layers is still being written. */

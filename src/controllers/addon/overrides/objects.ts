@@ -1,7 +1,17 @@
 import type { FileWarning, ManifestObject, ManifestSnapshot, Problem } from "../../../manifest/index.ts";
 import { addonOf, buildProblem, namespaceOf } from "../../../manifest/index.ts";
+import type { ReadOverrides } from "./last-good.ts";
 import { type MergedObject, mergeObject } from "./merge-object.ts";
-import { describeTarget, isDisabledBy, isForAddon, mergedOf, type Override, problemAt, targetKey } from "./override.ts";
+import {
+  describeTarget,
+  isDisabledBy,
+  isForAddon,
+  mergedOf,
+  type Override,
+  overrideProblem,
+  problemAt,
+  targetKey,
+} from "./override.ts";
 
 /** Cached merge results. They are reused because the engine recognises an unchanged object by reference equality. */
 export type MergeCache = WeakMap<
@@ -18,6 +28,8 @@ interface ObjectsContext {
   /** The objects of disabled add-ons. An override that targets such an object is not an error. */
   readonly hidden: readonly ManifestObject[];
   readonly cache?: MergeCache;
+  /** Default: none. */
+  readonly doubted?: ReadOverrides["doubted"];
 }
 
 /** Merges overrides into a snapshot's objects. An object whose merge fails is neither applied nor pruned. */
@@ -27,16 +39,17 @@ export function overrideObjects(
   context: ObjectsContext,
 ): ManifestSnapshot {
   const overrides = all.filter((each) => !isForAddon(each));
-  if (overrides.length === 0) return snapshot;
+  if (overrides.length === 0 && !context.doubted?.size) return snapshot;
   const { byTarget, ambiguous, warnings } = findTargets(snapshot, overrides, context);
   const problems = [...snapshot.problems];
   const objects = snapshot.objects.flatMap((target) => {
+    const error = doubtOf(target, context) ?? ambiguous.get(target);
     const given = byTarget.get(target);
-    if (given === undefined) return target;
-    const own = mergedOf(given);
-    if (!ambiguous.has(target) && isDisabledBy(given)) return [];
-    if (!ambiguous.has(target) && own.length === 0) return target;
-    const result = ambiguous.get(target) ?? cachedMerge(target, own, context.cache);
+    if (error === undefined && given === undefined) return target;
+    const own = mergedOf(given ?? []);
+    if (error === undefined && isDisabledBy(given ?? [])) return [];
+    if (error === undefined && own.length === 0) return target;
+    const result = error ?? cachedMerge(target, own, context.cache);
     if ("message" in result) {
       const { apiVersion, kind, name } = target;
       const identity = { apiVersion, kind, name, namespace: namespaceOf(target) };
@@ -47,6 +60,16 @@ export function overrideObjects(
     return result.manifest;
   });
   return { ...snapshot, objects, problems, warnings: [...snapshot.warnings, ...warnings] };
+}
+
+/**
+ * The error for an object of a plain file that an invalid override names for the first time. A package's objects need none,
+ * because the package is not rendered again until the override is fixed.
+ */
+function doubtOf(target: ManifestObject, { doubted }: ObjectsContext): Problem | undefined {
+  const { file = "", isNew = false } = doubted?.get(`${target.kind} ${target.name}`) ?? {};
+  if (!isNew || target.package !== undefined) return undefined;
+  return overrideProblem({ file }, `${describeTarget(target)} is left unchanged until this file is fixed`);
 }
 
 interface Targets {

@@ -117,6 +117,12 @@ export class OverrideStage {
     return this.#taken?.read.overrides.filter((each) => isForAddon(each) && each.name === addon) ?? [];
   }
 
+  /** An override file with an error that names one of these targets, each given as `KIND NAME`. */
+  invalidFileFor(targets: () => readonly string[]): string | undefined {
+    const doubted = this.#taken?.read.doubted;
+    return doubted?.size ? targets().flatMap((target) => doubted.get(target)?.file ?? [])[0] : undefined;
+  }
+
   /**
    * Makes the next `take` reload the overrides stored in the cluster. Call it when a leadership term begins, because
    * another leader may have changed them.
@@ -201,13 +207,19 @@ export class OverrideStage {
     );
     const isPartial = this.#ports.isPartial || files.state.kind === "missing" || isRendering;
     const plain = withPackages(files, views);
-    const merged = overrideObjects(plain, read.overrides, { defaultNamespace, isPartial, hidden, cache: this.#cache });
+    const context = { defaultNamespace, isPartial, hidden, cache: this.#cache, doubted: read.doubted };
+    const merged = overrideObjects(plain, read.overrides, context);
     const consequence = this.isBlocked
       ? "nothing is applied until this is fixed"
       : "the last good overrides stay active";
     const problems = [
       ...merged.problems,
-      ...read.problems.map((problem) => ({ ...problem, message: `${problem.message} (${consequence})` })),
+      ...read.problems.map((problem) => ({
+        ...problem,
+        message: `${problem.message} (${consequence})`,
+        // The file may enable what another override disables, so it holds deletions as an unreadable manifest does.
+        ...(read.overrides.some(({ isDisabling }) => isDisabling) && { holds: true, named: undefined }),
+      })),
       ...(this.storeError === undefined
         ? []
         : [overrideProblem({ file: layers[0]?.root ?? "" }, this.storeError, "Unreadable")]),
