@@ -68,8 +68,10 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
 export function stateAfterHooks(state: PackageState, previewed: PackageRecord): PackageState {
   const { found } = state.situation;
   if (found === undefined || previewed.isUninstalled === true || previewed.run?.failure !== undefined) return state;
-  const { name, isRestored, earlier, refreshed } = previewed;
+  const { name, isRestored, refreshed } = previewed;
   const active = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
+  // After a revert, the active render is one of the earlier ones. Storing the record would remove it from that list.
+  const earlier = previewed.earlier?.filter(({ id, input }) => id !== active?.id || input !== active?.input);
   const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);
   return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords } };
 }
