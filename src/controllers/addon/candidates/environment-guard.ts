@@ -128,5 +128,7 @@ export class EnvironmentGuard {
 }
 
 function problemOf(message: string, holds: boolean): Problem {
-  return buildProblem({ code: "Refused", message, file: "", holds, digest: contentDigest(message) });
+  // A problem that names no document counts as an unreadable file, which holds deletions.
+  const named = holds ? undefined : { kind: undefined, name: "" };
+  return buildProblem({ code: "Refused", message, file: "", holds, named, digest: contentDigest(message) });
 }
