@@ -1,5 +1,7 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import type { Files } from "../render/packages.case.ts";
+import { chartOf, configMap, type Files, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./environments.case.ts";
 
 const PLAIN = ", labels: {addonmanager.kubernetes.io/mode: Reconcile}";
@@ -33,5 +35,51 @@ describe("a new override with a syntax error", () => {
     await run("apply DIR");
 
     expect(await data("app")).toEqual({ v: "mine" });
+  });
+});
+
+it("a plan for another environment lists the deletions that follow the switch", async () => {
+  const { run, write } = await inProd({ "app.yaml": map("app", "one", PLAIN) });
+
+  write({
+    "_environments/off/app.yaml": map("app", "one", ", annotations: {keelson.dev/override: disabled}").replace(
+      /^data.*/m,
+      "",
+    ),
+  });
+
+  const { steps } = JSON.parse((await run("plan DIR --environment off -o json")).out);
+  expect(steps).toMatchObject([{ action: "delete", object: { name: "app" } }]);
+});
+
+describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
+  const TEMPLATE = `${configMap("app", "{{ .Values.v }}")}${configMap("only-{{ .Values.v }}", "1")}${configMap("hook", "1", "helm.sh/hook: pre-upgrade")}`;
+  const db = (v: string): Files => ({
+    ...Object.fromEntries(Object.entries(chartOf(TEMPLATE)).map(([path, text]) => [`db/${path}`, text])),
+    "db/keelson.yaml": `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: db, namespace: default}\nspec: {chart: chart, values: {v: ${v}}}\n`,
+  });
+  const PATCH = "_environments/prod/app.yaml";
+
+  it("that apply upgrades keeps a dropped override until the new version is applied", async () => {
+    const { root, run, write, data } = await inProd({ ...db("one"), [PATCH]: map("app", "patched") });
+    rmSync(join(root, PATCH));
+    write(db("two"));
+    await run("apply DIR");
+
+    await run("rollback db --yes");
+    await run("apply DIR");
+
+    expect(await data("app")).toEqual({ v: "patched" });
+  });
+
+  it("that is reverted after a rollback has its overrides in the plan", async () => {
+    const { run, write } = await inProd(db("one"));
+    write(db("two"));
+    for (const line of ["apply DIR", "rollback db --yes", "apply DIR", "resume db"]) await run(line);
+
+    write({ ...db("one"), [PATCH]: map("app", "patched") });
+
+    const { steps } = JSON.parse((await run("plan DIR -o json")).out);
+    expect(steps).toMatchObject([{ action: "apply", object: { name: "app" } }]);
   });
 });

@@ -15,7 +15,7 @@ import { desiredAddons } from "./labels.ts";
 import type { PackageView } from "./package-view.ts";
 import type { UpgradeRules } from "./rules.ts";
 import { upgradeRules, withRuleProblems } from "./rules.ts";
-import { withEarlierOverrides } from "./upgrading.ts";
+import { type Merged, withEarlierOverrides } from "./upgrading.ts";
 
 /** The packages of a source, with their stored rendered manifests. */
 type Renders = Omit<OverrideStagePorts["packages"], "views"> & {
@@ -115,7 +115,7 @@ export class Pipeline {
   #usedOverrides: v.InferOutput<typeof USED_OVERRIDES> | undefined;
   #current: AddonSnapshot | undefined;
   /** The last result with overrides. Undefined after a restore, because another leader may have applied something else. */
-  #applied: Pick<AddonSnapshot, "snapshot" | "packages"> | undefined;
+  #applied: Merged | undefined;
   #declared: Promise<void> = Promise.resolve();
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -271,6 +271,20 @@ export class Pipeline {
     return result;
   }
 
+  #withEarlierOverrides(snapshot: ManifestSnapshot, packages: readonly PackageView[]): ManifestSnapshot {
+    // A package that is pinned, or whose files lag, is not being upgraded, and its earlier overrides were not applied.
+    const following = packages.filter(({ name }) => this.#ports.isFollowing?.(name) !== false);
+    const before = this.#applied ?? {
+      objects:
+        this.#overrides?.mergeInto(
+          following.flatMap(({ objects }) => objects),
+          "stored",
+        ) ?? [],
+      packages,
+    };
+    return { ...snapshot, objects: withEarlierOverrides({ objects: snapshot.objects, packages: following }, before) };
+  }
+
   #publish(before: ManifestSnapshot | undefined): void {
     const { evidence, applySet, declare } = this.#ports;
     const [files, packages] = [this.#files, this.#ports.packages.views];
@@ -278,15 +292,13 @@ export class Pipeline {
     if (!this.#isStale && files === before && isSame(packages, this.#current?.packages ?? [])) return;
     this.#isStale = false;
     const overridden = this.#overrides?.merge();
-    // A package that is pinned, or whose files lag, is not being upgraded, and its earlier overrides were not applied.
-    const following = packages.filter(({ name }) => overridden && this.#ports.isFollowing?.(name) !== false);
-    const merged =
-      overridden && withEarlierOverrides({ snapshot: overridden.snapshot, packages: following }, this.#applied);
-    this.#applied = { snapshot: merged ?? withPackages(files, packages), packages };
+    const merged = overridden && this.#withEarlierOverrides(overridden.snapshot, packages);
     const snapshot = {
-      ...this.#applied.snapshot,
+      ...(merged ?? withPackages(files, packages)),
       sequence: (this.#current?.snapshot.sequence ?? 0) + 1,
     };
+    // A one-shot command needs no memory: its overrides cannot change, so the earlier ones are those that it has loaded.
+    if (!this.#ports.isSinglePass) this.#applied = { objects: snapshot.objects, packages };
     const labelled = desiredAddons(snapshot, applySet);
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");
     const addons = { ...labelled, input: { ...labelled.input, isEmptyMeant } };

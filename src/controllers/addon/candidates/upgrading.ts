@@ -1,31 +1,31 @@
 // One change can both upgrade a package and edit its overrides, for example to drop an override that the new version makes
 // unnecessary. The edited overrides must not reach the old version while the new one is being rendered. Pure.
-import { type ManifestObject, type ManifestSnapshot, namespaceOf } from "../../../manifest/index.ts";
+import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
 import type { PackageView } from "./package-view.ts";
 
-interface Merged {
-  readonly snapshot: ManifestSnapshot;
+/** Objects with their overrides, and the packages at that time. */
+export interface Merged {
+  readonly objects: readonly ManifestObject[];
   readonly packages: readonly PackageView[];
 }
 
 /**
- * Returns the snapshot of `now`, in which the packages that are being upgraded keep the overrides that they had `before`.
+ * Returns the objects of `now`, in which the packages that are being upgraded keep the overrides that they had `before`.
  * That ends when the new version becomes active, fails, or waits for a pause or a dependency.
  */
-export function withEarlierOverrides(now: Merged, before: Merged | undefined): ManifestSnapshot {
+export function withEarlierOverrides(now: Merged, before: Merged): readonly ManifestObject[] {
   const isUpgrading = ({ name, input, rendered, state, waitsFor }: PackageView): boolean =>
     rendered !== input &&
     (state === "rendering" || (state === "progressing" && waitsFor === undefined)) &&
-    before?.packages.some((each) => each.name === name && each.rendered === rendered) === true;
+    before.packages.some((each) => each.name === name && each.rendered === rendered);
   const names = new Set(now.packages.filter(isUpgrading).map(({ name }) => name));
-  if (before === undefined || names.size === 0) return now.snapshot;
+  if (names.size === 0) return now.objects;
   const isOfUpgrade = (object: ManifestObject): boolean => names.has(object.package?.name ?? "");
-  const earlier = new Map(before.snapshot.objects.filter(isOfUpgrade).map((object) => [keyOf(object), object]));
-  const objects = now.snapshot.objects.map((object) => {
+  const earlier = new Map(before.objects.filter(isOfUpgrade).map((object) => [keyOf(object), object]));
+  return now.objects.map((object) => {
     const old = isOfUpgrade(object) ? earlier.get(keyOf(object)) : undefined;
     return old !== undefined && (old.overridden ?? object.overridden) !== undefined ? old : object;
   });
-  return { ...now.snapshot, objects };
 }
 
 function keyOf(object: ManifestObject): string {

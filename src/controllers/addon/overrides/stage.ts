@@ -89,6 +89,8 @@ export class OverrideStage {
   #storedDigest: string | undefined;
   /** The digests of the stored overrides: see {@link withDigestOf}. */
   #patchDigests: readonly Digest[] = [];
+  /** The overrides that were last read from the cluster. */
+  #loaded: ReadOverrides["overrides"] | undefined;
   #isLoaded = false;
   #loadError: string | undefined;
   #saveError: string | undefined;
@@ -235,14 +237,15 @@ export class OverrideStage {
   }
 
   /**
-   * Applies the active overrides to objects that do not come from the add-on directory. Omits objects that are disabled or
-   * fail to merge.
+   * Applies overrides to objects that do not come from the add-on directory. Omits objects that are disabled or fail to
+   * merge. `stored` selects the overrides that were last read from the cluster, if any were.
    */
-  mergeInto(objects: readonly ManifestObject[]): readonly ManifestObject[] {
+  mergeInto(objects: readonly ManifestObject[], which: "active" | "stored" = "active"): readonly ManifestObject[] {
     if (this.#taken === undefined) return objects;
     const { addons, read } = this.#taken;
+    const overrides = (which === "stored" ? this.#loaded : undefined) ?? read.overrides;
     const context = { defaultNamespace: this.#ports.defaultNamespace, isPartial: true, hidden: [] };
-    return overrideObjects({ ...addons.files, objects }, read.overrides, context).objects;
+    return overrideObjects({ ...addons.files, objects }, overrides, context).objects;
   }
 
   /** Stores the active files if they have changed. Never rejects: see {@link storeError}. */
@@ -335,6 +338,7 @@ export class OverrideStage {
       // Keep the files in memory if the last write failed: they are newer than the stored copy.
       if (this.#saveError !== undefined) return;
       this.#lastGood = { files: parsed, mounts: stored.mounts };
+      this.#loaded = files.flatMap(([, file]) => file.overrides);
       this.#generation = stored.generation ?? "";
       this.#environment = stored.environment ?? [];
     } catch (error) {
