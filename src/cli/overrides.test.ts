@@ -82,4 +82,15 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
     const { steps } = JSON.parse((await run("plan DIR -o json")).out);
     expect(steps).toMatchObject([{ action: "apply", object: { name: "app" } }]);
   });
+
+  it("that is paused gets no confirmation in a plan", async () => {
+    const { run, write } = await inProd(db("one"));
+    await run("pause db");
+
+    write(db("two"));
+
+    const { out } = await run("plan DIR");
+    expect(out).toContain("drops ConfigMap only-one");
+    expect(out).not.toContain("--confirm");
+  });
 });

@@ -64,6 +64,10 @@ function printGroup(group: PlanGroup, paint: Paint, isComplete: boolean): string
     ),
     ...lines(objects("deletes and recreates", recreated), paint.removed),
     ...lines(objects("deletes", deleted), paint.removed),
+    ...lines(
+      some(chart?.dropped?.map((object) => `drops ${object}, which is pruned after the upgrade`) ?? []),
+      paint.removed,
+    ),
     ...lines(dataWarnings(deleted), paint.warned),
     ...lines(isComplete ? steps.flatMap(describeTakes) : [], paint.removed),
     ...lines(

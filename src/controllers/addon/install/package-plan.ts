@@ -3,7 +3,7 @@ import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import { formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
-import { identityOf } from "./object-identity.ts";
+import { byIdentity, identityOf } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
 import { passwordsLeftBy } from "./passwords.ts";
 import { synced } from "./record-sync.ts";
@@ -26,6 +26,11 @@ export interface PackagePlan {
   readonly generated: readonly string[];
   /** The fields in `generated` whose current value is replaced. Absent if there are none. */
   readonly replaced?: readonly string[];
+  /**
+   * The objects that the upgrade drops, if the plan has no steps for them yet: `Deployment web`. That is the case during a
+   * pause, and for objects that are not taken over yet. They are pruned after the upgrade.
+   */
+  readonly dropped?: readonly string[];
   /** Set if the render or a hook has failed. The plan then lacks the changes that would follow. */
   readonly failed?: true;
   /** Set if the add-on is paused: the plan runs only after the pause ends. */
@@ -47,6 +52,7 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
     render,
     (object, field) => render.isEnsureExists !== true && hasField(before, object, field),
   );
+  const dropped = isMigrating === true || situation.isPaused ? droppedBy(render, before) : [];
   return {
     name,
     action: isMigrating === true ? "migrate" : action,
@@ -58,6 +64,7 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
     hooks: hookNames(render, events).slice(run?.done),
     generated: generatedIn(render),
     ...(replaced.length > 0 && { replaced }),
+    ...(dropped.length > 0 && { dropped: dropped.map(({ kind, name }) => `${kind} ${name}`) }),
   };
 }
 
@@ -69,11 +76,20 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
   const { found } = state.situation;
   if (found === undefined || previewed.isUninstalled === true || previewed.run?.failure !== undefined) return state;
   const { name, isRestored, refreshed } = previewed;
-  const active = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
+  const latest = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
+  // The upgrade of a paused chart is not rendered before the pause ends, so no deletion can be held or confirmed yet.
+  const staying = latest && state.situation.isPaused && latest.chart ? droppedBy(latest, state.record.active) : [];
+  const active = latest && staying.length > 0 ? { ...latest, objects: [...latest.objects, ...staying] } : latest;
   // After a revert, the active render is one of the earlier ones. Storing the record would remove it from that list.
   const earlier = previewed.earlier?.filter(({ id, input }) => id !== active?.id || input !== active?.input);
   const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);
   return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords } };
+}
+
+/** The objects of the render `before` that `render` lacks. */
+function droppedBy(render: Render, before: Render | undefined): readonly ManifestObject[] {
+  const kept = byIdentity(render.objects);
+  return before?.objects.filter((each) => !kept.has(identityOf(each))) ?? [];
 }
 
 function generatedIn({ objects }: Render, isMeant = (_object: ManifestObject, _field: string) => true): string[] {
