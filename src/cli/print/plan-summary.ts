@@ -65,7 +65,7 @@ function printGroup(group: PlanGroup, paint: Paint, isComplete: boolean): string
     ...lines(objects("deletes and recreates", recreated), paint.removed),
     ...lines(objects("deletes", deleted), paint.removed),
     ...lines(
-      some(chart?.dropped?.map((object) => `drops ${object}, which is pruned after the upgrade`) ?? []),
+      some(chart?.dropped?.map((object) => `drops ${object}, which then becomes subject to pruning`) ?? []),
       paint.removed,
     ),
     ...lines(dataWarnings(deleted), paint.warned),

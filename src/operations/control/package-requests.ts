@@ -59,7 +59,7 @@ export function adoptRelease(
     const [release] = releases;
     if (release === undefined && !(await mayBeWaiting(name, { client, settings }, io)))
       throw notFound(
-        `there is no Helm release ${name}, and no package of that name waits; it may be taken over already: see keelson status`,
+        `there is no Helm release ${name}, and no package of that name waits; it may be taken over already: see keelson status. If only a plan has seen the package, add its directory: keelson adopt helm/${name} DIR`,
       );
     const request = { request: "adopt", addon: name, release: release?.uid ?? NO_RELEASE } as const;
     if (!isDryRun)
