@@ -233,6 +233,22 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
     expect((await web()).spec.template.spec.containers[0].image).toBe("example.test/a:3");
   });
 
+  it("keeps a Secret with stringData when an adopted upgrade is rolled back", async () => {
+    const secret =
+      "---\n{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {p: 'p{{ .Values.v }}', user: u}}\n";
+    const { helm, apply, keelson, core } = fixture("texts", secret + HOOKS + REJECTED_HOOK("post-upgrade"));
+    await helm("1");
+    await expect(helm("bad")).rejects.toThrow();
+    const before = (await admin.find(`${core}/secrets/s`)).data;
+    await keelson("adopt", "helm/texts");
+    expect(await apply("2")).toMatchObject({ code: 0 });
+
+    await keelson("rollback", "texts", "--yes");
+    expect(await apply("2")).toMatchObject({ code: 0 });
+
+    expect((await admin.find(`${core}/secrets/s`)).data).toEqual(before);
+  });
+
   it("installs over a release that was never deployed", async () => {
     const { helm, apply, keelson, value, core } = fixture("never", VALUE + HOOKS + REJECTED_HOOK("post-install"));
     await expect(helm("bad")).rejects.toThrow("Not_A_Name");

@@ -4,13 +4,14 @@ import { previewWrite, resolveDesired } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import {
-  entryOf,
   type FieldSet,
   fieldDiff,
   KEELSON_PREFIX,
   type KubeObject,
   LAST_APPLIED_ANNOTATION,
+  type ManagedFieldsEntry,
   MODE_LABEL,
+  subtree,
   unionFields,
 } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
@@ -105,7 +106,7 @@ async function dryRunOf(
   const { object, resource, live } = located;
   const { kind, name, apiVersion } = object;
   const former = live === undefined ? [] : [...installerEntries(live, writers), ...keelsonEntries(live)];
-  const owned = former.map(({ fieldsV1 = {} }) => fieldsV1).reduce(unionFields, {});
+  const owned = fieldsOf(former);
   const changing = (changes: readonly string[], fields: FieldSet = owned): DryRun => ({
     ...located,
     changes: changes.map((change) => `${kind} ${name}: ${change}`),
@@ -131,13 +132,21 @@ async function dryRunOf(
     const result = await previewWrite({ client, identity: IDENTITY }, previewed, signal);
     const paths = fieldDiff(contentOf(live, result), contentOf(result, result)).map(({ path }) => path);
     if (paths.length === 0) return unchanged;
-    return changing(paths, unionFields(owned, entryOf(result, IDENTITY.manager, "Apply")?.fieldsV1 ?? {}));
+    const written = result.metadata.managedFields?.filter(({ manager }) => manager === IDENTITY.manager) ?? [];
+    return changing(paths, fieldsOf([...former, ...written]));
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;
     // For a Secret, report only the error code, because the API server's message may quote a value.
     const why = kind === "Secret" ? error.code : error.message.slice(0, MAX_REJECTION);
     return { ...changing([`rejected (${why})`]), ...(error.disposition === "transient" && { failure: error }) };
   }
+}
+
+/** The fields of these entries. A key that was applied in a Secret's `stringData` is stored in `data`. */
+function fieldsOf(entries: readonly ManagedFieldsEntry[]): FieldSet {
+  const all = entries.map(({ fieldsV1 = {} }) => fieldsV1).reduce(unionFields, {});
+  const keys = subtree(all, "f:stringData");
+  return keys === undefined ? all : unionFields(all, { "f:data": keys });
 }
 
 /**
