@@ -150,6 +150,11 @@ export interface RenderDetails {
    */
   readonly needsRefresh?: boolean | undefined;
   /**
+   * Set if the render describes what ran before `keelson adopt` upgraded it: a deployed Helm release, or objects without a
+   * release. Its input is unknown.
+   */
+  readonly adopted?: "release" | "objects" | undefined;
+  /**
    * Separate digests of each chart value and of the rest of the chart's input, so that a plan can show which of them
    * changed. Absent if an earlier Keelson release rendered the chart.
    */

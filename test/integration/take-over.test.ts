@@ -233,6 +233,31 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
     expect((await web()).spec.template.spec.containers[0].image).toBe("example.test/a:3");
   });
 
+  it.each([
+    { set: "failing", v: "bad", commands: [] },
+    { set: "undone", v: "2", commands: ["rollback", "resume"] },
+  ])(
+    "changes nothing if the files return to the release after a $set adopted upgrade",
+    async ({ set, v, commands }) => {
+      const { helm, apply, keelson, facts, value } = fixture(set, APP + REJECTED_HOOK("pre-upgrade"));
+      await helm("1");
+      const before = await facts();
+      await keelson("adopt", `helm/${set}`);
+      await apply(v);
+      for (const command of commands) {
+        expect(await keelson(command, set)).toMatchObject({ code: 0 });
+        if (command === "rollback") await apply(v);
+      }
+      const upgraded = await value("upgraded");
+
+      expect(await apply("1")).toMatchObject({ code: 0 });
+
+      expect(await facts()).toEqual({ ...before, values: before.values.with(3, upgraded) });
+      expect(await apply("3")).toMatchObject({ code: 0 });
+      expect(await value("upgraded")).not.toBe(upgraded);
+    },
+  );
+
   it("keeps a Secret with stringData when an adopted upgrade is rolled back", async () => {
     const secret =
       "---\n{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {p: 'p{{ .Values.v }}', user: u}}\n";

@@ -110,6 +110,24 @@ async function returnedRecord(
   return (isInstalled ? continuingWith : withRender)(record, render, randomUUID());
 }
 
+/**
+ * If the version from before `keelson adopt` still runs, and the files now describe it, returns a record that continues with
+ * that version. Its input is unknown, so only a dry run can tell.
+ */
+async function returnedToAdopted(
+  record: PackageRecord,
+  found: AliasedPackage,
+  { ports, term }: ChangeContext,
+): Promise<PackageRecord | undefined> {
+  const [situation, { active, earlier }] = [ports.situation(), record];
+  if (isRefreshed(record, situation) || found.descriptor.spec.chart === undefined) return undefined;
+  const stored = earlier?.findLast(({ id }) => id === situation.running?.renders?.[record.name]);
+  const ran = stored === undefined ? active : stored.adopted && (await ports.store.open(stored, term.signal));
+  if (ran?.adopted === undefined) return undefined;
+  const render = await (await ports.programs()).asAdopted(ran, found, { ...ports, ...term });
+  return render && continuingWith(record, render, randomUUID());
+}
+
 /** Reads the record's earlier renders, oldest first. Omits those that are lost. */
 async function earlierOf({ earlier = [] }: PackageRecord, { ports, term }: ChangeContext): Promise<readonly Render[]> {
   const opened = await Promise.all(earlier.map((each) => ports.store.open(each, term.signal)));
@@ -199,7 +217,7 @@ export async function renderedRecord(
 ): Promise<PackageRecord> {
   const { ports, term, isPlan } = context;
   if (before.isUninstalled === true) return reinstalledRecord(before, found, context);
-  const returned = await returnedRecord(before, found, context);
+  const returned = (await returnedRecord(before, found, context)) ?? (await returnedToAdopted(before, found, context));
   if (returned !== undefined) return returned;
   const back = await movedBack(before, found, context);
   if (back !== undefined) return renderedRecord(back, found, context);

@@ -20,7 +20,7 @@ import { byIdentity, identityOf } from "./object-identity.ts";
 import { generatedSecrets, mayHavePasswords } from "./passwords.ts";
 import { type AliasedPackage, detailsOf } from "./record-sync.ts";
 import { latestOf, withRender } from "./records.ts";
-import { type Renders, type TakeOverContext, takeOver } from "./take-over.ts";
+import { type Renders, returnToAdopted, type TakeOverContext, takeOver } from "./take-over.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
 import { withLiveGenerated } from "./take-over-live-values.ts";
 
@@ -108,6 +108,12 @@ export class ProgramRenders {
     return input === "same" || distance(closer) === 0 ? closer : undefined;
   }
 
+  /** See {@link returnToAdopted}. */
+  asAdopted(ran: Render, found: ValidPackage, context: DryRunContext): Promise<Render | undefined> {
+    const renders = this.#rendersOf(found, { ...context, isPlan: false, previous: ran.objects });
+    return returnToAdopted(ran, found, { ...context, renders });
+  }
+
   /** Masks each field of the render that depends on the package's secret values. Nothing else changes. */
   async masked(render: Render, found: AliasedPackage, { client, signal }: Term): Promise<Render> {
     const { secrets, objects, hooks, isUpgrade = false } = render;
@@ -175,7 +181,7 @@ export class ProgramRenders {
     };
   }
 
-  #rendersOf(found: ValidPackage, options: ChangeOptions & RenderContext): Renders {
+  #rendersOf(found: ValidPackage, options: Pick<ChangeOptions, "isPlan"> & RenderContext): Renders {
     const firsts = new Map<boolean, Promise<Render>>();
     const renderFirst = async (isUpgrade: boolean): Promise<Render> => {
       const { render, looksUp } = await this.#render(found, isUpgrade, options);

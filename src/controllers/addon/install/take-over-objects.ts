@@ -16,6 +16,9 @@ import { helmControllerOf, keelsonEntries, type Located, locate, mapInParallel }
 
 /** The objects of two renders of the same input. */
 type Twins = readonly [readonly ManifestObject[], readonly ManifestObject[]];
+type TwinsOf = (isUpgrade: boolean) => Promise<readonly Twins[]>;
+type Compared = Pick<Candidate, "render" | "runs">;
+type Context = Omit<TakeOverContext, "accepted">;
 
 /** Compares a chart with its live objects. Undefined if no take-over is needed, and the chart can be applied normally. */
 export async function fromObjects(
@@ -28,11 +31,7 @@ export async function fromObjects(
   const render = await renders.first(isInstalled);
   const existing = await existingObjects(record, render, context);
   if (existing.length === 0) return undefined;
-  const withoutLookup = await twinsWithoutLookup(found, context);
-  const twinsOf = async (isUpgrade: boolean): Promise<readonly Twins[]> => [
-    [(await renders.first(isUpgrade)).objects, (await renders.again(isUpgrade)).objects],
-    ...withoutLookup,
-  ];
+  const twinsOf = await twinsFor(found, context);
   const twins = await twinsOf(isInstalled);
   const events = isInstalled ? (["pre-upgrade", "post-upgrade"] as const) : (["pre-install", "post-install"] as const);
   const isGenerating = twins.some(([a, b]) => differences(a, b).length > 0);
@@ -42,12 +41,7 @@ export async function fromObjects(
   // produce different objects.
   if (isHarmless && !isInstalled) return undefined;
 
-  const first = await compared(render, twins, context);
-  // If there are changes, also try the opposite value of `isUpgrade`. The live objects do not show whether they were
-  // rendered for an installation or an upgrade.
-  const other = changesOf(first) === 0 ? undefined : await renders.first(!isInstalled).catch(unlessAborted);
-  const second = other && (await compared(other, await twinsOf(!isInstalled), context));
-  const closest = second !== undefined && changesOf(second) < changesOf(first) ? second : first;
+  const closest = await closerOf({ isUpgrade: isInstalled, twins, twinsOf }, context);
   if (isHarmless && changesOf(closest) > 0) return undefined;
   const controller = existing.map(({ live }) => live && helmControllerOf(live)).find(Boolean);
   return {
@@ -57,6 +51,37 @@ export async function fromObjects(
     isInstalled: true,
     isUpgrade: false,
   };
+}
+
+/** Renders a chart with the live values of its generated fields, and dry-runs it. `isUpgrade` is tried first. */
+export async function closestRender(found: ValidPackage, isUpgrade: boolean, context: Context): Promise<Compared> {
+  const twinsOf = await twinsFor(found, context);
+  return closerOf({ isUpgrade, twins: await twinsOf(isUpgrade), twinsOf }, context);
+}
+
+async function twinsFor(found: ValidPackage, context: Context): Promise<TwinsOf> {
+  const [{ renders }, withoutLookup] = [context, await twinsWithoutLookup(found, context)];
+  return async (isUpgrade) => [
+    [(await renders.first(isUpgrade)).objects, (await renders.again(isUpgrade)).objects],
+    ...withoutLookup,
+  ];
+}
+
+async function closerOf(
+  {
+    isUpgrade,
+    twins,
+    twinsOf,
+  }: { readonly isUpgrade: boolean; readonly twins: readonly Twins[]; readonly twinsOf: TwinsOf },
+  context: Context,
+): Promise<Compared> {
+  const { renders } = context;
+  const first = await compared(await renders.first(isUpgrade), twins, context);
+  // If there are changes, also try the opposite value of `isUpgrade`. The live objects do not show whether they were
+  // rendered for an installation or an upgrade.
+  const other = changesOf(first) === 0 ? undefined : await renders.first(!isUpgrade).catch(unlessAborted);
+  const second = other && (await compared(other, await twinsOf(!isUpgrade), context));
+  return second !== undefined && changesOf(second) < changesOf(first) ? second : first;
 }
 
 /** Returns the live objects whose existence shows that the chart is already installed. */
@@ -94,7 +119,7 @@ async function existingObjects(
  * Renders twice with `lookup` disabled, to detect generated fields. With `lookup`, the chart would reuse the values that it
  * generated at installation, so neither they nor their checksums would differ between renders.
  */
-async function twinsWithoutLookup(found: ValidPackage, context: TakeOverContext): Promise<readonly Twins[]> {
+async function twinsWithoutLookup(found: ValidPackage, context: Context): Promise<readonly Twins[]> {
   const { renderer } = context.renders;
   const { files } = await renderer.load(found, context.signal);
   const looksUp = [...withSubcharts(files)].some(
@@ -108,11 +133,7 @@ async function twinsWithoutLookup(found: ValidPackage, context: TakeOverContext)
 }
 
 /** Dry-runs a render in which every generated field has its live value. */
-async function compared(
-  render: Render,
-  twins: readonly Twins[],
-  context: TakeOverContext,
-): Promise<Pick<Candidate, "render" | "runs">> {
+async function compared(render: Render, twins: readonly Twins[], context: Context): Promise<Compared> {
   const pairs = twins.map(([a, b]) => [byIdentity(a), byIdentity(b)] as const);
   const objects = await mapInParallel(render.objects, async (object) => {
     const key = identityOf(object);

@@ -10,13 +10,13 @@ import { firstExpiry } from "../../../render/index.ts";
 import { chartValues, isFromCrds, type ValidPackage } from "../../../source/index.ts";
 import { type HelmRelease, NO_RELEASE, readRelease } from "./helm-release.ts";
 import { inputDifferences } from "./helm-release-inputs.ts";
-import { identityOf } from "./object-identity.ts";
+import { byIdentity, identityOf } from "./object-identity.ts";
 import { withRender } from "./records.ts";
 import type { Candidate, TakeOverContext } from "./take-over-candidate.ts";
 import { type DryRun, dryRun, withSucceededJobs } from "./take-over-dry-run.ts";
 import { asLive } from "./take-over-live-values.ts";
 import { installerEntries } from "./take-over-managers.ts";
-import { fromObjects } from "./take-over-objects.ts";
+import { closestRender, fromObjects } from "./take-over-objects.ts";
 
 export type { Renders, TakeOverContext } from "./take-over-candidate.ts";
 
@@ -47,13 +47,59 @@ export async function takeOver(
     throw refusal(record.name, { ...candidate, isUpgrade }, changes);
 
   const migrating = { ...record, isInstalled, isMigrating: true, owesHooks: false };
-  const jobs = runs.filter((run) => run.hasSucceeded).map(({ target }) => `${target.namespace}/${target.name}`);
-  const succeededJobs = jobs.length === 0 ? undefined : jobs;
-  if (!isUpgrade) return { ...migrating, active: { ...render, succeededJobs, expiry: firstExpiry(render.objects) } };
+  if (!isUpgrade) return { ...migrating, active: asTakenOver(candidate) };
   const next = await context.renders.first(isInstalled);
   const objects = [...runs, ...(await leftOver(next, { runs, release }, context))].flatMap(asItRuns);
   const active = { ...render, objects, expiry: firstExpiry(objects), input: digestOf(revision), merged: undefined };
-  return withRender({ ...migrating, active }, next, randomUUID());
+  return withRender(
+    { ...migrating, active: { ...active, parts: undefined, adopted: kindOf(release) } },
+    next,
+    randomUUID(),
+  );
+}
+
+/** See `RenderDetails.adopted`. Undefined for a failed or pending release, whose hooks have yet to succeed. */
+function kindOf(release: HelmRelease | undefined): Render["adopted"] {
+  if (release === undefined) return "objects";
+  return isDeployed(release) ? "release" : undefined;
+}
+
+function isDeployed({ deployed, newest }: HelmRelease): boolean {
+  return deployed === newest && newest.info.status === "deployed";
+}
+
+function asTakenOver({ render, runs }: Pick<Candidate, "render" | "runs">): Render {
+  const jobs = runs.filter((run) => run.hasSucceeded).map(({ target }) => `${target.namespace}/${target.name}`);
+  return { ...render, succeededJobs: jobs.length === 0 ? undefined : jobs, expiry: firstExpiry(render.objects) };
+}
+
+/**
+ * If the package now describes what ran before `keelson adopt`, and that still runs, returns a render with the live
+ * generated values. Such a package needs no upgrade. `ran` is the render that the take-over stored.
+ */
+export async function returnToAdopted(
+  ran: Render,
+  found: ValidPackage,
+  context: Omit<TakeOverContext, "accepted">,
+): Promise<Render | undefined> {
+  const closest = await closestRender(found, ran.isUpgrade === true, context);
+  const { render, runs } = closest;
+  const failure = runs.find((run) => run.failure !== undefined)?.failure;
+  if (failure !== undefined) throw failure;
+  const declared = byIdentity(render.objects);
+  const isSame =
+    runs.every(({ changes }) => changes.length === 0) &&
+    ran.objects.every((each) => isFromCrds(each) || declared.has(identityOf(each))) &&
+    (ran.adopted !== "release" || hookList(ran) === hookList(render));
+  return isSame ? asTakenOver(closest) : undefined;
+}
+
+/** Identifies a render's hooks. Secrets and ConfigMaps count by name only, because they often have generated values. */
+function hookList({ hooks }: Render): string {
+  return hooks
+    .map((each) => (["Secret", "ConfigMap"].includes(each.kind) ? identityOf(each) : each.digest))
+    .sort()
+    .join();
 }
 
 /**
@@ -66,7 +112,7 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
   const { name, version, appVersion } = (deployed ?? newest).chart.metadata;
   const subject = `the Helm release ${newest.namespace}/${found.descriptor.metadata.name} (${name} ${version})`;
   const isElsewhere = storage !== newest.namespace;
-  const isUnfinished = deployed !== newest || newest.info.status !== "deployed";
+  const isUnfinished = !isDeployed(release);
   const obstacles = [
     ...(isUnfinished ? [`is ${newest.info.status}`] : []),
     ...(isElsewhere ? [`is stored in the namespace ${storage}`] : []),
