@@ -243,6 +243,8 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
       await helm("1");
       const before = await facts();
       await keelson("adopt", `helm/${set}`);
+      // The failed hook leaves time to store what runs as a revision.
+      await apply("bad");
       await apply(v);
       for (const command of commands) {
         expect(await keelson(command, set)).toMatchObject({ code: 0 });
@@ -261,14 +263,19 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
   it("keeps a Secret with stringData when an adopted upgrade is rolled back", async () => {
     const secret =
       "---\n{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {p: 'p{{ .Values.v }}', user: u}}\n";
-    const { helm, apply, keelson, core } = fixture("texts", secret + HOOKS + REJECTED_HOOK("post-upgrade"));
+    const { helm, apply, keelson, core } = fixture(
+      "texts",
+      secret + REJECTED_HOOK("post-upgrade") + REJECTED_HOOK("pre-upgrade").replace("bad", "worse"),
+    );
     await helm("1");
     await expect(helm("bad")).rejects.toThrow();
     const before = (await admin.find(`${core}/secrets/s`)).data;
     await keelson("adopt", "helm/texts");
+    // The failed hook leaves time to store what runs as a revision.
+    await apply("worse");
     expect(await apply("2")).toMatchObject({ code: 0 });
 
-    await keelson("rollback", "texts", "--yes");
+    expect(await keelson("rollback", "texts", "--yes")).toMatchObject({ code: 0 });
     expect(await apply("2")).toMatchObject({ code: 0 });
 
     expect((await admin.find(`${core}/secrets/s`)).data).toEqual(before);
