@@ -79,8 +79,9 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
 
     write({ ...db("one"), [PATCH]: map("app", "patched") });
 
-    const { steps } = JSON.parse((await run("plan DIR -o json")).out);
+    const { steps, packages } = JSON.parse((await run("plan DIR -o json")).out);
     expect(steps).toMatchObject([{ action: "apply", object: { name: "app" } }]);
+    expect(packages).toBeUndefined();
   });
 
   it("that is paused gets no confirmation in a plan", async () => {

@@ -43,8 +43,7 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
   const render = latestOf(previewed);
   // No hook runs while the package is pinned.
   if (!situation.isFollowing) return undefined;
-  if (render?.chart === undefined || situation.found === undefined || (previewed === record && run === undefined))
-    return undefined;
+  if (render?.chart === undefined || situation.found === undefined || isUnchanged(record, previewed)) return undefined;
   const before = isMigrating === true ? previewed.active : record.active;
   const action = render.isUpgrade === true ? "upgrade" : "install";
   const events = run === undefined ? [] : [run.event, ...(next === undefined ? [] : [postEventOf(run.event)])];
@@ -66,6 +65,15 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
     ...(replaced.length > 0 && { replaced }),
     ...(dropped.length > 0 && { dropped: dropped.map(({ kind, name }) => `${kind} ${name}`) }),
   };
+}
+
+/** Whether a previewed record has no hook to run, and keeps or returns to a render that the stored record has. */
+function isUnchanged(record: PackageRecord, previewed: PackageRecord): boolean {
+  const { run, active } = previewed;
+  const isStored = [record.active, ...(record.earlier ?? [])].some(
+    (each) => each?.id !== undefined && each.id === active?.id && each.input === active.input,
+  );
+  return run === undefined && (previewed === record || (isStored && record.isInstalled));
 }
 
 /**
