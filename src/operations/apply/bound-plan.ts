@@ -10,7 +10,7 @@ import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";
  */
 export type BoundPlan = Pick<PlanReport, "set" | "path" | "cluster" | "desired" | "steps" | "environment"> & {
   readonly overridesPaths?: readonly string[];
-  /** The saved plan's packages, not validated. Only {@link hooksIn} reads this field. */
+  /** The saved plan's packages, not validated. Only {@link hooksIn} and {@link changedInputs} read this field. */
   readonly packages?: unknown;
 };
 
@@ -31,8 +31,7 @@ const ACTIONS: ReadonlySet<string> = new Set<StepAction>([
 /** The digest of all desired objects, with their modes and contents. Moving an object to another file does not change it. */
 export function desiredDigest(desired: DesiredSet): Digest {
   const objects = [...desired.objects.values()].map((each) => [each.key, each.mode, plannedDigest(each)]);
-  // Include the digest of each package's render inputs, so that a change to the package's Helm hooks is detected too.
-  return digestOf([...objects, ...[...(desired.packages ?? [])].map(([name, { input }]) => [name, input])].sort());
+  return digestOf(objects.sort());
 }
 
 /**
@@ -98,15 +97,34 @@ export function changesSince(plan: BoundPlan, now: PlanReport): readonly string[
   if (plan.desired !== now.desired) moved.push(`the directory has changed (${now.desired})`);
   const planned = hooksIn(plan.packages);
   const unplanned = hooksIn(now.packages).filter((hook) => !planned.includes(hook));
-  return [...moved, ...steps, ...unplanned.map((hook) => `${hook}: the plan does not run it`)];
+  return [
+    ...moved,
+    ...changedInputs(plan, now),
+    ...steps,
+    ...unplanned.map((hook) => `${hook}: the plan does not run it`),
+  ];
 }
 
 /** Describes each Helm hook in a plan's `packages`, for example `package db, pre-upgrade Job migrate`. */
 function hooksIn(packages: unknown): readonly string[] {
-  const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
   return listOf(packages).flatMap((each) =>
     listOf(fieldOf(each, "hooks")).map((hook) => `package ${fieldOf(each, "name")}, ${hook}`),
   );
+}
+
+/**
+ * Describes the charts whose files or values differ from the plan's. The steps do not show every such change: they cover
+ * neither hooks nor fields with generated values. A plan from an earlier Keelson release has no inputs.
+ */
+function changedInputs(plan: BoundPlan, { packages = [] }: PlanReport): readonly string[] {
+  const planned = new Map(listOf(plan.packages).map((each) => [fieldOf(each, "name"), fieldOf(each, "input")]));
+  return packages
+    .filter(({ name, input }) => (planned.get(name) ?? input) !== input)
+    .map(({ name }) => `package ${name}: its files or values have changed`);
+}
+
+function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
 }
 
 function setName(set: string): string {

@@ -1,12 +1,13 @@
 import type { PackageRecord, Render } from "../../../history/index.ts";
 import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
-import { formatPath } from "../../../object/index.ts";
+import { type Digest, formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
+import { inputKey } from "../versions/digests.ts";
 import { byIdentity, identityOf } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
 import { passwordsLeftBy } from "./passwords.ts";
-import { synced } from "./record-sync.ts";
+import { mergedOf, synced } from "./record-sync.ts";
 import { hookNames, latestOf, postEventOf } from "./records.ts";
 
 /** The steps that reconciling a chart would run, apart from applying its objects. */
@@ -15,6 +16,8 @@ export interface PackagePlan {
   /** `migrate` takes over an installed chart: either its Helm release, or its objects if there is no release. */
   readonly action: "install" | "upgrade" | "migrate";
   readonly chart: ChartVersion;
+  /** The digest of the chart's files and values. */
+  readonly input?: Digest;
   readonly from?: ChartVersion;
   /** The keys whose values change. Absent if no value changes, or if an older Keelson release stored the active render. */
   readonly values?: readonly ValueChange[];
@@ -56,6 +59,7 @@ export function planOf({ record, situation, error }: PackageState, previewed: Pa
     name,
     action: isMigrating === true ? "migrate" : action,
     chart: render.chart,
+    input: inputKey(mergedOf(situation.found)),
     ...(before?.chart && { from: before.chart }),
     ...changesOfValues(before, situation.found),
     ...((error ?? run?.failure) !== undefined && { failed: true }),

@@ -1,0 +1,37 @@
+import { describe, expect, it } from "vitest";
+import { chartOf, configMap, type Files, folderOf, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { cluster } from "./environments.case.ts";
+
+const APP = configMap("app", "{{ .Values.v }}");
+
+const db = (template: string, v: string): Files => ({
+  ...Object.fromEntries(Object.entries(chartOf(template)).map(([path, text]) => [`db/${path}`, text])),
+  "db/keelson.yaml": `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: db, namespace: default}\nspec: {chart: chart, values: {v: ${v}}}\n`,
+  "other.yaml":
+    "{apiVersion: v1, kind: ConfigMap, metadata: {name: other, labels: {addonmanager.kubernetes.io/mode: Reconcile}}}\n",
+});
+
+async function installed(template: string) {
+  const made = await cluster(db(template, "one"));
+  expect(await made.run("apply DIR")).toMatchObject({ code: 0 });
+  const plan = async () => JSON.parse((await made.run("plan DIR -o json")).out);
+  const savePlan = async () => `${folderOf({ "plan.json": JSON.stringify(await plan()) })}/plan.json`;
+  return { ...made, plan, savePlan };
+}
+
+describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () => {
+  it("is out of date once a hook is edited", async () => {
+    const template = (v: string) => APP + configMap("hook", v, "helm.sh/hook: pre-upgrade");
+    const { run, write, savePlan, data } = await installed(template("reviewed"));
+    write(db(template("reviewed"), "two"));
+    const saved = await savePlan();
+
+    write(db(template("unreviewed"), "two"));
+
+    expect(await run(`apply --plan ${saved}`)).toMatchObject({
+      code: 3,
+      err: expect.stringContaining("its files or values have changed"),
+    });
+    expect(await data("hook")).toBeUndefined();
+  });
+});
