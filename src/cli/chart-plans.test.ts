@@ -1,3 +1,4 @@
+import { rmSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { chartOf, configMap, type Files, folderOf, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./environments.case.ts";
@@ -33,5 +34,24 @@ describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () =
       err: expect.stringContaining("its files or values have changed"),
     });
     expect(await data("hook")).toBeUndefined();
+  });
+
+  it("lists the hooks and deletions of a confirmed uninstall, and can be applied", async () => {
+    const hooks = ["pre-delete", "post-delete"].map((event) => configMap(event, "1", `helm.sh/hook: ${event}`));
+    const { root, run, plan, savePlan, data } = await installed(APP + hooks.join(""));
+    rmSync(`${root}/db`, { recursive: true });
+    await run("apply DIR");
+    expect((await plan()).packages).toBeUndefined();
+
+    await run("prune db --yes");
+
+    expect(await plan()).toMatchObject({
+      packages: [
+        { action: "uninstall", hooks: ["pre-delete ConfigMap pre-delete", "post-delete ConfigMap post-delete"] },
+      ],
+      steps: [{ action: "delete", object: { name: "app" } }],
+    });
+    expect(await run(`apply --plan ${await savePlan()}`)).toMatchObject({ code: 0 });
+    expect(await data("app")).toBeUndefined();
   });
 });

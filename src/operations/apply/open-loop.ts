@@ -241,6 +241,7 @@ export async function openLoop(
   await parts.engine.sync(signal);
   await untilSettled(parts, clock, signal);
   parts.confirmations.follow();
+  if (isPreview && parts.packages.previewUninstalls()) await parts.engine.sync(signal);
   return opened;
 }
 

@@ -128,6 +128,13 @@ export class Installer {
     }
   }
 
+  /** For a plan: begins a confirmed uninstall without storing it. Returns whether there is one. */
+  previewUninstall(): boolean {
+    if (this.step?.kind !== "uninstall") return false;
+    this.#preview = { inputs: this.#inputs, record: uninstalling(this.#record) };
+    return true;
+  }
+
   /** Whether the chart may check `.Capabilities` for one of these API groups. If so, a new group needs a new render. */
   async mayAskFor(groups: readonly string[], signal: AbortSignal): Promise<boolean> {
     const { found, isFollowing } = this.#ports.situation();
@@ -202,7 +209,7 @@ export class Installer {
       case "hook":
         return advanceHooks(record, step.run, { ...this.#ports, ...term, save });
       case "uninstall":
-        return save({ ...record, next: undefined, run: newRun(randomUUID(), "pre-delete") });
+        return save(uninstalling(record));
       case "forget":
         return forget(record, { ...this.#ports, ...term, save });
     }
@@ -268,4 +275,8 @@ export class Installer {
   #valid<T>(value: ForInputs<T> | undefined): T | undefined {
     return value !== undefined && value.inputs === this.#inputs ? value : undefined;
   }
+}
+
+function uninstalling(record: PackageRecord): PackageRecord {
+  return { ...record, next: undefined, run: newRun(randomUUID(), "pre-delete") };
 }

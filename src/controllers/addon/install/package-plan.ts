@@ -1,4 +1,4 @@
-import type { PackageRecord, Render } from "../../../history/index.ts";
+import type { HookEvent, PackageRecord, Render } from "../../../history/index.ts";
 import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import { type Digest, formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
@@ -8,13 +8,13 @@ import { byIdentity, identityOf } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
 import { passwordsLeftBy } from "./passwords.ts";
 import { mergedOf, synced } from "./record-sync.ts";
-import { hookNames, latestOf, postEventOf } from "./records.ts";
+import { afterHooks, hookNames, isRemoval, latestOf, postEventOf } from "./records.ts";
 
 /** The steps that reconciling a chart would run, apart from applying its objects. */
 export interface PackagePlan {
   readonly name: string;
   /** `migrate` takes over an installed chart: either its Helm release, or its objects if there is no release. */
-  readonly action: "install" | "upgrade" | "migrate";
+  readonly action: "install" | "upgrade" | "migrate" | "uninstall";
   readonly chart: ChartVersion;
   /** The digest of the chart's files and values. */
   readonly input?: Digest;
@@ -41,30 +41,50 @@ export interface PackagePlan {
 }
 
 /** The plan for one package. Undefined if the package is not a chart, or has nothing to do. Pure. */
-export function planOf({ record, situation, error }: PackageState, previewed: PackageRecord): PackagePlan | undefined {
-  const { name, run, next, isMigrating } = previewed;
-  const render = latestOf(previewed);
+export function planOf(state: PackageState, previewed: PackageRecord): PackagePlan | undefined {
+  const [{ record, situation, error }, { name, run }, render] = [state, previewed, latestOf(previewed)];
+  const { found, isFollowing, isPaused } = situation;
   // No hook runs while the package is pinned.
-  if (!situation.isFollowing) return undefined;
-  if (render?.chart === undefined || situation.found === undefined || isUnchanged(record, previewed)) return undefined;
-  const before = isMigrating === true ? previewed.active : record.active;
+  if (!isFollowing || render?.chart === undefined) return undefined;
+  if (found === undefined ? !isRemoval(run) : isUnchanged(record, previewed)) return undefined;
+  const events = eventsOf(previewed);
+  return {
+    name,
+    chart: render.chart,
+    ...(found === undefined
+      ? { action: "uninstall", generated: [] }
+      : changeOf(render, previewed, { ...state, found })),
+    ...((error ?? run?.failure) !== undefined && { failed: true }),
+    ...(isPaused && { paused: true }),
+    hooks: hookNames(render, events).slice(run?.done),
+  };
+}
+
+/** The events whose hooks have yet to run. */
+function eventsOf({ run, next }: PackageRecord): readonly HookEvent[] {
+  if (run?.event === "pre-delete") return ["pre-delete", "post-delete"];
+  return run === undefined ? [] : [run.event, ...(next === undefined ? [] : [postEventOf(run.event)])];
+}
+
+/** What an installation, an upgrade or a take-over changes. `render` is the newest render of `previewed`. */
+function changeOf(
+  render: Render,
+  previewed: PackageRecord,
+  { record, situation, found }: PackageState & { readonly found: FoundPackage },
+): Omit<PackagePlan, "name" | "chart" | "hooks"> {
+  const isMigrating = previewed.isMigrating === true;
+  const before = isMigrating ? previewed.active : record.active;
   const action = render.isUpgrade === true ? "upgrade" : "install";
-  const events = run === undefined ? [] : [run.event, ...(next === undefined ? [] : [postEventOf(run.event)])];
   const replaced = generatedIn(
     render,
     (object, field) => render.isEnsureExists !== true && hasField(before, object, field),
   );
-  const dropped = isMigrating === true || situation.isPaused ? droppedBy(render, before) : [];
+  const dropped = isMigrating || situation.isPaused ? droppedBy(render, before) : [];
   return {
-    name,
-    action: isMigrating === true ? "migrate" : action,
-    chart: render.chart,
-    input: inputKey(mergedOf(situation.found)),
+    action: isMigrating ? "migrate" : action,
+    input: inputKey(mergedOf(found)),
     ...(before?.chart && { from: before.chart }),
-    ...changesOfValues(before, situation.found),
-    ...((error ?? run?.failure) !== undefined && { failed: true }),
-    ...(situation.isPaused && { paused: true }),
-    hooks: hookNames(render, events).slice(run?.done),
+    ...changesOfValues(before, found),
     generated: generatedIn(render),
     ...(replaced.length > 0 && { replaced }),
     ...(dropped.length > 0 && { dropped: dropped.map(({ kind, name }) => `${kind} ${name}`) }),
@@ -86,7 +106,9 @@ function isUnchanged(record: PackageRecord, previewed: PackageRecord): boolean {
  */
 export function stateAfterHooks(state: PackageState, previewed: PackageRecord): PackageState {
   const { found } = state.situation;
-  if (found === undefined || previewed.isUninstalled === true || previewed.run?.failure !== undefined) return state;
+  if (previewed.isUninstalled === true || previewed.run?.failure !== undefined) return state;
+  if (found === undefined)
+    return previewed.run?.event === "pre-delete" ? { ...state, record: afterHooks(previewed, previewed.run) } : state;
   const { name, isRestored, refreshed } = previewed;
   const latest = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
   // The upgrade of a paused chart is not rendered before the pause ends, so no deletion can be held or confirmed yet.

@@ -226,6 +226,11 @@ export class Packages {
     this.#isPreview = true;
   }
 
+  /** Adds the confirmed uninstalls to the preview, and returns whether there are any. Call it once the engine is synced. */
+  previewUninstalls(): boolean {
+    return this.#active.filter((installer) => installer.previewUninstall()).length > 0;
+  }
+
   /** See `Installer.mayAskFor`. */
   async mayAskFor(name: string, groups: readonly string[], signal: AbortSignal): Promise<boolean> {
     return (await this.#installers.get(name)?.mayAskFor(groups, signal)) === true;
