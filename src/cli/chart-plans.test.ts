@@ -3,6 +3,8 @@ import { describe, expect, it } from "vitest";
 import { chartOf, configMap, type Files, folderOf, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./environments.case.ts";
 
+const secret = (name: string, annotations = "") =>
+  `---\n{apiVersion: v1, kind: Secret, metadata: {name: ${name}, annotations: {${annotations}}}, stringData: {p: "{{ randAlphaNum 8 }}"}}\n`;
 const APP = configMap("app", "{{ .Values.v }}");
 
 const db = (template: string, v: string): Files => ({
@@ -53,5 +55,20 @@ describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () =
     });
     expect(await run(`apply --plan ${await savePlan()}`)).toMatchObject({ code: 0 });
     expect(await data("app")).toBeUndefined();
+  });
+
+  it("names the passwords that it replaces, also in hooks and after a failed hook", async () => {
+    const failing = `{{ if eq .Values.v "two" }}${configMap("zz_invalid", "1", "helm.sh/hook: pre-upgrade")}{{ end }}\n`;
+    const hook = secret("token", 'helm.sh/hook: "post-install,post-upgrade"');
+    const template = `${APP}${secret("db")}${hook}${failing.replace("}}---", "}}\n---")}`;
+    const { run, write, plan } = await installed(template);
+    const packages = [{ replaced: ["Secret db: data.p", "Secret token: data.p"] }];
+
+    write(db(template, "two"));
+
+    expect(await plan()).toMatchObject({ packages });
+    expect((await run("apply DIR")).code).toBe(1);
+    await run("retry db");
+    expect(await plan()).toMatchObject({ packages });
   });
 });

@@ -8,7 +8,7 @@ import { byIdentity, identityOf } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
 import { passwordsLeftBy } from "./passwords.ts";
 import { mergedOf, synced } from "./record-sync.ts";
-import { afterHooks, hookNames, isRemoval, latestOf, postEventOf } from "./records.ts";
+import { afterHooks, hookNames, hooksOf, isRemoval, isSkipped, latestOf, postEventOf } from "./records.ts";
 
 /** The steps that reconciling a chart would run, apart from applying its objects. */
 export interface PackagePlan {
@@ -75,8 +75,11 @@ function changeOf(
   const isMigrating = previewed.isMigrating === true;
   const before = isMigrating ? previewed.active : record.active;
   const action = render.isUpgrade === true ? "upgrade" : "install";
+  // A Secret that is a hook is replaced whenever its event comes.
+  const secrets = eventsOf(previewed).flatMap((event) => (isSkipped(render, event) ? [] : hooksOf(render, event)));
+  const written = [...render.objects, ...new Set(secrets.filter(({ kind }) => kind === "Secret"))];
   const replaced = generatedIn(
-    render,
+    written,
     (object, field) => render.isEnsureExists !== true && hasField(before, object, field),
   );
   const dropped = isMigrating || situation.isPaused ? droppedBy(render, before) : [];
@@ -85,7 +88,7 @@ function changeOf(
     input: inputKey(mergedOf(found)),
     ...(before?.chart && { from: before.chart }),
     ...changesOfValues(before, found),
-    generated: generatedIn(render),
+    generated: generatedIn(written),
     ...(replaced.length > 0 && { replaced }),
     ...(dropped.length > 0 && { dropped: dropped.map(({ kind, name }) => `${kind} ${name}`) }),
   };
@@ -126,7 +129,10 @@ function droppedBy(render: Render, before: Render | undefined): readonly Manifes
   return before?.objects.filter((each) => !kept.has(identityOf(each))) ?? [];
 }
 
-function generatedIn({ objects }: Render, isMeant = (_object: ManifestObject, _field: string) => true): string[] {
+function generatedIn(
+  objects: Render["objects"],
+  isMeant = (_object: ManifestObject, _field: string) => true,
+): string[] {
   return objects.flatMap((object) =>
     (object.generated?.fields ?? []).flatMap((field) =>
       isMeant(object, field) ? `${object.kind} ${object.name}: ${field}` : [],
@@ -136,7 +142,9 @@ function generatedIn({ objects }: Render, isMeant = (_object: ManifestObject, _f
 
 /** Whether a render's version of an object has a field. A list counts as one field. */
 function hasField(render: Render | undefined, object: ManifestObject, field: string): boolean {
-  const earlier = render?.objects.find((each) => identityOf(each) === identityOf(object));
+  const earlier = [...(render?.objects ?? []), ...(render?.hooks ?? [])].find(
+    (each) => identityOf(each) === identityOf(object),
+  );
   const paths = earlier === undefined ? [] : valueLeaves(treeOf(earlier)).map(({ keys }) => formatPath(keys));
   return paths.some((path) => field === path || field.startsWith(`${path}[`));
 }

@@ -108,6 +108,26 @@ export class ProgramRenders {
     return input === "same" || distance(closer) === 0 ? closer : undefined;
   }
 
+  /**
+   * For a plan: marks the generated fields of a stored render, by comparing it with a new one. The stored values are the
+   * ones that will be applied, so the objects keep their digests. Returns the render as it is if the chart fails to render.
+   */
+  async withGeneratedFields(stored: Render, found: ValidPackage, term: Term): Promise<Render> {
+    const attempt = await this.#render(found, stored.isUpgrade === true, { ...term, previous: stored.objects }).catch(
+      unlessAborted,
+    );
+    if (attempt === undefined) return stored;
+    const marked = (own: Render["objects"], twins: Render["objects"]): Render["objects"] =>
+      withGenerated(own, twins).map((each) =>
+        each.generated ? { ...each, generated: { ...each.generated, digest: each.digest } } : each,
+      );
+    return {
+      ...stored,
+      objects: marked(stored.objects, attempt.render.objects),
+      hooks: marked(stored.hooks, attempt.render.hooks),
+    };
+  }
+
   /** See {@link returnToAdopted}. */
   asAdopted(ran: Render, found: ValidPackage, context: DryRunContext): Promise<Render | undefined> {
     const renders = this.#rendersOf(found, { ...context, isPlan: false, previous: ran.objects });
@@ -196,7 +216,11 @@ export class ProgramRenders {
       return {
         ...render,
         ...(fresh && { generatedSecrets: generatedSecrets(render, fresh) }),
-        ...(options.isPlan && twin && { objects: withGenerated(render.objects, twin.objects) }),
+        ...(options.isPlan &&
+          twin && {
+            objects: withGenerated(render.objects, twin.objects),
+            hooks: withGenerated(render.hooks, twin.hooks),
+          }),
       };
     };
     const first = (isUpgrade: boolean): Promise<Render> => {
@@ -209,9 +233,7 @@ export class ProgramRenders {
 
   /** Renders an installation in which `lookup` finds nothing. Undefined if that render fails. */
   #withoutCluster(found: ValidPackage, { signal }: Term): Promise<Pick<Render, "objects" | "hooks"> | undefined> {
-    return this.#renderer.render(found, {}, signal).catch((error: unknown): undefined => {
-      if (!isKeelsonError(error) || error.code === "Aborted") throw error;
-    });
+    return this.#renderer.render(found, {}, signal).catch(unlessAborted);
   }
 
   async #again(found: ValidPackage, isUpgrade: boolean, term: RenderContext): Promise<Render> {
@@ -243,6 +265,11 @@ export class ProgramRenders {
       looksUp: traits?.looksUp === true,
     };
   }
+}
+
+/** Ignores a failed render. */
+function unlessAborted(error: unknown): undefined {
+  if (!isKeelsonError(error) || error.code === "Aborted") throw error;
 }
 
 function isMasked({ annotations }: ManifestObject): boolean {
