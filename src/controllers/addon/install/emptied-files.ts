@@ -3,6 +3,7 @@
 import { posix } from "node:path";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
+import { treeOf } from "../../../manifest/index.ts";
 import {
   isBlankFile,
   kustomizationFiles,
@@ -30,7 +31,7 @@ export function rejectEmptiedFiles(active: Render, { tree = new Map(), descripto
       (path) => spec.chart && !wereEmpty.includes(path),
     ),
     ...(spec.valuesFiles ?? []).map((path) => posix.join(path, ".")),
-    ...resourcesOf(tree, spec.kustomize),
+    ...filesOf(tree, spec.kustomize, "yaml"),
   ];
   const empty = needed.find((path) => tree.get(path)?.derive(isBlankFile));
   if (empty !== undefined)
@@ -48,9 +49,33 @@ export function rejectEmptiedFiles(active: Render, { tree = new Map(), descripto
     );
 }
 
-/** The files that a kustomization reads as YAML. */
-function resourcesOf(tree: PackageFiles, kustomize: string | undefined): readonly string[] {
+/**
+ * Rejects the new `render` of a kustomization if a generator's file is empty, and its Secrets and ConfigMaps have fewer
+ * values than before. Such a file may always have been empty, so that alone is no error.
+ *
+ * @throws KeelsonError `InvalidTemplate`
+ */
+export function rejectEmptiedGenerators(
+  active: Render,
+  render: Render,
+  { tree = new Map(), descriptor }: ValidPackage,
+): void {
+  const empty = filesOf(tree, descriptor.spec.kustomize, "text").find((path) => tree.get(path)?.derive(isBlankFile));
+  if (empty !== undefined && countValues(render) < countValues(active))
+    throw new KeelsonError("InvalidTemplate", `${empty} has become empty: restore it, or remove it from its generator`);
+}
+
+function countValues({ objects }: Render): number {
+  const trees = objects.filter(({ kind }) => kind === "Secret" || kind === "ConfigMap").map(treeOf);
+  const values = trees.flatMap(({ data, binaryData }) =>
+    [data, binaryData].flatMap((each) => Object.values(each ?? {})),
+  );
+  return values.filter((value) => value !== "").length;
+}
+
+/** The files that a kustomization reads in this way. */
+function filesOf(tree: PackageFiles, kustomize: string | undefined, wanted: "yaml" | "text"): readonly string[] {
   const root = kustomize === undefined ? undefined : kustomizationIn(tree, kustomize);
   const files = root === undefined ? [] : [...kustomizationFiles(tree, root)];
-  return files.flatMap(([path, reading]) => (reading === "yaml" ? path : []));
+  return files.flatMap(([path, reading]) => (reading === wanted ? path : []));
 }

@@ -15,7 +15,7 @@ import {
 import type { Term } from "../../../runtime/index.ts";
 import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
-import { rejectEmptiedFiles } from "./emptied-files.ts";
+import { rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
 import { byIdentity, identityOf } from "./object-identity.ts";
 import { generatedSecrets, mayHavePasswords } from "./passwords.ts";
 import { type AliasedPackage, detailsOf } from "./record-sync.ts";
@@ -63,6 +63,7 @@ export class ProgramRenders {
     if (record.active !== undefined) rejectEmptiedFiles(record.active, found);
     const render = await renders.first(record.isInstalled);
     const { active, owesHooks, isInstalled } = record;
+    if (active !== undefined) rejectEmptiedGenerators(active, render, found);
     const isSame =
       isInstalled &&
       active !== undefined &&

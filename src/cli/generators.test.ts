@@ -1,0 +1,27 @@
+import { describe, expect, it } from "vitest";
+import { LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { cluster } from "./environments.case.ts";
+
+describe.skipIf(LACKS_PROGRAMS).each(["envs", "files"])("a generator's file in %s", { timeout: 60_000 }, (field) => {
+  const files = {
+    "db/keelson.yaml":
+      "apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: db, namespace: default}\nspec: {kustomize: k}\n",
+    "db/k/kustomization.yaml": `configMapGenerator: [{name: app, options: {disableNameSuffixHash: true}, ${field}: [a.env, b.env]}]\n`,
+    "db/k/a.env": "a=one\n",
+    "db/k/b.env": "",
+  };
+
+  it("may stay empty, but not become empty", async () => {
+    const { run, write, data } = await cluster(files);
+    await run("apply DIR");
+    write({ "db/k/a.env": "a=two\n" });
+    expect((await run("apply DIR")).code).toBe(0);
+    const before = await data("app");
+    expect(JSON.stringify(before)).toContain("two");
+
+    write({ "db/k/a.env": "" });
+
+    expect((await run("apply DIR")).out).toContain("k/a.env has become empty");
+    expect(await data("app")).toEqual(before);
+  });
+});
