@@ -71,4 +71,14 @@ describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () =
     await run("retry db");
     expect(await plan()).toMatchObject({ packages });
   });
+
+  it("does not delete an object that has become a hook", async () => {
+    const { run, write, plan } = await installed(APP + secret("db"));
+    write(db(APP + secret("db", "helm.sh/hook: pre-upgrade"), "two"));
+    expect((await plan()).steps).toMatchObject([{ action: "apply", object: { name: "app" } }]);
+
+    for (const line of ["apply DIR", "rollback db --yes", "apply DIR", "resume db", "apply DIR"]) await run(line);
+
+    expect((await plan()).steps).toEqual([]);
+  });
 });

@@ -48,6 +48,11 @@ function untilFixed(message: string | undefined): Found | undefined {
 export const SOURCE_RULES: readonly ObjectRule[] = [
   { name: "taking-over", find: ({ policy }) => (policy.isTakingOver ? { effect: "ignore", message: "" } : undefined) },
   {
+    name: "became-a-hook",
+    doc: ["Its chart now declares it as an install or upgrade hook.", "stays"],
+    find: ({ policy, live }) => (policy.isHook?.(live.ref) ? { effect: "ignore", message: "" } : undefined),
+  },
+  {
     name: "delayed",
     doc: ["It is declared, and waits for a [dependency](../guides/safe-upgrades.md).", "stays"],
     find: ({ live }, { desired }) =>

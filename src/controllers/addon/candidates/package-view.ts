@@ -47,6 +47,8 @@ export interface PackageView extends PackageContent {
   readonly isGrowing?: boolean;
   /** See `PendingVersion.mayDeclare`. */
   readonly mayDeclare?: ((ref: ObjectRef) => boolean) | undefined;
+  /** See `RemovalPolicy.isHook`. */
+  readonly isHook?: (ref: ObjectRef) => boolean;
   /**
    * Why the package's files are not rendered yet. `rejected` means that this version was rolled back before, and waits
    * until a user resumes the add-on.

@@ -26,7 +26,7 @@ import {
 import { identityOf } from "./object-identity.ts";
 import { passwordsLeftBy, passwordsOf } from "./passwords.ts";
 import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
-import { hookNames, hooksOf, isFromProgram, latestOf } from "./records.ts";
+import { hookNames, hookRefs, hooksOf, isFromProgram, latestOf } from "./records.ts";
 
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
 const DELETE_EVENTS = ["pre-delete", "post-delete"] as const;
@@ -93,6 +93,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     annotations: found.kind === "valid" ? found.annotations : undefined,
     isGrowing: mayGrow(found, record),
     mayDeclare: (ref: ObjectRef) => mayDeclare(found, record, ref),
+    isHook: (ref: ObjectRef) => isHookOf(active, ref),
     blank: active?.blank,
     expiresAt: active?.expiry?.at,
     warnings: warningsOf(active, state),
@@ -228,6 +229,13 @@ function mayDeclare(found: FoundPackage, { active, next }: PackageRecord, ref: O
   const render = [next, active].find((each) => each?.input === found.input);
   if (render === undefined && found.tree !== undefined) return namesObject(found.tree, ref);
   return (render?.objects ?? renderManifests(found)).some(({ kind, name }) => kind === ref.kind && name === ref.name);
+}
+
+function isHookOf(render: Render | undefined, { kind, namespace, name }: ObjectRef): boolean {
+  const hooks = render?.hooks.filter(({ hooks: events }) => events?.some((event) => /-(install|upgrade)$/.test(event)));
+  return hookRefs(render, hooks).some(
+    (hook) => hook.kind === kind && hook.name === name && [hook.namespace, ""].includes(namespace),
+  );
 }
 
 function hasNew(objects: readonly ManifestObject[], active: Render | undefined): boolean {

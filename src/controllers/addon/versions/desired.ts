@@ -120,6 +120,7 @@ function policiesOf(
     return {
       ...always,
       isTakingOver: view?.isTakingOver,
+      isHook: view?.isHook,
       wait: guards.waitOf(addon),
       orphan: isPackage && guards.isOrphaned(addon) ? `package ${addon} is Unmanaged` : undefined,
       unknown: isUnknown
