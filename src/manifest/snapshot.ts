@@ -246,6 +246,11 @@ export interface ManifestSnapshot {
    */
   readonly contentDigest?: string;
   /**
+   * Like `contentDigest`, but separately for the add-ons (key `.`) and for each environment that has files. Absent if no
+   * environment has files.
+   */
+  readonly partDigests?: Readonly<Record<string, string>>;
+  /**
    * If the directory is a mounted volume: the ConfigMaps that it was built from, as `NAMESPACE/NAME`. The names come from
    * the marker key that Keelson adds to each ConfigMap.
    */

@@ -2,6 +2,7 @@ import type { IgnoredFile, ManifestSnapshot, Problem } from "../../manifest/inde
 import { buildProblem } from "../../manifest/index.ts";
 import { digestOfFiles } from "./content.ts";
 import type { FileLedger, TrackedFile } from "./file-ledger.ts";
+import { isEnvironmentPath } from "./file-rules.ts";
 import { isTree } from "./package-tree.ts";
 
 /** The input of {@link buildSnapshot}. */
@@ -40,7 +41,7 @@ export function buildSnapshot({
     reduced: ledger.reduced,
     blank: new Set(files.filter(isBlank).map(({ path }) => path)),
     mounts,
-    ...(isRead && { contentDigest: digestOfFiles(files.flatMap(({ path, shown }) => (shown ? [[path, shown]] : []))) }),
+    ...(isRead && digestsOf(files)),
     ...(configMaps && { configMaps }),
     lastChange: ledger.lastChange,
     unsettled: ledger.unsettled,
@@ -51,6 +52,16 @@ export function buildSnapshot({
       ),
     ),
   };
+}
+
+function digestsOf(files: readonly TrackedFile[]): Pick<ManifestSnapshot, "contentDigest" | "partDigests"> {
+  const loaded = files.flatMap(({ path, shown }) => (shown ? [[path, shown] as const] : []));
+  const contentDigest = digestOfFiles(loaded);
+  if (!loaded.some(([path]) => isEnvironmentPath(path))) return { contentDigest };
+  const partOf = (path: string): string => (isEnvironmentPath(path) ? path.split("/", 2).join("/") : ".");
+  const parts = [...new Set([".", ...loaded.map(([path]) => partOf(path))])];
+  const digestOfPart = (part: string): string => digestOfFiles(loaded.filter(([path]) => partOf(path) === part));
+  return { contentDigest, partDigests: Object.fromEntries(parts.map((part) => [part, digestOfPart(part)])) };
 }
 
 function problemsOf(files: readonly TrackedFile[]): readonly Problem[] {

@@ -6,10 +6,11 @@ import type { Digest } from "../../../object/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { SetNames } from "../state/identity.ts";
-import { environmentMark, releaseMark } from "../state/node-releases.ts";
+import { filesMark, notedFiles, releaseMark } from "../state/node-releases.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "../state/own-config-map.ts";
 import type { Unrecorded } from "../state/unrecorded.ts";
 import { addKnown, appended, knownIn, shortened, withKnown } from "./known-directories.ts";
+import { filesOf, isSameFiles } from "./node-files.ts";
 import { type Lag, lagOf, NOTHING } from "./node-lag.ts";
 import type { SetDigests } from "./set-digests.ts";
 
@@ -19,12 +20,8 @@ interface NotedDirectory {
   /** True if the directory was found not to lag. */
   readonly isActive: boolean;
   readonly filesSequence: number | undefined;
-  /** The environment whose overrides the digest includes; null if there is none. */
-  readonly environment: string | null;
-}
-
-function environmentOf({ snapshot }: AddonSnapshot): string | null {
-  return snapshot.environments?.selected.map(({ name }) => name).join() || null;
+  /** See {@link filesOf}. */
+  readonly files: string | undefined;
 }
 
 const NODES = defineResource("v1", "Node", "nodes", { namespaced: false });
@@ -70,16 +67,16 @@ export class NodeSets {
   /** Records the digest of a directory that does not lag. Pass its objects as `desired` if they are already resolved. */
   async note(snapshot: AddonSnapshot, desired: DesiredSet | undefined, signal: AbortSignal): Promise<void> {
     const { digests, resolve, evidence, isLeading } = this.#ports;
-    const environment = environmentOf(snapshot);
-    const isSwitched = this.#noted !== undefined && this.#noted.environment !== environment;
-    // A follower does not know whether it lags. It must find out before it replaces its entry: see `findLag`.
-    if (isSwitched && !isLeading() && (await this.findLag(snapshot, signal)) !== undefined) return;
     const digest = digests.ofFiles(
       snapshot,
       desired ?? (await resolve(snapshot.addons.input, signal)),
       evidence.mounts,
     );
-    await this.#note({ digest, filesSequence: snapshot.filesSequence, environment, isActive: true }, signal);
+    const files = filesOf(snapshot.snapshot);
+    // If only the way of reading the files has changed, a follower must first find out whether it lags: see `findLag`.
+    const isReread = this.#noted?.digest !== digest && isSameFiles(this.#noted?.files, files);
+    if (isReread && !isLeading() && (await this.findLag(snapshot, signal)) !== undefined) return;
+    await this.#note({ digest, filesSequence: snapshot.filesSequence, files, isActive: true }, signal);
     await this.#outdateFormer(signal);
   }
 
@@ -104,19 +101,15 @@ export class NodeSets {
       noted.delete(lag.node);
       return lagWith(directory);
     };
-    // Another environment gives the same files another digest, so old files would look new. A node that lags therefore
-    // keeps its entry from the former environment until it has the files of the nodes that are ahead.
-    const [entry, environment] = [own?.data[node], environmentOf(snapshot)];
-    const isSwitched = (own?.annotations[environmentMark(node)] ?? null) !== environment;
-    const former = isSwitched && entry !== undefined && entry !== NOTHING ? await lagWith(entry) : undefined;
-    if (former !== undefined) return former;
-    const digest = await this.#standsFor(
-      { ...snapshot, desired, own: same },
-      noted.size === 0 ? [] : revisions,
-      signal,
-    );
-    await this.#note({ digest, filesSequence: snapshot.filesSequence, environment, isActive: false }, signal);
-    return lagWith(digest);
+    // Another environment, default namespace or key gives the same files another digest, so old files would look new. A
+    // node that lags therefore keeps its entry until its files change.
+    const [entry = NOTHING, files] = [own?.data[node], filesOf(snapshot.snapshot)];
+    const isReread = entry !== NOTHING && entry !== same && isSameFiles(notedFiles(own, node), files);
+    const former = isReread ? await lagWith(entry) : undefined;
+    const compared = noted.size === 0 ? [] : revisions;
+    const digest = former ? entry : await this.#standsFor({ ...snapshot, desired, own: same }, compared, signal);
+    await this.#note({ digest, filesSequence: snapshot.filesSequence, files, isActive: false }, signal);
+    return former ?? lagWith(digest);
   }
 
   /**
@@ -200,7 +193,7 @@ export class NodeSets {
     const [before, noted] = [this.#noted, changed ?? this.#noted];
     if (noted === undefined || this.#ports.access === "read") return;
     const directory = noted.digest;
-    if (before?.digest === changed?.digest && before?.environment === changed?.environment) {
+    if (before?.digest === changed?.digest && before?.files === changed?.files) {
       this.#noted = noted;
       return;
     }
@@ -211,8 +204,8 @@ export class NodeSets {
     // count as ahead of nodes with older directories.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (before === undefined && own?.data[node] !== entry) this.#former = own?.data[node];
-    const environment = directory === NOTHING ? (own?.annotations[environmentMark(node)] ?? null) : noted.environment;
-    const marks = { [releaseMark(node)]: entry, [environmentMark(node)]: environment };
+    const files = (directory === NOTHING ? notedFiles(own, node) : noted.files) ?? null;
+    const marks = { [releaseMark(node)]: entry, [filesMark(node)]: files };
     if (
       own?.data[node] !== entry ||
       Object.entries(marks).some(([key, value]) => (own.annotations[key] ?? null) !== value)
