@@ -160,6 +160,32 @@ async function throughStaleVolume(simulation: Simulation): Promise<void> {
   for (const node of world.nodes) world.start(node);
 }
 
+/**
+ * Gives a follower a release that the leader never gets. The change then reaches only the leader, and the follower leads for
+ * a while before it gets the change too.
+ */
+async function afterSkippedRelease(simulation: Simulation): Promise<void> {
+  const { disturbed: world, machine } = simulation;
+  const [{ leader }, follower] = [world, followers(world)[0]];
+  const entryOfLeader = async (): Promise<unknown> =>
+    (await world.cluster.get(pathOf("ConfigMap", "keelson-nodes", SYSTEM)))?.data?.[leader.name];
+  if (follower === undefined) return simulation.publish(world);
+  const before = await entryOfLeader();
+  world.copy(follower, { ...follower.files, "addons/base.yaml": tinyAddon("base", "skipped") });
+  await machine.sleep(4_000);
+  follower.isDown = true;
+  await simulation.publish(world);
+  await simulation.settle();
+  // Some changes leave the leader's directory as it is, such as an edit of `valuesFrom`. The follower is then really ahead.
+  if ((await entryOfLeader()) !== before) {
+    await world.elect(follower);
+    await simulation.settle();
+    await world.elect(leader);
+  }
+  follower.isDown = false;
+  world.deliver();
+}
+
 /** Saves a plan on the leader's node. Undefined if the plan has errors. */
 async function savePlan(world: World, machine: Machine): Promise<{ path: string; plan: Plan } | undefined> {
   // Let the files settle first, because `keelson plan` does not wait for files that are being written.
@@ -179,6 +205,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
   if (how === "rename") return () => relayout(simulation, addon, (fresh) => ({ folder: `${addon.id}-${fresh}` }));
   if (how === "busy-neighbour") return () => neighbour(simulation, n % 2 === 0 ? "busy" : "upgrade", n);
   if (how === "stale-volume") return () => throughStaleVolume(simulation);
+  if (how === "skipped-release") return () => afterSkippedRelease(simulation);
   if (how === "kill")
     return async () => {
       let left = 1 + n * 2 + (Math.floor(machine.now()) % 2);
@@ -294,6 +321,7 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
       "stalled-copy",
       "stalled-overwrite",
       "stale-volume",
+      "skipped-release",
       "rename",
       "busy-neighbour",
     ],

@@ -210,17 +210,11 @@ export class NodeSets {
       own?.data[node] !== entry ||
       Object.entries(marks).some(([key, value]) => (own.annotations[key] ?? null) !== value)
     ) {
-      // On the leader, record the previous directory digest as outdated, even if it was never stored as a revision. Skip
-      // this if the files are unchanged. The digest then differs only because a package's input got an alias.
-      const isReplaced = this.#ports.isLeading() && before?.filesSequence !== noted.filesSequence;
-      const replaced = isReplaced ? own?.data[node] : undefined;
-      // If the leader's files were reverted to an earlier directory, remove that directory from the outdated ones.
-      const current = noted.isActive ? entry : undefined;
       const write = {
         data: { [node]: entry },
         annotations: {
           ...marks,
-          ...(replaced && replaced !== entry && withKnown(own, [replaced], current)),
+          ...this.#outdatedBy({ ...noted, digest: entry }, before, own),
         },
         manager: `${names.manager}-nodes`,
         signal,
@@ -229,6 +223,24 @@ export class NodeSets {
     }
     this.#noted = noted;
     this.#known = appended(this.#known, [directory]);
+  }
+
+  /**
+   * When the leader's directory changes, returns the annotation that marks the previous one as outdated, even if it was
+   * never stored as a revision. The other nodes got their directories before this change, so those are outdated too.
+   */
+  #outdatedBy(
+    now: NotedDirectory,
+    before: NotedDirectory | undefined,
+    nodes: OwnConfigMap | undefined,
+  ): Record<string, string> {
+    const { [this.#ports.node]: replaced = now.digest, ...others } = nodes?.data ?? {};
+    // If no file was read again, the digest differs only because a package's input got an alias.
+    if (!this.#ports.isLeading() || before?.filesSequence === now.filesSequence || replaced === now.digest) return {};
+    const isEdited = before !== undefined && !isSameFiles(before.files, now.files);
+    const older = Object.values(isEdited ? others : {}).filter((each) => each !== now.digest && each !== NOTHING);
+    // If the leader's files were reverted to an earlier directory, remove that directory from the outdated ones.
+    return withKnown(nodes, [...older, replaced], now.isActive ? now.digest : undefined);
   }
 
   /** Reads the nodes ConfigMap. A workstation or pipeline needs no permission for it. */
