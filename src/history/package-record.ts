@@ -150,10 +150,10 @@ export interface RenderDetails {
    */
   readonly needsRefresh?: boolean | undefined;
   /**
-   * Set if the render describes what ran before `keelson adopt` upgraded it: a deployed Helm release, or objects without a
-   * release. Its input is unknown.
+   * Set if the render describes what ran before `keelson adopt` upgraded it, so that its input is unknown. The value is the
+   * name of the Secret with the backup of the Helm release, or `none` if there was no release.
    */
-  readonly adopted?: "release" | "objects" | undefined;
+  readonly adopted?: string | undefined;
   /**
    * Separate digests of each chart value and of the rest of the chart's input, so that a plan can show which of them
    * changed. Absent if an earlier Keelson release rendered the chart.

@@ -66,7 +66,7 @@ const RENDER = v.object({
   holdsRemovals: FLAG,
   generatedSecrets: v.optional(TEXTS),
   needsRefresh: FLAG,
-  adopted: v.optional(v.picklist(["release", "objects"])),
+  adopted: v.optional(v.string()),
   parts: v.optional(v.object({ rest: v.string(), values: v.array(v.tuple([v.string(), v.string()])) })),
   optionalValues: v.optional(v.record(v.string(), v.string())),
 });

@@ -260,6 +260,18 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
     },
   );
 
+  it("upgrades after a failed adopted upgrade if a value differs only inside a generated field", async () => {
+    const template = configMap("url", "{{ randAlphaNum 8 }}@{{ .Values.v }}") + REJECTED_HOOK("pre-upgrade");
+    const { helm, apply, keelson, value } = fixture("inside", template);
+    await helm("old");
+    await keelson("adopt", "helm/inside");
+    await apply("bad");
+
+    expect(await apply("new")).toMatchObject({ code: 0 });
+
+    expect(await value("url")).toMatch(/@new$/);
+  });
+
   it("keeps a Secret with stringData when an adopted upgrade is rolled back", async () => {
     const secret =
       "---\n{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {p: 'p{{ .Values.v }}', user: u}}\n";

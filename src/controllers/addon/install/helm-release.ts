@@ -173,6 +173,19 @@ async function moveRelease(
   for (const target of secrets.map(targetOf)) await moveToBackup(name, target, term);
 }
 
+/** The name of the Secret to which a take-over moves a revision. `storage` is the namespace that Helm stored it in. */
+export function backupName(storage: string, release: string, version: string): string {
+  return `keelson-helm-backup.${storage}.${release}.v${version}`;
+}
+
+/** Reads a revision from its backup. Undefined if a user has deleted or damaged that Secret. */
+export function readBackup(name: string, term: Term): Promise<HelmRevision | undefined> {
+  const secret = { apiVersion: "v1", kind: "Secret", metadata: { namespace: SYSTEM_NAMESPACE, name } };
+  return readRevision(secret, term).catch((error: unknown): undefined => {
+    if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
+  });
+}
+
 async function moveToBackup(
   name: string,
   target: Target,
@@ -181,7 +194,7 @@ async function moveToBackup(
   const { data, metadata } = await client.get(SECRETS, target, { signal });
   const backup = {
     namespace: SYSTEM_NAMESPACE,
-    name: `keelson-helm-backup.${target.namespace}.${name}.v${metadata.labels?.version}`,
+    name: backupName(target.namespace, name, String(metadata.labels?.version)),
   };
   const marks = {
     labels: { [PART_OF_LABEL]: "keelson", [BACKUP]: name },

@@ -122,9 +122,9 @@ async function returnedToAdopted(
   const [situation, { active, earlier }] = [ports.situation(), record];
   if (isRefreshed(record, situation) || found.descriptor.spec.chart === undefined) return undefined;
   const stored = earlier?.findLast(({ id }) => id === situation.running?.renders?.[record.name]);
-  const ran = stored === undefined ? active : stored.adopted && (await ports.store.open(stored, term.signal));
-  if (ran?.adopted === undefined) return undefined;
-  const render = await (await ports.programs()).asAdopted(ran, found, { ...ports, ...term });
+  if ((stored ?? active)?.adopted === undefined) return undefined;
+  const ran = stored === undefined ? active : await ports.store.open(stored, term.signal);
+  const render = ran && (await (await ports.programs()).asAdopted(ran, found, { ...ports, ...term }));
   return render && continuingWith(record, render, randomUUID());
 }
 

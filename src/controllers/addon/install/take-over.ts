@@ -8,7 +8,14 @@ import type { ManifestObject } from "../../../manifest/index.ts";
 import { digestOf } from "../../../object/index.ts";
 import { firstExpiry } from "../../../render/index.ts";
 import { chartValues, isFromCrds, type ValidPackage } from "../../../source/index.ts";
-import { type HelmRelease, NO_RELEASE, readRelease } from "./helm-release.ts";
+import {
+  backupName,
+  type HelmRelease,
+  type HelmRevision,
+  NO_RELEASE,
+  readBackup,
+  readRelease,
+} from "./helm-release.ts";
 import { inputDifferences } from "./helm-release-inputs.ts";
 import { byIdentity, identityOf } from "./object-identity.ts";
 import { withRender } from "./records.ts";
@@ -52,16 +59,16 @@ export async function takeOver(
   const objects = [...runs, ...(await leftOver(next, { runs, release }, context))].flatMap(asItRuns);
   const active = { ...render, objects, expiry: firstExpiry(objects), input: digestOf(revision), merged: undefined };
   return withRender(
-    { ...migrating, active: { ...active, parts: undefined, adopted: kindOf(release) } },
+    { ...migrating, active: { ...active, parts: undefined, adopted: backupOf(record.name, release) } },
     next,
     randomUUID(),
   );
 }
 
 /** See `RenderDetails.adopted`. Undefined for a failed or pending release, whose hooks have yet to succeed. */
-function kindOf(release: HelmRelease | undefined): Render["adopted"] {
-  if (release === undefined) return "objects";
-  return isDeployed(release) ? "release" : undefined;
+function backupOf(name: string, release: HelmRelease | undefined): Render["adopted"] {
+  if (release === undefined) return NO_RELEASE;
+  return isDeployed(release) ? backupName(release.storage, name, String(release.newest.version)) : undefined;
 }
 
 function isDeployed({ deployed, newest }: HelmRelease): boolean {
@@ -82,6 +89,10 @@ export async function returnToAdopted(
   found: ValidPackage,
   context: Omit<TakeOverContext, "accepted">,
 ): Promise<Render | undefined> {
+  if (ran.adopted !== NO_RELEASE) {
+    const revision = await readBackup(ran.adopted ?? "", context);
+    if (revision === undefined || (await differencesFrom(revision, found, context)).length > 0) return undefined;
+  }
   const closest = await closestRender(found, ran.isUpgrade === true, context);
   const { render, runs } = closest;
   const failure = runs.find((run) => run.failure !== undefined)?.failure;
@@ -89,17 +100,18 @@ export async function returnToAdopted(
   const declared = byIdentity(render.objects);
   const isSame =
     runs.every(({ changes }) => changes.length === 0) &&
-    ran.objects.every((each) => isFromCrds(each) || declared.has(identityOf(each))) &&
-    (ran.adopted !== "release" || hookList(ran) === hookList(render));
+    ran.objects.every((each) => isFromCrds(each) || declared.has(identityOf(each)));
   return isSame ? asTakenOver(closest) : undefined;
 }
 
-/** Identifies a render's hooks. Secrets and ConfigMaps count by name only, because they often have generated values. */
-function hookList({ hooks }: Render): string {
-  return hooks
-    .map((each) => (["Secret", "ConfigMap"].includes(each.kind) ? identityOf(each) : each.digest))
-    .sort()
-    .join();
+/** The differences between the package's chart and values, and those of a Helm revision. */
+async function differencesFrom(
+  revision: HelmRevision,
+  found: ValidPackage,
+  { renders, signal }: Pick<TakeOverContext, "renders" | "signal">,
+): Promise<readonly string[]> {
+  const values = chartValues({ tree: new Map(), ...found });
+  return inputDifferences(revision, { ...(await renders.renderer.load(found, signal)), values });
 }
 
 /**
@@ -122,8 +134,7 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
     const render = { ...(await renders.first(false)), objects: [], hooks: [] };
     return { render, runs: [], subject, obstacles, isInstalled: false, isUpgrade: true };
   }
-  const values = chartValues({ tree: new Map(), ...found });
-  const inputs = inputDifferences(deployed, { ...(await renders.renderer.load(found, signal)), values });
+  const inputs = await differencesFrom(deployed, found, context);
   const isUpgrade = isUnfinished || inputs.length > 0;
   const rendered = await renders.first(isUpgrade || deployed.version > 1);
   const text = [deployed, ...deployed.hooks].map(({ manifest }) => manifest).join("\n---\n");
