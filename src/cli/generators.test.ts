@@ -24,4 +24,18 @@ describe.skipIf(LACKS_PROGRAMS).each(["envs", "files"])("a generator's file in %
     expect((await run("apply DIR")).out).toContain("k/a.env has become empty");
     expect(await data("app")).toEqual(before);
   });
+
+  it("may be empty again after a rollback", async () => {
+    const { run, write, data } = await cluster(files);
+    await run("apply DIR");
+    const before = await data("app");
+    write({ "db/k/b.env": "b=one\n" });
+    for (const line of ["apply DIR", "rollback db --yes", "apply DIR"]) await run(line);
+
+    write(files);
+    await run("resume db");
+
+    expect((await run("apply DIR")).code).toBe(0);
+    expect(await data("app")).toEqual(before);
+  });
 });

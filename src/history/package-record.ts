@@ -120,7 +120,7 @@ export interface RenderDetails {
   readonly namespace: string;
   readonly warnings?: readonly string[] | undefined;
   readonly chart?: ChartVersion | undefined;
-  /** The paths of the chart's empty files, in the same form as the file paths in `ManifestObject.origin`. */
+  /** The paths of the empty files of a chart or of a kustomization's generators, in the same form as the file paths in `ManifestObject.origin`. */
   readonly blank?: readonly string[] | undefined;
   /** The chart's rollback hooks, which Keelson never runs. Example entry: `pre-rollback Job undo`. */
   readonly rollbackHooks?: readonly string[] | undefined;

@@ -3,7 +3,6 @@
 import { posix } from "node:path";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
-import { treeOf } from "../../../manifest/index.ts";
 import {
   isBlankFile,
   kustomizationFiles,
@@ -49,28 +48,23 @@ export function rejectEmptiedFiles(active: Render, { tree = new Map(), descripto
     );
 }
 
+/** The empty files that a kustomization's generators read, in the form of `RenderDetails.blank`. */
+export function blankGeneratorFiles({ folder, tree = new Map(), descriptor }: ValidPackage): readonly string[] {
+  const files = filesOf(tree, descriptor.spec.kustomize, "text").filter((path) => tree.get(path)?.derive(isBlankFile));
+  return files.map((path) => posix.join(folder, path));
+}
+
 /**
- * Rejects the new `render` of a kustomization if a generator's file is empty, and its Secrets and ConfigMaps have fewer
- * values than before. Such a file may always have been empty, so that alone is no error.
+ * Rejects an upgrade of a kustomization if a generator's file is empty, and was not in `active`. Earlier Keelson releases did
+ * not record the empty files, so their renders are not checked.
  *
  * @throws KeelsonError `InvalidTemplate`
  */
-export function rejectEmptiedGenerators(
-  active: Render,
-  render: Render,
-  { tree = new Map(), descriptor }: ValidPackage,
-): void {
-  const empty = filesOf(tree, descriptor.spec.kustomize, "text").find((path) => tree.get(path)?.derive(isBlankFile));
-  if (empty !== undefined && countValues(render) < countValues(active))
-    throw new KeelsonError("InvalidTemplate", `${empty} has become empty: restore it, or remove it from its generator`);
-}
-
-function countValues({ objects }: Render): number {
-  const trees = objects.filter(({ kind }) => kind === "Secret" || kind === "ConfigMap").map(treeOf);
-  const values = trees.flatMap(({ data, binaryData }) =>
-    [data, binaryData].flatMap((each) => Object.values(each ?? {})),
-  );
-  return values.filter((value) => value !== "").length;
+export function rejectEmptiedGenerators({ folder, blank }: Render, found: ValidPackage): void {
+  const empty = blankGeneratorFiles({ ...found, folder }).find((path) => blank?.includes(path) === false);
+  if (empty === undefined) return;
+  const message = `${posix.relative(folder, empty)} has become empty: restore it, or remove it from its generator`;
+  throw new KeelsonError("InvalidTemplate", message);
 }
 
 /** The files that a kustomization reads in this way. */

@@ -234,7 +234,13 @@ export async function renderedRecord(
     return withRender(record, { ...detailsOf(found), objects: renderManifests(found), hooks: [] }, "");
   const accepted = acceptedRelease(ports.situation());
   const change = async (from: PackageRecord): Promise<PackageRecord> =>
-    (await programs()).change(from, found, { ...term, accepted, isPlan, overridden });
+    (await programs()).change(from, found, {
+      ...term,
+      accepted,
+      isPlan,
+      overridden,
+      isRolledBack: situation.running !== undefined,
+    });
   const isMoved = active !== undefined && active.namespace !== namespace;
   // If the first installation's post-install hooks did not finish, install again: an upgrade would skip those hooks.
   const isUnfinished = active?.input === found.input && owesHooks === true && active.isUpgrade !== true;

@@ -15,7 +15,7 @@ import {
 import type { Term } from "../../../runtime/index.ts";
 import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
-import { rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
+import { blankGeneratorFiles, rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
 import { byIdentity, identityOf } from "./object-identity.ts";
 import { generatedSecrets, mayHavePasswords } from "./passwords.ts";
 import { type AliasedPackage, detailsOf } from "./record-sync.ts";
@@ -28,6 +28,8 @@ import { withLiveGenerated } from "./take-over-live-values.ts";
 interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
   /** True when rendering for `keelson plan`. The chart is then rendered twice, to find the fields with generated values. */
   readonly isPlan: boolean;
+  /** True if a stored revision runs instead of the record's active render. */
+  readonly isRolledBack?: boolean;
 }
 
 /** A leadership term, plus the objects of an earlier render, whose unchanged CRDs need not be parsed again. */
@@ -61,9 +63,10 @@ export class ProgramRenders {
       if (taken !== undefined) return taken;
     }
     if (record.active !== undefined) rejectEmptiedFiles(record.active, found);
+    // After a rollback, the files may be returning to the version that runs, which `active` says nothing about.
+    if (record.active !== undefined && options.isRolledBack !== true) rejectEmptiedGenerators(record.active, found);
     const render = await renders.first(record.isInstalled);
     const { active, owesHooks, isInstalled } = record;
-    if (active !== undefined) rejectEmptiedGenerators(active, render, found);
     const isSame =
       isInstalled &&
       active !== undefined &&
@@ -260,6 +263,7 @@ export class ProgramRenders {
       isUpgrade,
       capabilities,
       parts: inputPartsOf(found),
+      ...(found.descriptor.spec.kustomize !== undefined && { blank: blankGeneratorFiles(found) }),
     };
     return {
       render: { ...rendered, ...details, expiry: firstExpiry(rendered.objects) },
