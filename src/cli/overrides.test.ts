@@ -16,11 +16,17 @@ async function inProd(files: Files) {
 }
 
 describe("a new override with a syntax error", () => {
-  it("leaves the object that it names unchanged, and delays no other", async () => {
+  it.each([
+    { format: "YAML", text: `${map("app", "mine")}typo: [\n` },
+    {
+      format: "JSON",
+      text: '{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "app"}, "data": {"v": "mine"}',
+    },
+  ])("in $format leaves the object that it names unchanged, and delays no other", async ({ text }) => {
     const { run, write, data } = await inProd({ "app.yaml": map("app", "mine", PLAIN) });
 
     write({ "app.yaml": map("app", "vendor", PLAIN), "other.yaml": map("other", "two", PLAIN) });
-    write({ "_environments/prod/app.yaml": `${map("app", "mine")}typo: [\n` });
+    write({ "_environments/prod/app.yaml": text });
 
     expect((await run("apply DIR")).out).toContain("ConfigMap default/app is left unchanged");
     expect([await data("app"), await data("other")]).toEqual([{ v: "mine" }, { v: "two" }]);

@@ -21,8 +21,7 @@ export function namesObject(
   }
 }
 
-/** The kind and name of each document in a text that need not be valid YAML, such as `Deployment db`. */
-export function namedIn(bytes: Uint8Array): ReadonlySet<string> {
+function namedIn(bytes: Uint8Array): ReadonlySet<string> {
   const documents = new TextDecoder().decode(bytes).replaceAll("\r", "").split(/^---/m);
   return new Set(
     documents.flatMap((text) => {

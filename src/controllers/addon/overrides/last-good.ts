@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type { ManifestSnapshot, Problem } from "../../../manifest/index.ts";
-import { compareBytes, isInFolder, namedIn } from "../../../source/index.ts";
+import { compareBytes, isInFolder } from "../../../source/index.ts";
 import { keyOf, type Layer, placeOf } from "./layers.ts";
 import { type Override, overrideProblem, targetKey } from "./override.ts";
 import { type OverrideFile, parseOverrides } from "./parse.ts";
@@ -31,6 +31,8 @@ export interface DoubtedTarget {
   readonly isNew: boolean;
 }
 
+/** Limits the pairs that {@link targetsIn} forms in a large document. */
+const MAX_KINDS = 20;
 const NONE: ActiveFiles = { files: new Map(), mounts: [] };
 
 /**
@@ -83,9 +85,25 @@ function doubtedIn(
       const file = join(root, path);
       if (bytes === undefined || !problems.some((problem) => problem.file === file)) continue;
       const known = files.get(keyOf(id, path))?.overrides.map(({ kind, name }) => `${kind} ${name}`) ?? [];
-      for (const target of namedIn(bytes)) doubted.set(target, { file, isNew: !known.includes(target) });
+      for (const target of targetsIn(bytes)) doubted.set(target, { file, isNew: !known.includes(target) });
     }
   return doubted;
+}
+
+/** Pairs each `kind` with each `name` of the same document. The text may be invalid YAML or JSON, so it is only searched. */
+function targetsIn(bytes: Uint8Array): readonly string[] {
+  const valuesOf = (key: string, text: string): readonly string[] =>
+    [...text.matchAll(new RegExp(`\\b${key}["']?[ \\t]*:[ \\t]*["']?([\\w.:/-]+)`, "g"))].map(
+      ([, value = ""]) => value,
+    );
+  return new TextDecoder()
+    .decode(bytes)
+    .split(/^---/m)
+    .flatMap((text) =>
+      [...new Set(valuesOf("kind", text))]
+        .slice(0, MAX_KINDS)
+        .flatMap((kind) => valuesOf("name", text).map((name) => `${kind} ${name}`)),
+    );
 }
 
 /** Whether any file in these layers is still being written. */
