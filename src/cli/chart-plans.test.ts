@@ -23,13 +23,16 @@ async function installed(template: string) {
 }
 
 describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () => {
-  it("is out of date once a hook is edited", async () => {
-    const template = (v: string) => APP + configMap("hook", v, "helm.sh/hook: pre-upgrade");
+  it.each([
+    { event: "pre-upgrade", v: "two" },
+    { event: "pre-delete", v: "one" },
+  ])("is out of date once a $event hook is edited", async ({ event, v }) => {
+    const template = (text: string) => APP + configMap("hook", text, `helm.sh/hook: ${event}`);
     const { run, write, savePlan, data } = await installed(template("reviewed"));
-    write(db(template("reviewed"), "two"));
+    write(db(template("reviewed"), v));
     const saved = await savePlan();
 
-    write(db(template("unreviewed"), "two"));
+    write(db(template("unreviewed"), v));
 
     expect(await run(`apply --plan ${saved}`)).toMatchObject({
       code: 3,

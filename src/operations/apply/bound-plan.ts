@@ -114,12 +114,15 @@ function hooksIn(packages: unknown): readonly string[] {
 
 /**
  * Describes the charts whose files or values differ from the plan's. The steps do not show every such change: they cover
- * neither hooks nor fields with generated values. A plan from an earlier Keelson release has no inputs.
+ * neither hooks nor fields with generated values. A chart that the plan does not list has changed too, unless its change
+ * cannot be applied now. A plan from an earlier Keelson release has no inputs.
  */
 function changedInputs(plan: BoundPlan, { packages = [] }: PlanReport): readonly string[] {
   const planned = new Map(listOf(plan.packages).map((each) => [fieldOf(each, "name"), fieldOf(each, "input")]));
   return packages
-    .filter(({ name, input }) => (planned.get(name) ?? input) !== input)
+    .filter(({ name, input, paused, failed }) =>
+      planned.has(name) ? (planned.get(name) ?? input) !== input : !(paused ?? failed),
+    )
     .map(({ name }) => `package ${name}: its files or values have changed`);
 }
 
