@@ -122,10 +122,11 @@ export class Installer {
         this.#preview = { inputs, record: await renderedRecord(this.#record, found, context) };
       else if (needsMasking(this.#record.active, found))
         this.#record = await syncedRecord(this.#record, found, context);
-      else if (this.#record.next?.chart !== undefined) {
-        const next = await (await this.#ports.programs()).withGeneratedFields(this.#record.next, found, term);
-        this.#preview = { inputs, record: { ...this.#record, next } };
-      }
+      else if (this.#record.run !== undefined && latestOf(this.#record)?.chart !== undefined)
+        this.#preview = {
+          inputs,
+          record: await (await this.#ports.programs()).withGeneratedFields(this.#record, found, term),
+        };
     } catch (error) {
       if (isAborted(error)) throw error;
       this.#fail({ kind: "render", found }, inputs, error);

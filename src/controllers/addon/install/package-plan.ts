@@ -75,7 +75,7 @@ function changeOf(
   const isMigrating = previewed.isMigrating === true;
   const before = isMigrating ? previewed.active : record.active;
   const action = render.isUpgrade === true ? "upgrade" : "install";
-  // A Secret that is a hook is replaced whenever its event comes.
+  // Include the Secrets among the hooks that will run, because running a hook replaces its object.
   const secrets = eventsOf(previewed).flatMap((event) => (isSkipped(render, event) ? [] : hooksOf(render, event)));
   const written = [...render.objects, ...new Set(secrets.filter(({ kind }) => kind === "Secret"))];
   const replaced = generatedIn(
@@ -117,7 +117,8 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
   // The upgrade of a paused chart is not rendered before the pause ends, so no deletion can be held or confirmed yet.
   const staying = latest && state.situation.isPaused && latest.chart ? droppedBy(latest, state.record.active) : [];
   const active = latest && staying.length > 0 ? { ...latest, objects: [...latest.objects, ...staying] } : latest;
-  // After a revert, the active render is one of the earlier ones. Storing the record would remove it from that list.
+  // After a revert, the active render is still among the earlier ones. Remove it, as storing the record would. Otherwise
+  // the revert would not count as finished, and the plan would keep the pinned revision.
   const earlier = previewed.earlier?.filter(({ id, input }) => id !== active?.id || input !== active?.input);
   const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);
   return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords } };

@@ -1,6 +1,5 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
-import { isKeelsonError } from "../../../errors/index.ts";
 import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
 import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import { MASKED_ANNOTATION } from "../../../object/index.ts";
@@ -23,6 +22,7 @@ import { latestOf, withRender } from "./records.ts";
 import { type Renders, returnToAdopted, type TakeOverContext, takeOver } from "./take-over.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
 import { withLiveGenerated } from "./take-over-live-values.ts";
+import { unlessAborted } from "./take-over-objects.ts";
 
 /** Options for rendering a package after a user has changed it. */
 interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
@@ -113,23 +113,25 @@ export class ProgramRenders {
   }
 
   /**
-   * For a plan: marks the generated fields of a stored render, by comparing it with a new one. The stored values are the
-   * ones that will be applied, so the objects keep their digests. Returns the render as it is if the chart fails to render.
+   * For a plan: marks the generated fields that a stored upgrade has yet to write, by comparing it with a new render. The
+   * stored values are the ones that will be applied, so the objects keep their digests. Marks nothing if the render fails.
    */
-  async withGeneratedFields(stored: Render, found: ValidPackage, term: Term): Promise<Render> {
-    const attempt = await this.#render(found, stored.isUpgrade === true, { ...term, previous: stored.objects }).catch(
-      unlessAborted,
-    );
-    if (attempt === undefined) return stored;
+  async withGeneratedFields(record: PackageRecord, found: ValidPackage, term: Term): Promise<PackageRecord> {
+    const stored = latestOf(record);
+    const attempt =
+      stored &&
+      (await this.#render(found, stored.isUpgrade === true, { ...term, previous: stored.objects }).catch(
+        unlessAborted,
+      ));
+    if (stored === undefined || attempt === undefined) return record;
     const marked = (own: Render["objects"], twins: Render["objects"]): Render["objects"] =>
       withGenerated(own, twins).map((each) =>
         each.generated ? { ...each, generated: { ...each.generated, digest: each.digest } } : each,
       );
-    return {
-      ...stored,
-      objects: marked(stored.objects, attempt.render.objects),
-      hooks: marked(stored.hooks, attempt.render.hooks),
-    };
+    const hooks = marked(stored.hooks, attempt.render.hooks);
+    return record.next === undefined
+      ? { ...record, active: { ...stored, hooks } }
+      : { ...record, next: { ...stored, hooks, objects: marked(stored.objects, attempt.render.objects) } };
   }
 
   /** See {@link returnToAdopted}. */
@@ -270,11 +272,6 @@ export class ProgramRenders {
       looksUp: traits?.looksUp === true,
     };
   }
-}
-
-/** Ignores a failed render. */
-function unlessAborted(error: unknown): undefined {
-  if (!isKeelsonError(error) || error.code === "Aborted") throw error;
 }
 
 function isMasked({ annotations }: ManifestObject): boolean {
