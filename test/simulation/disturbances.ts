@@ -172,7 +172,8 @@ async function afterSkippedRelease(simulation: Simulation): Promise<void> {
   if (follower === undefined) return simulation.publish(world);
   const before = await entryOfLeader();
   world.copy(follower, { ...follower.files, "addons/base.yaml": tinyAddon("base", "skipped") });
-  await machine.sleep(4_000);
+  // Wait for longer than one delivery may take.
+  await machine.sleep(200_000);
   follower.isDown = true;
   await simulation.publish(world);
   await simulation.settle();

@@ -337,6 +337,7 @@ export class SetParts {
     return new NodeSets({
       ...this.#directoryPorts,
       client: noteClient,
+      clock: this.#ports.clock,
       names: this.names,
       node,
       access: this.#context.mode === "plan" ? "read" : (this.#options.nodeAccess ?? "join"),

@@ -297,7 +297,7 @@ export class Pipeline {
       ...(merged ?? withPackages(files, packages)),
       sequence: (this.#current?.snapshot.sequence ?? 0) + 1,
     };
-    // A one-shot command needs no memory: its overrides cannot change, so the earlier ones are those that it has loaded.
+    // Only a daemon remembers this result. A one-shot command takes the earlier overrides from their copy in the cluster.
     if (!this.#ports.isSinglePass) this.#applied = { objects: snapshot.objects, packages };
     const labelled = desiredAddons(snapshot, applySet);
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");

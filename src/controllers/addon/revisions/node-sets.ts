@@ -1,3 +1,4 @@
+import type { Clock } from "../../../async/index.ts";
 import type { DesiredInput, DesiredSet } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { compareSets, type RevisionStore, type RevisionSummary } from "../../../history/index.ts";
@@ -6,7 +7,7 @@ import type { Digest } from "../../../object/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { SetNames } from "../state/identity.ts";
-import { filesMark, notedFiles, releaseMark } from "../state/node-releases.ts";
+import { filesMark, notedFiles, releaseMark, timeMark } from "../state/node-releases.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "../state/own-config-map.ts";
 import type { Unrecorded } from "../state/unrecorded.ts";
 import { addKnown, appended, knownIn, shortened, withKnown } from "./known-directories.ts";
@@ -24,11 +25,14 @@ interface NotedDirectory {
   readonly files: string | undefined;
 }
 
+/** How long one delivery may take to reach all nodes. Within this time, the order of arrival says nothing about age. */
+const DELIVERY_MS = 3 * 60_000;
 const NODES = defineResource("v1", "Node", "nodes", { namespaced: false });
 
 /** The dependencies of {@link NodeSets}. */
 export interface NodeSetsPorts {
   readonly client: KubeClient;
+  readonly clock: Clock;
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly names: SetNames;
   /**
@@ -73,9 +77,9 @@ export class NodeSets {
       evidence.mounts,
     );
     const files = filesOf(snapshot.snapshot);
-    // If only the way of reading the files has changed, a follower must first find out whether it lags: see `findLag`.
-    const isReread = this.#noted?.digest !== digest && isSameFiles(this.#noted?.files, files);
-    if (isReread && !isLeading() && (await this.findLag(snapshot, signal)) !== undefined) return;
+    // If the same files have a new digest, a follower must find out whether it lags before it replaces its entry.
+    const hasOtherSettings = this.#noted?.digest !== digest && isSameFiles(this.#noted?.files, files);
+    if (hasOtherSettings && !isLeading() && (await this.findLag(snapshot, signal)) !== undefined) return;
     await this.#note({ digest, filesSequence: snapshot.filesSequence, files, isActive: true }, signal);
     await this.#outdateFormer(signal);
   }
@@ -104,8 +108,8 @@ export class NodeSets {
     // Another environment, default namespace or key gives the same files another digest, so old files would look new. A
     // node that lags therefore keeps its entry until its files change.
     const [entry = NOTHING, files] = [own?.data[node], filesOf(snapshot.snapshot)];
-    const isReread = entry !== NOTHING && entry !== same && isSameFiles(notedFiles(own, node), files);
-    const former = isReread ? await lagWith(entry) : undefined;
+    const isEntryValid = entry !== NOTHING && entry !== same && isSameFiles(notedFiles(own, node), files);
+    const former = isEntryValid ? await lagWith(entry) : undefined;
     const compared = noted.size === 0 ? [] : revisions;
     const digest = former ? entry : await this.#standsFor({ ...snapshot, desired, own: same }, compared, signal);
     await this.#note({ digest, filesSequence: snapshot.filesSequence, files, isActive: false }, signal);
@@ -214,6 +218,7 @@ export class NodeSets {
         data: { [node]: entry },
         annotations: {
           ...marks,
+          ...(own?.data[node] !== entry && { [timeMark(node)]: String(this.#ports.clock.now()) }),
           ...this.#outdatedBy({ ...noted, digest: entry }, before, own),
         },
         manager: `${names.manager}-nodes`,
@@ -227,7 +232,7 @@ export class NodeSets {
 
   /**
    * When the leader's directory changes, returns the annotation that marks the previous one as outdated, even if it was
-   * never stored as a revision. The other nodes got their directories before this change, so those are outdated too.
+   * never stored as a revision. A directory that another node got well before this change is outdated too.
    */
   #outdatedBy(
     now: NotedDirectory,
@@ -238,7 +243,11 @@ export class NodeSets {
     // If no file was read again, the digest differs only because a package's input got an alias.
     if (!this.#ports.isLeading() || before?.filesSequence === now.filesSequence || replaced === now.digest) return {};
     const isEdited = before !== undefined && !isSameFiles(before.files, now.files);
-    const older = Object.values(isEdited ? others : {}).filter((each) => each !== now.digest && each !== NOTHING);
+    const isOld = (node: string): boolean =>
+      this.#ports.clock.now() - Number(nodes?.annotations[timeMark(node)]) > DELIVERY_MS;
+    const older = Object.entries(others).flatMap(([node, digest]) =>
+      isEdited && isOld(node) && digest !== now.digest && digest !== NOTHING ? digest : [],
+    );
     // If the leader's files were reverted to an earlier directory, remove that directory from the outdated ones.
     return withKnown(nodes, [...older, replaced], now.isActive ? now.digest : undefined);
   }

@@ -68,7 +68,7 @@ export class SetDigests {
     const isPlain = (file: string): boolean =>
       !isAbsolute(file) && !isEnvironmentPath(file) && packages.every(({ folder }) => !isInFolder(file, folder));
     const files = [
-      // While the source is refused or unavailable, the snapshot has the last good files, which hide nothing.
+      // While the source is refused or unavailable, the snapshot has the last good files. Keep their digest.
       ...snapshot.problems.flatMap(({ file, holds }) => (holds && !(file === "" && snapshot.failure) ? file : [])),
       ...snapshot.blank,
       ...addons.omitted.map(({ manifest }) => manifest.origin.file),

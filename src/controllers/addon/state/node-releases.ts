@@ -17,6 +17,11 @@ export function filesMark(node: string): string {
   return `keelson.dev/files-${hashOf(node)}`;
 }
 
+/** The key of the annotation with the time at which a node's digest last changed, in milliseconds since the epoch. */
+export function timeMark(node: string): string {
+  return `keelson.dev/changed-${hashOf(node)}`;
+}
+
 /** The value of a node's {@link filesMark}. Undefined if an older Keelson release has since replaced the node's digest. */
 export function notedFiles(nodes: OwnConfigMap | undefined, node: string): string | undefined {
   return nodes?.annotations[releaseMark(node)] === nodes?.data[node] ? nodes?.annotations[filesMark(node)] : undefined;
