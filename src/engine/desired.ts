@@ -23,6 +23,8 @@ export type Mode = "Reconcile" | "EnsureExists" | "Absent";
 export interface Declared {
   readonly manifest: ManifestObject;
   readonly mode: Mode;
+  /** Set if the manifest comes from a stored revision. `replaces` is the source's manifest of the same object, if any. */
+  readonly restored?: { readonly replaces: ManifestObject | undefined } | undefined;
 }
 
 /** One desired object, with its API resource and namespace resolved through discovery. */
@@ -40,6 +42,8 @@ export interface DesiredObject {
   readonly phase: ApplyPhase;
   /** Set by `keelson.dev/recreate: allowed`: the object may be deleted and recreated if an immutable field changes. */
   readonly mayRecreate: boolean;
+  /** Set if the manifest comes from a stored revision. */
+  readonly isRestored?: boolean;
   readonly manifest: ManifestObject;
 }
 
@@ -294,7 +298,7 @@ function isAsDeclared(
 }
 
 function placeOf({ declared, resource, previous }: Placing, context: ResolveContext): DesiredObject {
-  const { manifest, mode } = declared;
+  const { manifest, mode, restored } = declared;
   const gvk = groupVersionKindOf(manifest);
   const isClusterScoped = resource !== undefined && !resource.namespaced;
   const namespace = isClusterScoped ? "" : (namespaceOf(manifest) ?? context.defaultNamespace);
@@ -311,7 +315,9 @@ function placeOf({ declared, resource, previous }: Placing, context: ResolveCont
     origin: manifest.origin,
     resource,
     phase: phaseOf(gvk),
-    mayRecreate: manifest.annotations[RECREATE_ANNOTATION] === "allowed",
+    // A rollback must be able to undo a change that recreated the object, although only that change has the annotation.
+    mayRecreate: [manifest, restored?.replaces].some((each) => each?.annotations[RECREATE_ANNOTATION] === "allowed"),
+    isRestored: restored !== undefined,
     manifest,
   };
 }

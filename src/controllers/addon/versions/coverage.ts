@@ -152,11 +152,12 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const isUnlisted = keysOf(ran, objects).every((each) => covers?.includes(each) === false);
     return isUnlisted || contents.get(revision)?.has(key) === true ? ran : [];
   });
-  return [
-    ...following,
-    ...movedIn,
-    ...withNewestCrds(stored, objects).filter((each) => !taken.has(keysOf(each, objects)[0])),
-  ];
+  const inSource = byKey(source, objects);
+  const own = withNewestCrds(stored, objects).flatMap((each) => {
+    const [key] = keysOf(each, objects);
+    return taken.has(key) ? [] : { ...each, restored: { replaces: inSource.get(key)?.manifest } };
+  });
+  return [...following, ...movedIn, ...own];
 }
 
 /**

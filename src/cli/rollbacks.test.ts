@@ -1,0 +1,47 @@
+import { describe, expect, it } from "vitest";
+import { cluster } from "./environments.case.ts";
+
+const metadata = (name: string, mode = "Reconcile", annotations = "") =>
+  `metadata: {name: ${name}, namespace: default, labels: {addonmanager.kubernetes.io/mode: ${mode}}, annotations: {${annotations}}}`;
+const map = (v: string, mode?: string) =>
+  `---\n{apiVersion: v1, kind: ConfigMap, ${metadata("app", mode)}, data: {v: ${v}}}\n`;
+const claim = (mode?: string, annotations?: string) =>
+  `---\n{apiVersion: v1, kind: PersistentVolumeClaim, ${metadata("data", mode, annotations)}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n`;
+
+/** Applies each text in turn as the add-on `db.yaml`. */
+async function applied(...versions: string[]) {
+  const made = await cluster({});
+  for (const text of versions) {
+    made.write({ "db.yaml": text });
+    expect(await made.run("apply DIR")).toMatchObject({ code: 0 });
+  }
+  return made;
+}
+
+describe("a rollback of plain manifests", () => {
+  it.each([
+    { how: "EnsureExists", protectedClaim: claim("EnsureExists") },
+    { how: "an annotation", protectedClaim: claim("Reconcile", "keelson.dev/prune: disabled") },
+  ])("and its end keep a claim that was removed while $how protected it", async ({ protectedClaim }) => {
+    const { run, client } = await applied(map("one") + claim(), map("one") + protectedClaim, map("two"));
+
+    for (const line of ["rollback db.yaml 1 --yes", "apply DIR", "resume db.yaml", "apply DIR"])
+      expect(await run(line)).toMatchObject({ code: 0 });
+
+    const { items } = JSON.parse((await client.raw("GET", "/api/v1/persistentvolumeclaims")).body);
+    expect(items.map(({ metadata: { name, deletionTimestamp } }: never) => [name, deletionTimestamp])).toEqual([
+      ["data", undefined],
+    ]);
+  });
+
+  it("recreates an object that the undone change has recreated", async () => {
+    const fixed = (v: string, annotations = "") =>
+      `{apiVersion: v1, kind: ConfigMap, ${metadata("app", "Reconcile", annotations)}, immutable: true, data: {v: ${v}}}\n`;
+    const { run, data } = await applied(fixed("one"), fixed("two", "keelson.dev/recreate: allowed"));
+
+    await run("rollback db.yaml --yes");
+
+    expect((await run("apply DIR")).code).toBe(0);
+    expect(await data("app")).toEqual({ v: "one" });
+  });
+});
