@@ -44,4 +44,10 @@ describe("a rollback of plain manifests", () => {
     expect((await run("apply DIR")).code).toBe(0);
     expect(await data("app")).toEqual({ v: "one" });
   });
+
+  it("does not choose a version that cannot be applied, because it is EnsureExists", async () => {
+    const { run } = await applied(map("one", "EnsureExists"), map("two"));
+
+    expect((await run("rollback db.yaml --yes")).err).toContain("no earlier version");
+  });
 });

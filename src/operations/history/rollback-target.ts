@@ -71,9 +71,12 @@ export function maySkipVersion(
   return (isUninstalled || ran.length > VERSIONS_PER_ADDON) && between.length <= latest - target;
 }
 
-/** Whether a rollback to this version could have an effect. A package in EnsureExists mode never updates its objects. */
+/** Whether a rollback to this version could have an effect. An EnsureExists object is never updated. */
 function canRestore(members: AddonInRevision["members"]): boolean {
-  return hasRun(members) && [...members.values()].some((entry) => entry.package?.mode !== "EnsureExists");
+  return (
+    hasRun(members) &&
+    [...members.values()].some((entry) => ![entry.mode, entry.package?.mode].includes("EnsureExists"))
+  );
 }
 
 function isApplied(stored: readonly AddonInRevision[], at: number): boolean {
