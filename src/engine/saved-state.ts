@@ -31,9 +31,11 @@ export function savedState(
   const isUnavailable = (key: string): boolean => watches.unavailable.has(groupKindKey(parseRefKey(key)));
   const { missing, ...judged } = judge.state(isSynced, isUnavailable);
   if (isDeclared)
-    jobs.retain(({ key, package: of }) => {
+    jobs.retain(({ key, release, package: of }) => {
       const { objects: desired, delayed } = objects.desired;
       if (desired.has(key) || delayed?.has(key) || !judge.hasLeft(key)) return true;
+      // Only a chart can be in the source while its objects are unknown.
+      if (release === undefined && objects.desired.policies?.of(of).isPresent === true) return false;
       return of !== undefined && runsWithoutRender(of, objects, isSynced);
     });
   const kinds = new Set(parts.kinds.all);
@@ -50,7 +52,7 @@ export function savedState(
 }
 
 /**
- * Whether a chart may still be installed although its rendered manifests are not known. That happens if the chart's folder
+ * Whether a package may still be installed although its rendered manifests are not known. That happens if its folder
  * is missing, or while a restored backup is being checked.
  */
 function runsWithoutRender(name: string, objects: Objects, isSynced: boolean): boolean {

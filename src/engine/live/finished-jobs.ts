@@ -20,7 +20,7 @@ export interface FinishedJob {
   readonly expires: number;
   /** The id of the {@link ChartRelease} in which the Job was last seen. */
   readonly release?: string;
-  /** For a chart's Job: the name of the package. */
+  /** The name of the Job's package, if it has one. */
   readonly package?: string;
   /** How many runs of this manifest failed in a row. Absent if the Job succeeded. */
   readonly failures?: number;
@@ -85,8 +85,10 @@ function contentOf({ body }: DesiredObject["manifest"]): Digest {
   return digestOf([labels, metadata.annotations ?? {}, spec ?? null]).slice(-16);
 }
 
-function contentIfFrom(applied: Digest, { digest, manifest }: DesiredObject): Pick<FinishedJob, "content"> {
-  return applied === digest ? { content: contentOf(manifest) } : {};
+function contentIfFrom(applied: Digest, { digest, manifest }: DesiredObject): Pick<FinishedJob, "content" | "package"> {
+  return applied === digest
+    ? { content: contentOf(manifest), ...(manifest.package && { package: manifest.package.name }) }
+    : {};
 }
 
 /**
