@@ -7,9 +7,7 @@ import {
   equalJson,
   type FieldSet,
   giveUpPatch,
-  holdsData,
   isJsonObject,
-  isPruneDisabled,
   type JsonPatch,
   type KubeObject,
   leakPatch,
@@ -22,9 +20,9 @@ import type { Executed } from "../change-set.ts";
 import { type Cluster, recordOf, targetOf } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
 import { bodyOf, desiredTree, ignoresFields, initialTree, treeOnto } from "../desired-tree.ts";
-import type { SetIdentity } from "../set.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
 import { yieldsFields } from "../yielded-fields.ts";
+import { isAdoption } from "./adoption.ts";
 import { rejectIfHeadless } from "./headless.ts";
 import { dropsStoredVersion, migrateStorage, storageMigration } from "./migrate-storage.ts";
 import { mayRecreate, recreate } from "./recreate.ts";
@@ -130,32 +128,6 @@ async function giveUp(attempt: Attempt, applied?: KubeObject): Promise<KubeObjec
     initial: applied ?? initialTree(desired, identity),
   };
   return patchLive(attempt, (live) => giveUpPatch(live, identity.manager, trees));
-}
-
-/**
- * Whether the object existed before an add-on declared it, and so must not be deleted with the add-on. That is not the case
- * if it already had our labels, or if it was written by Keelson or by a program that Keelson replaces.
- */
-function isAdoption({ live, desired, reason }: ApplyStep, { predecessors = [] }: SetIdentity): boolean {
-  if (live.isAdopted || losesProtection(live, desired)) return true;
-  if (live.isFromHook === true) return false;
-  const isMarked = live.applied !== undefined || live.classLabels.length > 0 || live.modeLabel !== undefined;
-  const isInherited = predecessors.length > 0 && live.needsTakeover;
-  return reason.kind === "adopted" && !isMarked && !isInherited;
-}
-
-/**
- * Whether a rollback removes the protection from an object with data. The source may have dropped the object while it was
- * protected. The end of the rollback would then delete it.
- */
-function losesProtection(live: ApplyStep["live"], { isRestored, ref, manifest }: DesiredObject): boolean {
-  const isProtected = live.isPruneDisabled || live.modeLabel === "EnsureExists";
-  return (
-    isRestored === true &&
-    isProtected &&
-    !isPruneDisabled(manifest.annotations) &&
-    (holdsData(ref) || ref.kind === "Secret")
-  );
 }
 
 async function applyWithRepairs(attempt: Attempt): Promise<WriteResult> {
