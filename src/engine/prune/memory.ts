@@ -168,8 +168,8 @@ export class PruneMemory {
 }
 
 /**
- * Whether Keelson ignores the source, because it is empty or because of `RemovalPolicies.isSuspended`. The desired set then
- * does not show which of the source's manifests are still unapplied.
+ * Whether Keelson ignores the source: it is empty, the set is pinned, or the leader's files are older than another node's.
+ * Keelson then cannot tell from the desired objects which manifests are still unapplied.
  */
 function isIgnored({ policies, isEmpty }: DesiredSet): boolean {
   return isEmpty || policies?.isSuspended === true;

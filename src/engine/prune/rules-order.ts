@@ -67,8 +67,8 @@ function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
   if (order === undefined || order.isEmpty || desired.isHeld || isExecuting !== true) return;
   const objects = toRemove(batch).map(({ live }) => live);
   const awaited = [...new Set([...objects, ...leaving].flatMap((live) => order.addonOf(live) ?? []))];
-  // Delete a webhook before its backend, even if the backend's add-on depends on the webhook's add-on and would normally be
-  // deleted first. Otherwise the two deletions would wait for each other.
+  // Dependent add-ons are normally deleted first, but a webhook must be deleted before its backend. If the backend's add-on
+  // depends on the webhook's add-on, these rules deadlock. In that case, delete the webhook first.
   const early = new Set<string>();
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);

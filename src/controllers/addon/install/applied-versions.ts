@@ -113,8 +113,8 @@ export interface RevisionInputPorts {
 }
 
 /**
- * Compares the package `found` with the input from which its chart was rendered in the revision `running`. `same-files`
- * means that the files match, but it is unknown whether the `valuesFrom` values do.
+ * Checks whether a package's files and values are those that rendered its chart in the running revision. Returns
+ * `same-files` if the files match, but the `valuesFrom` values cannot be compared.
  *
  * Revisions from earlier Keelson releases have no `inputs` field, so the digest in `source` is compared instead. That digest
  * includes the overrides that were active at the time, but not the `valuesFrom` values.

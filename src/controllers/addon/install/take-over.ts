@@ -65,7 +65,10 @@ export async function takeOver(
   );
 }
 
-/** See `RenderDetails.adopted`. Undefined for a failed or pending release, whose hooks have yet to succeed. */
+/**
+ * Returns the name of the Secret that backs up the Helm release, or `none` if there is no release. Returns undefined if the
+ * release is failed or pending, because its hooks have not succeeded yet.
+ */
 function backupOf(name: string, release: HelmRelease | undefined): Render["adopted"] {
   if (release === undefined) return NO_RELEASE;
   return isDeployed(release) ? backupName(release.storage, name, String(release.newest.version)) : undefined;
