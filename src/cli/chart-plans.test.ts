@@ -84,4 +84,13 @@ describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () =
 
     expect((await plan()).steps).toEqual([]);
   });
+
+  it("deletes an object that remains only as an install hook", async () => {
+    const hook = secret("db", "helm.sh/hook: pre-install");
+    const { write, plan } = await installed(APP + hook + secret("db"));
+
+    write(db(APP + hook, "one"));
+
+    expect((await plan()).steps).toMatchObject([{ action: "delete", object: { name: "db" } }]);
+  });
 });

@@ -34,7 +34,7 @@ export interface RemovalPolicy {
    * volumes, these Secrets are deleted only after a confirmation.
    */
   readonly passwords?: Pick<ReadonlySet<string>, "has"> | undefined;
-  /** Whether the add-on's chart declares an object as a Helm hook. Such an object was not removed. */
+  /** Whether the add-on's chart declares an object as an upgrade hook. Such an object was not removed. */
   readonly isHook?: ((ref: ObjectRef) => boolean) | undefined;
   readonly hold?: RemovalHold | undefined;
   readonly wait?: RemovalWait | undefined;

@@ -49,7 +49,7 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
   { name: "taking-over", find: ({ policy }) => (policy.isTakingOver ? { effect: "ignore", message: "" } : undefined) },
   {
     name: "became-a-hook",
-    doc: ["Its chart now declares it as an install or upgrade hook.", "stays"],
+    doc: ["Its chart now declares it as an upgrade hook.", "stays"],
     find: ({ policy, live }) => (policy.isHook?.(live.ref) ? { effect: "ignore", message: "" } : undefined),
   },
   {

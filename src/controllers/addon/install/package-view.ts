@@ -232,7 +232,7 @@ function mayDeclare(found: FoundPackage, { active, next }: PackageRecord, ref: O
 }
 
 function isHookOf(render: Render | undefined, { kind, namespace, name }: ObjectRef): boolean {
-  const hooks = render?.hooks.filter(({ hooks: events }) => events?.some((event) => /-(install|upgrade)$/.test(event)));
+  const hooks = render?.hooks.filter(({ hooks: events }) => events?.some((event) => event.endsWith("-upgrade")));
   return hookRefs(render, hooks).some(
     (hook) => hook.kind === kind && hook.name === name && [hook.namespace, ""].includes(namespace),
   );
