@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../../async/index.ts";
 import type { DesiredObject, DesiredSet, ObjectRow } from "../../../engine/index.ts";
-import { type Engine, readinessIn } from "../../../engine/index.ts";
+import { type Engine, isHeld, readinessIn } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import { describeRef } from "../../../object/index.ts";
@@ -69,7 +69,7 @@ export function isRestorable(rows: readonly DesiredRow[]): boolean {
 
 /**
  * The add-ons whose health cannot be judged, because some of their objects are missing from the desired set. These are
- * packages that are not installed yet, add-ons that were removed during a pause, and the {@link partlyHiddenAddons}.
+ * packages that are not installed yet, removed add-ons whose prune is paused or held, and the {@link partlyHiddenAddons}.
  */
 export function incompleteAddons(
   engine: Pick<Engine, "plan">,
@@ -84,11 +84,11 @@ export function incompleteAddons(
     return declared.has(addon);
   };
   const unrendered = packages.filter(({ rendered, state }) => rendered === undefined && state !== "unmanaged");
-  const isPaused = (addon: string): boolean =>
-    engine.plan().kept.some((each) => each.filter === "paused" && each.addon === addon);
+  const isHeldBack = (addon: string): boolean =>
+    engine.plan().kept.some((each) => each.addon === addon && (each.filter === "paused" || isHeld(each)));
   return {
     has: (addon) =>
-      unrendered.some(({ name }) => name === addon) || hidden.has(addon) || (!isDeclared(addon) && isPaused(addon)),
+      unrendered.some(({ name }) => name === addon) || hidden.has(addon) || (!isDeclared(addon) && isHeldBack(addon)),
   };
 }
 
