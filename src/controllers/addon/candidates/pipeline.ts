@@ -196,7 +196,7 @@ export class Pipeline {
     return this.#overrides?.overridesOf(addon) ?? [];
   }
 
-  /** An override file with an error that names a package or one of its objects. */
+  /** An override file with an error that names a package, or one of its objects, for the first time. */
   invalidOverrideOf(addon: string): string | undefined {
     const objects = (): readonly ManifestObject[] =>
       this.#current?.packages.find(({ name }) => name === addon)?.objects ?? [];

@@ -20,15 +20,11 @@ export interface ReadOverrides extends ActiveFiles {
   /** In the order of merging. */
   readonly overrides: readonly Override[];
   readonly problems: readonly Problem[];
-  /** The targets that are named in files with an error, by kind and name: `Deployment db`. */
-  readonly doubted: ReadonlyMap<string, DoubtedTarget>;
-}
-
-/** A target whose overrides are not fully known. A setting may just have moved from the add-on into the file with the error. */
-export interface DoubtedTarget {
-  readonly file: string;
-  /** True if the last good version of that file has no override of the target. */
-  readonly isNew: boolean;
+  /**
+   * The targets that a file with an error names, and that its last good version does not. A setting may just have moved from
+   * such a target into the file. Maps `KIND NAME` to the file.
+   */
+  readonly doubted: ReadonlyMap<string, string>;
 }
 
 /** Limits the pairs that {@link targetsIn} forms in a large document. */
@@ -79,13 +75,13 @@ function doubtedIn(
   problems: readonly Problem[],
   { files }: ActiveFiles,
 ): ReadOverrides["doubted"] {
-  const doubted = new Map<string, DoubtedTarget>();
+  const doubted = new Map<string, string>();
   for (const { id, root, directory } of problems.length === 0 ? [] : layers)
     for (const [path, { bytes }] of directory?.nested ?? []) {
       const file = join(root, path);
       if (bytes === undefined || !problems.some((problem) => problem.file === file)) continue;
       const known = files.get(keyOf(id, path))?.overrides.map(({ kind, name }) => `${kind} ${name}`) ?? [];
-      for (const target of targetsIn(bytes)) doubted.set(target, { file, isNew: !known.includes(target) });
+      for (const target of targetsIn(bytes)) if (!known.includes(target)) doubted.set(target, file);
     }
   return doubted;
 }

@@ -67,8 +67,8 @@ export function overrideObjects(
  * because the package is not rendered again until the override is fixed.
  */
 function doubtOf(target: ManifestObject, { doubted }: ObjectsContext): Problem | undefined {
-  const { file = "", isNew = false } = doubted?.get(`${target.kind} ${target.name}`) ?? {};
-  if (!isNew || target.package !== undefined) return undefined;
+  const file = doubted?.get(`${target.kind} ${target.name}`);
+  if (file === undefined || target.package !== undefined) return undefined;
   return overrideProblem({ file }, `${describeTarget(target)} is left unchanged until this file is fixed`);
 }
 

@@ -119,10 +119,10 @@ export class OverrideStage {
     return this.#taken?.read.overrides.filter((each) => isForAddon(each) && each.name === addon) ?? [];
   }
 
-  /** An override file with an error that names one of these targets, each given as `KIND NAME`. */
+  /** An override file with an error that names one of these targets for the first time, each given as `KIND NAME`. */
   invalidFileFor(targets: () => readonly string[]): string | undefined {
     const doubted = this.#taken?.read.doubted;
-    return doubted?.size ? targets().flatMap((target) => doubted.get(target)?.file ?? [])[0] : undefined;
+    return doubted?.size ? targets().flatMap((target) => doubted.get(target) ?? [])[0] : undefined;
   }
 
   /**
