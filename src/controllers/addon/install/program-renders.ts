@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
+import { isKeelsonError } from "../../../errors/index.ts";
 import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
 import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import { MASKED_ANNOTATION } from "../../../object/index.ts";
@@ -22,7 +23,6 @@ import { latestOf, withRender } from "./records.ts";
 import { type Renders, returnToAdopted, type TakeOverContext, takeOver } from "./take-over.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
 import { withLiveGenerated } from "./take-over-live-values.ts";
-import { unlessAborted } from "./take-over-objects.ts";
 
 /** Options for rendering a package after a user has changed it. */
 interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
@@ -121,7 +121,7 @@ export class ProgramRenders {
     const attempt =
       stored &&
       (await this.#render(found, stored.isUpgrade === true, { ...term, previous: stored.objects }).catch(
-        unlessAborted,
+        ignoreFailedRender,
       ));
     if (stored === undefined || attempt === undefined) return record;
     const marked = (own: Render["objects"], twins: Render["objects"]): Render["objects"] =>
@@ -239,7 +239,7 @@ export class ProgramRenders {
 
   /** Renders an installation in which `lookup` finds nothing. Undefined if that render fails. */
   #withoutCluster(found: ValidPackage, { signal }: Term): Promise<Pick<Render, "objects" | "hooks"> | undefined> {
-    return this.#renderer.render(found, {}, signal).catch(unlessAborted);
+    return this.#renderer.render(found, {}, signal).catch(ignoreFailedRender);
   }
 
   async #again(found: ValidPackage, isUpgrade: boolean, term: RenderContext): Promise<Render> {
@@ -272,6 +272,11 @@ export class ProgramRenders {
       looksUp: traits?.looksUp === true,
     };
   }
+}
+
+/** A `catch` handler for a render that may fail. Rethrows an abort, and any error that indicates a bug. */
+function ignoreFailedRender(error: unknown): undefined {
+  if (!isKeelsonError(error) || error.code === "Aborted") throw error;
 }
 
 function isMasked({ annotations }: ManifestObject): boolean {

@@ -153,7 +153,7 @@ function changesOf({ runs }: Pick<Candidate, "runs">): number {
 }
 
 /** Ignores a failed render. A chart may fail without cluster access, or when it is installed over its own objects. */
-export function unlessAborted(error: unknown): undefined {
+function unlessAborted(error: unknown): undefined {
   if (isAborted(error)) throw error;
   return undefined;
 }
