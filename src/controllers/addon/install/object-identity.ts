@@ -10,3 +10,12 @@ export function identityOf(object: ManifestObject): string {
 export function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> {
   return new Map(objects.map((each) => [identityOf(each), each]));
 }
+
+/** Those of the `others` that `objects` lacks. */
+export function missingFrom(
+  objects: readonly ManifestObject[],
+  others: readonly ManifestObject[] = [],
+): readonly ManifestObject[] {
+  const present = new Set(objects.map(identityOf));
+  return others.filter((each) => !present.has(identityOf(each)));
+}

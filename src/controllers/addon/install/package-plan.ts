@@ -4,7 +4,7 @@ import { type Digest, formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
 import { inputKey } from "../versions/digests.ts";
-import { byIdentity, identityOf } from "./object-identity.ts";
+import { identityOf, missingFrom } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
 import { passwordsLeftBy } from "./passwords.ts";
 import { mergedOf, synced } from "./record-sync.ts";
@@ -82,7 +82,7 @@ function changeOf(
     written,
     (object, field) => render.isEnsureExists !== true && hasField(before, object, field),
   );
-  const dropped = isMigrating || situation.isPaused ? droppedBy(render, before) : [];
+  const dropped = isMigrating || situation.isPaused ? missingFrom(render.objects, before?.objects) : [];
   return {
     action: isMigrating ? "migrate" : action,
     input: inputKey(mergedOf(found)),
@@ -115,19 +115,14 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
   const { name, isRestored, refreshed } = previewed;
   const latest = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
   // The upgrade of a paused chart is not rendered before the pause ends, so no deletion can be held or confirmed yet.
-  const staying = latest && state.situation.isPaused && latest.chart ? droppedBy(latest, state.record.active) : [];
+  const staying =
+    latest && state.situation.isPaused && latest.chart ? missingFrom(latest.objects, state.record.active?.objects) : [];
   const active = latest && staying.length > 0 ? { ...latest, objects: [...latest.objects, ...staying] } : latest;
   // After a revert, the active render is still among the earlier ones. Remove it, as storing the record would. Otherwise
   // the revert would not count as finished, and the plan would keep the pinned revision.
   const earlier = previewed.earlier?.filter(({ id, input }) => id !== active?.id || input !== active?.input);
   const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);
   return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords } };
-}
-
-/** The objects of the render `before` that `render` lacks. */
-function droppedBy(render: Render, before: Render | undefined): readonly ManifestObject[] {
-  const kept = byIdentity(render.objects);
-  return before?.objects.filter((each) => !kept.has(identityOf(each))) ?? [];
 }
 
 function generatedIn(

@@ -3,7 +3,7 @@
 import type { PackageRecord, Render } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
 import { fieldOf, parseJson, refKey } from "../../../object/index.ts";
-import { byIdentity, identityOf } from "./object-identity.ts";
+import { missingFrom } from "./object-identity.ts";
 import { latestOf } from "./records.ts";
 
 function isSecret({ apiVersion, kind }: ManifestObject): boolean {
@@ -60,10 +60,7 @@ export function passwordsOf(record: PackageRecord): ReadonlySet<string> {
 export function passwordsLeftBy(record: PackageRecord, objects: readonly ManifestObject[]): readonly string[] {
   const { active, leftPasswords = [] } = record;
   if (active === undefined || active.objects === objects) return leftPasswords;
-  const staying = byIdentity(objects);
-  const added = active.objects.some((each) => !staying.has(identityOf(each)) && isVolume(each))
-    ? passwordsOf(record)
-    : [];
+  const added = missingFrom(objects, active.objects).some(isVolume) ? passwordsOf(record) : [];
   const declared = new Set(objects.filter(isSecret).map((secret) => secretKey(secret, active)));
   return [...new Set([...leftPasswords, ...added])].filter((key) => !declared.has(key));
 }

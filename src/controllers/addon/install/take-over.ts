@@ -17,7 +17,7 @@ import {
   readRelease,
 } from "./helm-release.ts";
 import { inputDifferences } from "./helm-release-inputs.ts";
-import { byIdentity, identityOf } from "./object-identity.ts";
+import { identityOf, missingFrom } from "./object-identity.ts";
 import { withRender } from "./records.ts";
 import type { Candidate, TakeOverContext } from "./take-over-candidate.ts";
 import { type DryRun, dryRun, withSucceededJobs } from "./take-over-dry-run.ts";
@@ -100,10 +100,8 @@ export async function returnToAdopted(
   const { render, runs } = closest;
   const failure = runs.find((run) => run.failure !== undefined)?.failure;
   if (failure !== undefined) throw failure;
-  const declared = byIdentity(render.objects);
   const isSame =
-    runs.every(({ changes }) => changes.length === 0) &&
-    ran.objects.every((each) => isFromCrds(each) || declared.has(identityOf(each)));
+    runs.every(({ changes }) => changes.length === 0) && missingFrom(render.objects, ran.objects).every(isFromCrds);
   return isSame ? asTakenOver(closest) : undefined;
 }
 
