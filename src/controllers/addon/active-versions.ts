@@ -98,17 +98,18 @@ export class ActiveVersions {
   isFollowing(addon: string): boolean {
     const { records, lag } = this.#ports;
     const isKnown = this.#stored !== undefined && lag.isKnown && this.#directory !== undefined;
-    // Return false while the engine still applies a stored revision, because of a pin or because this node's source is
-    // outdated. A chart rendered now could read its values from that revision's objects instead of the source's.
+    // After a pin ends, or this node's files catch up with the cluster, the engine applies the stored revision for a moment
+    // longer. Return false until it stops. Otherwise a chart could read its values from the revision's objects instead of
+    // the source's.
     const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of(addon).stage ?? "");
     return isKnown && !isOverruled && overrule(records.recordOf(addon, true), lag) === undefined;
   }
 
   /** Called with a new state of the source. Resolves when the engine has the resulting desired set. */
   async onDirectory(directory: AddonSnapshot): Promise<void> {
-    // `#cause` describes the last rollback or resume, for the next revision to record. Clear it only once it is recorded or
-    // the files have changed. Clearing it on every call would lose it, because a new pin changes `directory.packages` and
-    // so also triggers this method.
+    // `#cause` describes the last rollback or resume, so that the next revision can record it. Clear `#cause` only once a
+    // revision has recorded it or the files have changed. Do not clear it on every call: a new pin changes
+    // `directory.packages`, so the rollback itself triggers this method.
     const isRecorded = this.#enforced?.cause === this.#cause && this.#ports.isRecorded?.() !== false;
     if (isRecorded || directory.filesSequence !== this.#directory?.filesSequence) this.#cause = undefined;
     this.#directory = directory.isBlocked ? undefined : directory;
@@ -140,7 +141,7 @@ export class ActiveVersions {
 
   /**
    * Chooses the active versions again, and passes them to the engine if anything has changed. Does nothing until the pins
-   * and active revisions are loaded, and it is known whether this node's source is older than the cluster's.
+   * and active revisions are loaded. Also does nothing until `lag` has checked whether this node's files are outdated.
    */
   async declare(): Promise<void> {
     const { records, lag, guards, evidence, pauses } = this.#ports;
@@ -218,14 +219,15 @@ export class ActiveVersions {
       inputs,
       version: digests?.version,
       members: digests?.objects?.members,
-      // The engine still has the objects under the former name if the add-on has just been renamed.
+      // If the add-on has just been renamed, the engine still lists its objects under a former name, so try those names too.
       objects: [addon, ...formerNames].map(keysOf).find(({ length }) => length > 0) ?? [],
     });
   }
 
   /**
-   * Returns the objects to apply. If this node's source is older than the cluster's ("lagging"), they come from the newest
-   * revision instead, without the add-ons that have changed since that revision.
+   * Returns the source's objects and the running objects. If this node's files are older than those applied to the cluster
+   * ("lagging"), the newest revision takes the place of the source. Add-ons that have changed since that revision are then
+   * left out of `source`.
    */
   #objectsOf(directory: AddonSnapshot): Objects {
     const { records, lag, defaultNamespace } = this.#ports;
@@ -268,8 +270,8 @@ export class ActiveVersions {
         return [addon, decide(record, { ...candidateOf(record, directory, moves), ...away, isAway }, facts)];
       }),
     );
-    // If a user has pinned an add-on that is now a package with another name, treat that package as pinned too. This stops
-    // its renders and hooks.
+    // A pinned add-on may have been renamed, and be a package under its new name. If a user set the pin, treat that package
+    // as pinned too, so that it is not rendered and runs no hooks.
     for (const [addon] of rolledBack) {
       const [{ stage, reason } = {}, successor = ""] = [decided.get(addon), packageSucceeding(addon, moves)];
       const own = packages.has(successor) ? decided.get(successor) : undefined;
@@ -324,9 +326,11 @@ function isSame(a: Decisions, b: Decisions): boolean {
 }
 
 /**
- * The objects that run in the cluster once `declared` is applied. An object that is missing from `declared` still counts as
- * running if its manifest is merely unknown. That is the case if the source is empty, if this node's files are outdated, or
- * while its package's render is being verified after a restore from a backup.
+ * The objects that run in the cluster once `declared` is applied. Objects that ran before are included if Keelson cannot
+ * tell whether they were removed. That happens in these cases:
+ * - The source is empty.
+ * - This node's files are outdated.
+ * - The object's package has no active render, as while a record from a backup is being verified.
  */
 function runningAfter(
   declared: Objects["running"],

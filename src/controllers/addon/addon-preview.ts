@@ -11,8 +11,8 @@ import type { PendingChange } from "./status/addon-details.ts";
 /**
  * Returns the chart values of the add-on's version in the source, or undefined if it is not a valid package with a chart.
  *
- * @param canReadFiles true if the user has access to the source files. Values are then shown even before the files are
- *   rendered. If false, they are masked until then.
+ * @param canReadFiles true if the user has access to the source files. If false, the values are masked until the current
+ *   files have been rendered.
  */
 export function valuesOfAddon(
   { packages, pipeline }: SetParts,

@@ -9,8 +9,9 @@ import { decodeState, STATE_KEY } from "./state/saved-state.ts";
 const RENDER_WITHIN_MS = 4_000;
 
 /**
- * Ends preview mode, stores the previewed renders, and enforces dependencies again. In preview mode, a saved plan is checked
- * as if all hooks had run and all dependencies were ready. `stored` is the status ConfigMap at the start.
+ * Ends preview mode, stores the previewed renders, and enforces dependencies again. Preview mode is used to check a saved
+ * plan: it assumes that all hooks have run and all dependencies are ready. `stored` is the status ConfigMap as it was read
+ * when the command started.
  */
 export async function endPreview(parts: SetParts, stored: OwnConfigMap | undefined, term: Term): Promise<void> {
   const { dependencies, packages, pipeline, versions, records, engine, evidence } = parts;
@@ -27,7 +28,8 @@ export async function endPreview(parts: SetParts, stored: OwnConfigMap | undefin
   // so it must not count as removed from the file.
   for (const key of previewed)
     if (!engine.desired.objects.has(key)) evidence.inventory.setOrigin(key, { files: [], set: undefined });
-  // The preview treated earlier changes as applied, so restore which of them are pending.
+  // During the preview, the engine treated changes from earlier runs as applied. Reload the saved state, which records the
+  // changes that are still pending.
   const state = decodeState(stored?.data[STATE_KEY]);
   if (state !== undefined) engine.remember(state);
   // Sync again, because the versions to apply may now differ from those that the preview compared.

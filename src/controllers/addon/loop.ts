@@ -204,8 +204,8 @@ export class AddonLoop {
   }
 
   /**
-   * Call this when anything in the status may have changed. In a daemon, this wakes the loop only if the set uses a feature
-   * that needs the loop, such as packages, dependencies or pins.
+   * Call this when anything in the status may have changed. In a daemon, this wakes the loop only if the set uses packages,
+   * dependencies, pins or another feature that the loop drives. The engine handles plain manifests alone.
    */
   changed(): void {
     const { revisions, applySet, packages, pipeline, dependencies, rollback, versions, records } = this.parts;
@@ -223,8 +223,8 @@ export class AddonLoop {
   }
 
   /**
-   * Writes the status soon after a user's change. `keelson wait` assumes that a status is up to date once it has not
-   * changed for two seconds.
+   * Writes the status soon after a user's change. Otherwise `keelson wait` could accept the old status, because it assumes
+   * that a status is up to date once it has not changed for two seconds.
    */
   #reportNewInput(): void {
     const { versions, records } = this.parts;

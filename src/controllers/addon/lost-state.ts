@@ -17,7 +17,7 @@ const RETRY = { baseMs: 1_000, maxMs: 2_000 } as const;
 
 /**
  * A placeholder revision number for a pin whose revision was deleted and has not been recreated yet. No revision has this
- * number, so a new leader leaves the pinned add-ons unchanged.
+ * number, so a new leader cannot load the pin's revision, and writes nothing to the pinned add-ons.
  */
 const NO_REVISION = 0;
 
@@ -83,8 +83,8 @@ export class LostState {
     const term = this.#leading?.term;
     if (term === undefined || term.signal.aborted) return false;
     const { controlConfigMap, statusConfigMap } = this.#loop.parts.names;
-    // If the status ConfigMap was deleted too, assume that the namespace was deleted even though it exists now: it may have
-    // been recreated already. Read that ConfigMap, because the watch may not have reported its deletion yet.
+    // The namespace may have been deleted and already recreated, so also treat a missing status ConfigMap as proof of its
+    // deletion. Read the status ConfigMap directly, because the watch may not have reported its deletion yet.
     const isGone =
       (await isNamespaceGone(term, controlConfigMap)) ||
       (await readOwn(term.client, statusConfigMap, term.signal).then(
@@ -131,7 +131,8 @@ export class LostState {
     await revisions.flush(signal);
     const revision = revisions.revisionOf(engine.desired);
     if (revision === undefined) return NO_REVISION;
-    // If an add-on still runs its last healthy version, the new revision contains that version, so point its entry there.
+    // If an add-on still runs its last healthy version, the new revision contains that version. Record the new revision as
+    // the add-on's healthy one.
     for (const [addon, known] of before)
       if (known.version === rollback.facts.versionOf(addon))
         healthy.set(addon, { ...known, revision, storedAs: undefined, previous: undefined });
@@ -145,7 +146,8 @@ export class LostState {
         [addon, revision === NOT_ROLLED_BACK ? revision : (renumbered ?? revision), isAutomatic] as const,
     );
     if (stored.length > 0) await writeActiveRevisions(term, names, stored);
-    // Until a new revision is stored, keep the active versions in memory: their objects are needed to create it.
+    // If no new revision is stored yet, do not reload the active versions. Their objects exist only in memory, and are
+    // needed to create that revision.
     const active = renumbered === NO_REVISION ? undefined : stored;
     // If the control ConfigMap was already restored, read it again, because users may have changed its entries since.
     const control =

@@ -242,7 +242,8 @@ export class SetParts {
         await this.applySet?.declaring(desired);
         const before = this.versions.enforced;
         if (input !== undefined) this.versions.onEnforced(input);
-        // Resume reverting drift only after the engine has the new objects, so that it does not restore the old ones.
+        // Keep the suspension from `before` until the engine has the new objects. Otherwise it would revert drift by
+        // restoring the old objects.
         this.pauses.suspend("hooks", suspendedByHooks(before, this.versions.enforced));
       },
       isSearching: true,
@@ -288,9 +289,7 @@ export class SetParts {
     });
   }
 
-  /**
-   * Passes the packages' new state to the engine. Runs a pass even if no object changed: a held prune may be allowed now.
-   */
+  /** Passes the packages' new state to the engine. Runs a pass even if no object changed: that state may unblock a prune. */
   #updatePackages(): void {
     this.pipeline
       .update()
@@ -364,8 +363,8 @@ export class SetParts {
         // In a plan, no prune waits for an upgrade: a plan shows the final result after all waits.
         waitOf: (addon) => (this.dependencies.isIgnored ? undefined : this.rollback.waitOf(addon)),
       },
-      // The files count as settled once they have stopped changing; `apply` and `plan` have already waited for that. If
-      // only one file is applied, it never counts as settled, because it may be only part of a change.
+      // The files count as settled once they have stopped changing; `apply` and `plan` have already waited for that. A run
+      // that applies a single file never counts as settled, because the file may be only part of a change.
       isSettled: () =>
         this.#options.prune.isPartial !== true && (mode !== "daemon" || this.evidence.settlesAt() <= clock.monotonic()),
       isRecorded: () => this.revisions === undefined || this.revisions.revisionOf(this.engine.desired) !== undefined,

@@ -305,9 +305,9 @@ export class AddonController {
     confirmations.spent = state?.spentConfirmation ?? confirmations.spent;
     loop.parts.stuckPods.restore(state?.statefulSets);
     await loop.restore(stored, parseControl(await this.#read(this.#names.controlConfigMap, signal)));
-    // Restore the record of removed objects only after the renders are reloaded. A follower's outdated render may contain an
-    // object that was removed since. In the other order, the reload would make that removal look new, and an older source
-    // error would no longer block the prune.
+    // Restore the record of removed objects only after `loop.restore` has reloaded the renders. As a follower, this process
+    // may have had an outdated render with an object that the last leader has since removed. In the other order, the reload
+    // would record that removal as new. Source errors from before now would then no longer block the object's prune.
     if (state !== undefined) engine.remember(state);
     if (state?.source !== undefined) evidence.remember(state.source);
     if (this.#options.isRemote === true) await evidence.scanNow(signal);

@@ -63,7 +63,8 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
     hasWaited = await isWaiting(parts, options, clock.monotonic() - progressAt);
     if (hasWaited) return false;
     if (hadWaited) {
-      // The end of a wait can allow a prune, for example of the objects that an upgrade removed before it became healthy.
+      // Run another pass, because the end of a wait can unblock a prune. For example, the objects that an upgrade removed
+      // are pruned only once the upgrade is healthy.
       passAt = Number.NEGATIVE_INFINITY;
       return isDone();
     }
@@ -86,7 +87,8 @@ async function isWaiting(parts: SetParts, options: IdleOptions, waitedMs: number
 }
 
 function isAboutToChange({ engine, rollback, packages, evidence }: SetParts, clock: Clock, waitedMs: number): boolean {
-  // A render can remove objects after the command's first wait for `--prune-settle`, so wait for that time here too.
+  // The command already waited for `--prune-settle` at its start. A later render can remove more objects, whose prunes must
+  // wait for that time again.
   const settlesAt = Math.min(evidence.settlesAt(), clock.monotonic() + SETTLES_WITHIN_MS - waitedMs);
   const soon = Math.max(clock.monotonic(), settlesAt) + 2 * PASS_EVERY_MS;
   return (
