@@ -67,7 +67,8 @@ export class DirectoryEvidence implements RemovalSource {
     const at = snapshot.lastChange?.at ?? before;
     if (at - before >= this.#ports.pruneSettleMs) {
       this.#changingSince = at;
-      // Count a new change, unless a file was still being written in the last snapshot: then the previous change continues.
+      // The files were quiet for `pruneSettleMs`, so this edit starts a new change. The exception is if a file was still
+      // being written in the last snapshot: the edit then belongs to the previous change.
       if (!this.#snapshot?.unsettled.size) this.#change += 1;
     }
     this.#snapshot = snapshot;
@@ -81,8 +82,8 @@ export class DirectoryEvidence implements RemovalSource {
     if (facts === undefined) return;
     for (const older of this.#facts.keys()) if (older < snapshot) this.#facts.delete(older);
     const now = this.#ports.clock.monotonic();
-    // If the files are the same as last time and have stopped changing, something else caused this desired set, such as a
-    // rollback. Count it as a separate change, not as part of the last file change.
+    // If the files have not changed since the last desired set and are not being edited, this desired set has another cause,
+    // such as a rollback. Count it as a separate change, not as part of the last file change.
     const isSeparate =
       facts.files === this.#declaredFiles && now >= this.settlesAt() && !this.#snapshot?.unsettled.size;
     this.#declaredFiles = facts.files;
@@ -108,8 +109,8 @@ export class DirectoryEvidence implements RemovalSource {
   }
 
   /**
-   * Looks up in the newest revision which file declared each of these objects. It is safe to ignore a failed read: if an
-   * object's file is unknown, prune applies stricter checks to the object.
+   * Looks up in the newest revision which file declared each of these objects. A failed read is ignored. That is safe,
+   * because the prune checks are stricter for an object whose file is unknown.
    */
   async recall(keys: readonly string[], signal: AbortSignal): Promise<void> {
     const members = await this.#ports.newestMembers?.(signal).catch((error: unknown): undefined => {
@@ -150,7 +151,7 @@ export class DirectoryEvidence implements RemovalSource {
     return this.#memory.mounts;
   }
 
-  /** Whether the object was declared only before the set was switched to the current source. */
+  /** Whether the object comes from a previous source, and the current source has never declared it. */
   wasElsewhere(ref: ObjectRef): boolean {
     return this.#memory.wasElsewhere(ref);
   }

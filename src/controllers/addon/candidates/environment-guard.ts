@@ -128,7 +128,7 @@ export class EnvironmentGuard {
 }
 
 function problemOf(message: string, holds: boolean): Problem {
-  // A problem that names no document counts as an unreadable file, which holds deletions.
+  // To block prunes, leave `named` undefined. The problem then counts as an unreadable file, which could declare any object.
   const named = holds ? undefined : { kind: undefined, name: "" };
   return buildProblem({ code: "Refused", message, file: "", holds, named, digest: contentDigest(message) });
 }

@@ -28,8 +28,10 @@ const USAGE = v.pipe(
 );
 
 /**
- * Whether an add-on set is in use. True if it has add-ons, if its status is unreadable, or if its daemon runs a Keelson
- * release that does not support `--environment`.
+ * Whether an add-on set counts as in use, so that selecting an environment for it needs a confirmation. True in these cases:
+ * - The set has add-ons.
+ * - Its status is unreadable.
+ * - Its daemon runs a Keelson release that does not support `--environment`.
  */
 export function isInUse(status: OwnConfigMap | undefined): boolean {
   if (packageFoldersOf(status).size > 0) return true;

@@ -9,9 +9,10 @@ export interface PackageView extends PackageContent {
   /** A digest of the inputs for rendering the package's current files. */
   readonly input: Digest;
   /**
-   * A digest of the files alone, which is the same on every node. If set, it is used instead of `input` to compute the
-   * directory's digest. It is set if `input` includes values from the cluster. It is also set if rendering or a hook has
-   * failed, so that the failure does not change the directory's digest.
+   * A digest of the package's files alone, which is the same on every node. If set, it replaces `input` in the directory's
+   * digest. It is set in two cases:
+   * - `input` includes values from the cluster.
+   * - A render or a hook has failed. The failure must not change the directory's digest.
    */
   readonly filesInput?: Digest;
   /** Alternative digests of the same files, which other Keelson releases may have stored. */
@@ -57,15 +58,15 @@ export interface PackageView extends PackageContent {
   /** True if the package is a chart or kustomization that a user has paused. */
   readonly isPaused?: boolean;
   /**
-   * True if the files match the rendered version that a rollback restored. That version is about to become the package's
-   * active version.
+   * True if a user has rolled back to an earlier render, and the files match that render again. The package is about to
+   * switch back to that render.
    */
   readonly isReturning?: boolean | undefined;
   /** True if the package was uninstalled, so any remaining objects are leftovers. */
   readonly isUninstalled?: boolean | undefined;
   /** True if the package's objects already exist in the cluster, and still belong to another manager. */
   readonly isTakingOver?: boolean | undefined;
-  /** Identifies the hook run that starts once this view's objects are applied. */
+  /** Identifies the sequence of Helm hooks that may start once this view's objects are applied. See `stageOf`. */
   readonly stage?: string | undefined;
   /** The Kubernetes object, such as a Job, of the Helm hook that has started. */
   readonly hook?: ObjectRef | undefined;

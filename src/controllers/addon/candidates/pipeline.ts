@@ -32,8 +32,8 @@ export interface PipelinePorts {
   readonly overrides: Omit<OverrideStagePorts, "packages">;
   readonly environment: EnvironmentPorts;
   /**
-   * True for a one-shot command. It avoids reading the copy of the overrides that is stored in the cluster. Instead, it
-   * compares the environment's overrides with the digest in the status ConfigMap.
+   * True for a one-shot command. Such a command first compares the environment's overrides with the digest in the status
+   * ConfigMap. If they match, it does not read the copy of the overrides that is stored in the cluster.
    */
   readonly isSinglePass: boolean;
   readonly evidence: Pick<DirectoryEvidence, "seen">;
@@ -64,8 +64,8 @@ export interface AddonSnapshot {
   /** The directories of overrides that take effect, environments included. */
   readonly overrideRoots?: readonly string[] | undefined;
   /**
-   * For each package, a digest of its input and overrides, which can be computed without rendering. If a package has
-   * invalid files or a failed hook, the input of its active version is used instead.
+   * For each package, a digest of its input (files and values) and its overrides. Computing it needs no render. If a package
+   * has invalid files or a failed hook, the input of its active version is used instead of its current input.
    */
   readonly packageInputs: Readonly<Record<string, Digest>>;
   /** The digest of the overrides of objects; undefined if there are none. */
@@ -114,7 +114,10 @@ export class Pipeline {
   /** The overrides that the set was last applied with. */
   #usedOverrides: v.InferOutput<typeof USED_OVERRIDES> | undefined;
   #current: AddonSnapshot | undefined;
-  /** The last result with overrides. Undefined after a restore, because another leader may have applied something else. */
+  /**
+   * The objects with their overrides, as last passed to the engine. `restore` clears this, because another leader may have
+   * applied other overrides.
+   */
   #applied: Merged | undefined;
   #declared: Promise<void> = Promise.resolve();
   #turn: Promise<unknown> = Promise.resolve();
@@ -196,7 +199,10 @@ export class Pipeline {
     return this.#overrides?.overridesOf(addon) ?? [];
   }
 
-  /** An override file with an error that names a package, or one of its objects, for the first time. */
+  /**
+   * Finds an invalid override file that names this package or one of its objects. Targets that the file's last good version
+   * already named are ignored. See `ReadOverrides.doubted`.
+   */
   invalidOverrideOf(addon: string): string | undefined {
     const objects = (): readonly ManifestObject[] =>
       this.#current?.packages.find(({ name }) => name === addon)?.objects ?? [];
@@ -211,7 +217,10 @@ export class Pipeline {
     return this.#overrides?.mergeInto(objects) ?? objects;
   }
 
-  /** Digests of the overrides that target objects: first the active version, then the versions stored in the cluster. */
+  /**
+   * Digests of the overrides that target objects. The first is of the active overrides. The others are of the overrides
+   * stored in the cluster, including their earlier versions.
+   */
   async overrideDigests(signal: AbortSignal): Promise<readonly (Digest | undefined)[]> {
     const stored = await this.#ports.overrides.store.read(signal);
     const earlier = stored === undefined ? [] : (await loadOverrides()).storedDigestsOf(stored.overrides);
@@ -272,7 +281,8 @@ export class Pipeline {
   }
 
   #withEarlierOverrides(snapshot: ManifestSnapshot, packages: readonly PackageView[]): ManifestSnapshot {
-    // A package that is pinned, or whose files lag, is not being upgraded, and its earlier overrides were not applied.
+    // Only packages that follow the source can be in an upgrade. Skip a package if it is pinned or this node's files are
+    // outdated: it runs a stored revision, so its earlier overrides were not applied.
     const following = packages.filter(({ name }) => this.#ports.isFollowing?.(name) !== false);
     const before = this.#applied ?? {
       objects:
@@ -297,7 +307,8 @@ export class Pipeline {
       ...(merged ?? withPackages(files, packages)),
       sequence: (this.#current?.snapshot.sequence ?? 0) + 1,
     };
-    // Only a daemon remembers this result. A one-shot command takes the earlier overrides from their copy in the cluster.
+    // Remember the merged objects, so that a package keeps these overrides during its next upgrade. A one-shot command skips
+    // this, and uses the overrides that are stored in the cluster instead.
     if (!this.#ports.isSinglePass) this.#applied = { objects: snapshot.objects, packages };
     const labelled = desiredAddons(snapshot, applySet);
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");

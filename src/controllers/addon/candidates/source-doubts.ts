@@ -70,8 +70,8 @@ export function doubtsOf(seen: Seen): Doubts {
   const byFile = new Map(unreadable.map((doubt) => [doubt.file, doubt]));
   const at = doubtsByPlace(seen, note);
   const byName = unresolvedByName(seen, note);
-  // Find when the source's newest problem began. Most objects were still declared at that time, so no problem can explain
-  // their absence and `doubtOf` can return at once.
+  // Find when the source's newest problem began. If an object was still declared at that time, no problem can explain its
+  // absence. That is true of most objects, so `doubtOf` can usually return at once.
   const latest = [...since.values()].reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
   return {
     since,
@@ -101,8 +101,9 @@ function firstAfter(
 }
 
 /**
- * The reasons not to prune that last until a user confirms the deletion: the source was empty, or was switched. The current
- * files cannot resolve these, because they do not show what the source contained before.
+ * Finds the two doubts that last until a user confirms the deletion: the source was empty, or the set was switched to
+ * another source. Fixing the files does not end them, because the current files do not show what the source contained
+ * before.
  */
 function lastingDoubts({ desired, facts, set, before, source }: Seen, note: Note): readonly Doubt[] {
   const doubts = [
@@ -131,8 +132,9 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
 }
 
 /**
- * Returns a function that finds reasons not to prune an object, given the files that last declared it: a file is empty, or
- * its folder is unmounted. If those files are unknown, any empty file or unmounted folder is such a reason.
+ * Returns a function that takes the files that last declared an object, and finds reasons not to prune it. A reason is that
+ * one of these files is empty, or that its folder is unmounted. If the object's files are unknown, any empty file or
+ * unmounted folder is a reason.
  */
 function doubtsByPlace(
   { facts, mounts }: Seen,
@@ -190,11 +192,10 @@ function unresolvedByName({ facts, desired }: Seen, note: Note): ReadonlyMap<str
 
 /**
  * Whether a YAML document that cannot be applied could be the object's manifest with a typo. The caller has checked that
- * their names match. True if the kind and namespace match too.
- *
- * If the document appeared after the object was last declared, either of these is enough:
- * - It has the same kind, in any group, version or namespace.
- * - It is in a file that may have declared the object.
+ * their names match. Any one of these conditions is then enough:
+ * - The kind and namespace match too.
+ * - The document appeared after the object was last declared, and has the same kind in any group, version or namespace.
+ * - The document appeared after the object was last declared, and is in a file that may have declared the object.
  */
 function mayMean(document: Named, ref: ObjectRef, { files, set }: LastDeclared): boolean {
   const isKind = document.kind === ref.kind;

@@ -85,8 +85,8 @@ export function factsOf(
 }
 
 /**
- * For a failed package, returns the manifests that are in its folder but not in its last successful render. Their objects
- * are not pruned, because a user may have moved those manifests into the package since the failure.
+ * For a failed package, returns the manifests that are in its folder but not in its last successful render. A user may have
+ * moved them there from another add-on after the failure. Their objects would then look removed, but must not be pruned.
  */
 function waitingIn({ name: addon, folder, objects }: PackageView, written: readonly ManifestObject[]): Unresolved[] {
   const rendered = new Set(objects.map(({ kind, name }) => `${kind} ${name}`));

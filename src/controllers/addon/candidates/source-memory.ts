@@ -24,7 +24,8 @@ export class SourceMemory {
   #set = 0;
   #known = -1;
   /**
-   * The earliest "last declared" time of any object of this source in the restored state, as a desired set sequence number.
+   * The restored state records, for each object, the number of the last desired set that declared it. This is the lowest of
+   * those numbers. Objects of a previous source do not count.
    */
   #oldest = -1;
   #isSuspended = false;
@@ -66,13 +67,14 @@ export class SourceMemory {
       [this.#beforeChange, this.#filesBeforeChange] = [this.#set, this.#last?.facts.files];
     this.#noteLeft(desired.objects);
     this.#noteLost(desired);
-    // Update the list of add-ons whose objects are older than their files. If this node's source is outdated
-    // (`#isSuspended`), keep the stored entries, because its own files do not show which packages are behind.
+    // Update `#behind`, the add-ons whose applied objects are older than their files. If this node's files are outdated
+    // (`#isSuspended`), they cannot show which packages belong in `#behind`, so keep the existing entries.
     const restored = restoredIn(desired);
     const behind = [...restored, ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
     const hidden = this.#hiddenSince(desired, restored);
-    // An add-on without its own entry inherits the entry "", which stands for a pin of the whole set. If the add-on is still
-    // out of date when that pin ends, it has been out of date since the pin began.
+    // Returns the last desired set in which an add-on was up to date. The entry "" stands for a pin of the whole set. An
+    // add-on that is still out of date after that pin ends inherits the entry, because it has been out of date since the pin
+    // began.
     const setOf = (addon: string): number =>
       Math.min(this.#behind.get(addon) ?? this.#behind.get("") ?? this.#beforeChange, hidden.get(addon) ?? Infinity);
     this.#behind = new Map(behind.map((addon) => [addon, setOf(addon)]));
@@ -84,11 +86,12 @@ export class SourceMemory {
     const ongoing = this.#withoutUndoneEmptiness(desired, facts);
     this.#doubts = doubtsOf({ desired, facts, set: next, before: ongoing, mounts: this.#mounts, source });
     this.#since = this.#doubts.since;
-    // Advance the counter only if the source has a new problem, so that a restart with the same source stores the same
-    // state.
+    // Give this desired set a new sequence number only if the source has a new problem. A restart with the same source then
+    // does not change the saved state.
     if ([...this.#since.values()].includes(next)) this.#set = next;
-    // Raise `#beforeChange` to the last desired set in which the source was empty or was switched. Neither event explains
-    // the absence of an object that was declared later, even within the same change.
+    // Objects that disappear are normally dated to `#beforeChange`, so any problem from the same change blocks their prune.
+    // An empty or switched source must not block the prune of objects that were declared after it, so move `#beforeChange`
+    // forward to that event.
     for (const lasting of ["was empty", "other source"] satisfies LastingDoubt[])
       this.#beforeChange = Math.max(this.#beforeChange, this.#since.get(lasting) ?? 0);
     this.#mounts = new Set([...this.#mounts, ...facts.mounts]);
@@ -104,17 +107,18 @@ export class SourceMemory {
   remember(state: SourceState): void {
     const last = this.#last;
     this.#restore(state);
-    // The stored state comes from another process, which did not see this source become empty. Record that again, because it
-    // can explain missing objects until all of them are declared again.
+    // If this process saw its source become empty, the restored state does not show it, because another process wrote that
+    // state. Record "was empty" again: it can explain missing objects until all of them are declared again.
     if (this.#lost.size > 0) this.#since = new Map([...this.#since, ["was empty", this.#set + 1]]);
     if (last !== undefined) this.advance(last.desired, last.facts);
   }
 
   /**
-   * Call with true while this leader's source is older than the cluster's. Such a leader applies a stored revision. The
-   * revision may include objects that are missing from other nodes' sources because of an error. Applying those objects
-   * erases the record of when they were last declared. To protect them, any object without that record is treated as last
-   * declared at the oldest known time, so that any later error blocks its deletion.
+   * Call with true while this leader's files are older than those applied to the cluster.
+   *
+   * Such a leader applies a stored revision, which may include objects that an error hides in the other nodes' files. Those
+   * objects become desired again, so the inventory forgets when the source last declared them. To protect them, every object
+   * without that time gets the oldest known one (`#oldest`). Any later source error then blocks its prune.
    */
   suspend(isSuspended: boolean): void {
     this.#isSuspended = isSuspended;
@@ -165,7 +169,7 @@ export class SourceMemory {
     return this.#mounts;
   }
 
-  /** Whether the object was declared only before the set was switched to the current source. */
+  /** Whether the object comes from a previous source, and the current source has never declared it. */
   wasElsewhere(ref: ObjectRef): boolean {
     return (this.#since.get("other source") ?? -1) > this.#lastDeclared(refKey(ref)).set;
   }
@@ -203,8 +207,8 @@ export class SourceMemory {
     this.#beforeChange = set;
     this.#behind = new Map(Object.entries(behind));
     this.#wasBehind = this.#behind;
-    // Compute `#oldest` without the objects of a previous source. It is only a fallback for objects whose "last declared"
-    // time was erased by applying a revision (see `suspend`), and no revision contains a previous source's objects.
+    // Leave the objects of a previous source out of `#oldest`. `#oldest` is only used for objects that were applied from a
+    // revision (see `suspend`), and no revision contains a previous source's objects.
     const ofThisSource = left.filter(([, last]) => last >= (since["other source"] ?? -1));
     this.#oldest = ofThisSource.reduce((oldest, [, last]) => Math.min(oldest, last), known);
     this.#known = this.#isSuspended ? this.#oldest : known;
@@ -226,9 +230,9 @@ export class SourceMemory {
   }
 
   /**
-   * Looks up the object's add-on in `#wasBehind`, and returns the numbers of the desired sets in which it was last up to
-   * date. The previous process may have stopped before it applied a newer version that removes this object. If `files` is
-   * empty, the object may belong to any add-on, so all entries match.
+   * If the object's add-on was out of date when the state was stored, returns the desired sets in which it was last up to
+   * date. The object may have been removed from the files at any time since, without the previous process applying the
+   * removal. If `files` is empty, the object may belong to any add-on, so all entries of `#wasBehind` match.
    */
   #behindAtRestore(key: string, files: readonly string[]): readonly number[] {
     const isOf = (addon: string): boolean => {
@@ -240,9 +244,11 @@ export class SourceMemory {
   }
 
   /**
-   * Handles objects that were missing from the source because of an error, and that a rollback now restores. For each add-on
-   * in `restored`, finds the desired set that last declared each such object, and returns the lowest number. The inventory
-   * forgets an object once it is desired again, but the error must still block its prune when the rollback ends.
+   * A rollback can restore an object that is missing from the source because of an error. The inventory then forgets when
+   * the source last declared the object. That time is needed later: when the rollback ends, the error must still block the
+   * prune.
+   *
+   * For each add-on in `restored`, returns the earliest such time among its objects, as the number of a desired set.
    */
   #hiddenSince({ objects, isHeld }: DesiredSet, restored: readonly string[]): ReadonlyMap<string, number> {
     const earliest = new Map<string, number>();
@@ -279,8 +285,8 @@ export class SourceMemory {
   }
 
   /**
-   * Assigns the removed objects of a renamed add-on to its new name. Their former files stay on record, because the rename
-   * may turn out to be an unfinished copy.
+   * When an add-on is renamed, records the new file paths for the objects that were removed from it. The old paths stay on
+   * record too, because the rename may turn out to be an unfinished copy.
    */
   #followRenames(before: DesiredSet, desired: DesiredSet): void {
     const keys = this.#inventory.withOrigin();
@@ -307,9 +313,9 @@ export class SourceMemory {
   }
 
   /**
-   * The sequence number of the last desired set in which the source is known to have declared the add-on's objects. For a
-   * pinned add-on, the result is capped at the last desired set in which `file` was valid, because earlier Keelson releases
-   * did not store when a pin began.
+   * The number of the last desired set in which the source is known to have declared the add-on's objects. For a pinned
+   * add-on, that is the one before the pin began. Earlier Keelson releases did not store when a pin began, so the result is
+   * also capped at the last desired set in which `file` was valid.
    */
   #lastSetOf(addon: string, file: string): number {
     const behind = Math.min(this.#behind.get(addon) ?? Infinity, this.#behind.get("") ?? Infinity);

@@ -10,8 +10,8 @@ export interface Merged {
 }
 
 /**
- * Returns the objects of `now`, in which the packages that are being upgraded keep the overrides that they had `before`.
- * That ends when the new version becomes active, fails, or waits for a pause or a dependency.
+ * Returns the objects of `now`, except that a package that is being upgraded keeps its overrides from `before`. The package
+ * gets the new overrides once its new version becomes active, fails, or has to wait for a pause or a dependency.
  */
 export function withEarlierOverrides(now: Merged, before: Merged): readonly ManifestObject[] {
   const isUpgrading = ({ name, input, rendered, state, waitsFor }: PackageView): boolean =>
