@@ -30,7 +30,8 @@ export class Confirmations {
   #accepted: Control["confirmation"];
   readonly #since: number;
   /**
-   * How often a removed object had become desired again (`Inventory.returns`) when the current confirmation was first read.
+   * The value of `Inventory.returns` when the current confirmation was first read. That counter grows when a removed object
+   * is added back. If it grows after this point, the confirmation must not be used again.
    */
   #returns = 0;
   /** See `SavedState.spentConfirmation`. */

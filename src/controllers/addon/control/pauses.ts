@@ -112,8 +112,8 @@ export class Pauses {
  * Returns a function that looks up when an object's pause ends, or undefined if nothing is paused. If the object, its file
  * and its add-on have separate pauses, the latest end applies. Pure.
  *
- * A pause of a file or folder lists the objects that it declared when the pause began. A removed object is also matched
- * against that list, because the file or folder may have been renamed before the removal.
+ * A removed object is also looked up in each pause's `objects`, the objects that were declared when the pause began.
+ * Matching by name is not enough, because the file or folder may have been renamed before the object was removed.
  *
  * @param others further reasons not to write
  */

@@ -13,8 +13,8 @@ export function objectsOfTarget(target: PauseTarget, objects: Objects): readonly
 }
 
 /**
- * Returns the current target of a pause. If the paused add-on or file no longer declares anything, it may have been
- * renamed. Another add-on or file then becomes the target if more than half of its objects were recorded in the pause.
+ * Returns the current target of a pause. If the paused add-on or file no longer declares anything, it may have been renamed.
+ * The pause then moves to the first add-on or file that consists mostly of the paused objects.
  */
 export function currentTarget({ target, objects: paused }: Pause, objects: Objects): PauseTarget {
   if (paused === undefined) return target;

@@ -8,9 +8,9 @@ import type { Decisions } from "../versions/decide.ts";
 import type { Decided } from "../versions/desired.ts";
 
 /**
- * Handles a rollback that was imported from an older Keelson release: suspends every write that would differ from the
- * rollback's revision. That revision is never applied, because it was stored in a namespace that other clients can write
- * to. If the revision cannot be read, all writes are suspended.
+ * Handles a rollback that was imported from an older Keelson release. Its revision is never applied, because it was stored
+ * in kube-system, where other clients could have changed it. Instead, every write that would differ from the revision is
+ * suspended. If the revision cannot be read, all writes are suspended.
  */
 export async function suspendedByImport(
   { suspended }: Control,
@@ -45,9 +45,11 @@ export function suspendedByUnknownVersions(decisions: Decisions): PausedUntil | 
 }
 
 /**
- * Stops reverting drift in a package while its `pre-*` Helm hooks run, unless a user has pinned the package. The package's
- * Namespace and `crds/` folder are still applied, because the hooks need them. CRDs outside `crds/` are not applied,
- * because the hooks may upgrade them.
+ * Suspends writes to a package's objects while its `pre-*` Helm hooks run, so that the hooks' changes are not reverted as
+ * drift. A package that a user has pinned is exempt.
+ *
+ * The package's Namespace and `crds/` folder are still applied, because the hooks need them. CRDs outside `crds/` are not
+ * applied, because the hooks may upgrade them.
  */
 export function suspendedByHooks(...all: readonly (Decided | undefined)[]): PausedUntil | undefined {
   const ends = new Map<string | undefined, number>();
