@@ -60,16 +60,18 @@ export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
 }
 
 /**
- * Whether a rollback to a version with these objects would restore anything. False if all are CRDs or EnsureExists objects,
- * which a rollback does not change. Such a rollback would only delete the add-on's other objects.
+ * Whether a rollback to a version with these objects would restore anything. A rollback does not change CRDs or EnsureExists
+ * objects. If the version has nothing else, a rollback to it would only delete the objects that were added since.
  */
 export function isRestorable(rows: readonly DesiredRow[]): boolean {
   return rows.some(({ desired: { ref, mode } }) => isVersioned({ kind: ref.kind, mode }));
 }
 
 /**
- * The add-ons whose health cannot be judged, because some of their objects are missing from the desired set. These are
- * packages that are not installed yet, removed add-ons whose prune is paused or held, and the {@link partlyHiddenAddons}.
+ * The add-ons whose health cannot be judged, because some of their objects are missing from the desired set:
+ * - packages that are not installed yet
+ * - removed add-ons whose prune is paused or held
+ * - the {@link partlyHiddenAddons}
  */
 export function incompleteAddons(
   engine: Pick<Engine, "plan">,
@@ -113,8 +115,8 @@ export function partlyHiddenAddons(
       hidden ??= new Set(
         engine.plan().kept.flatMap((each) => (each.isHidden && each.live.hasApplyEntry ? [each.addon] : [])),
       );
-      // If it is unknown which add-on a missing object belongs to, assume that it belongs to this one. That happens if the
-      // object is not in a package and its file became invalid while no daemon was running.
+      // If a missing object's add-on is unknown, assume that it belongs to `addon`. The add-on is unknown if the object's
+      // plain manifest became invalid while no daemon was running.
       return hidden.has(addon) || hidden.has(undefined);
     },
   };
@@ -159,8 +161,8 @@ function unreadyObject(row: DesiredRow, countsAsReady: (row: DesiredRow) => bool
   });
   if (failure?.isQuick === false) return because(`cannot be applied: ${failureText(ref, failure.error)}`, false);
   if (decision.kind === "blocked") return because(`is not applied: ${decision.detail}`, true);
-  // Do not report a paused object as out of sync if it is only `unverified`: after a restart, it may take an apply to find
-  // out whether it is in sync.
+  // Do not report a paused object as out of sync if the reason is `unverified`. That reason only means that Keelson has
+  // restarted, and needs an apply to find out whether the object is in sync.
   if (decision.kind === "paused" && decision.step.reason.kind !== "unverified")
     return because("is paused and out of sync", false);
   if (decision.kind !== "converged" && live?.applied !== digest) return because("is not applied yet", false);

@@ -147,8 +147,9 @@ export class AutomaticRollback {
   }
 
   /**
-   * Returns a reason to delay pruning the objects that an upgrade removed, until the upgrade is stored as healthy. `of`
-   * names the objects' add-on. If `of` is undefined, all add-ons except packages are checked.
+   * Objects that an upgrade removed are not pruned until the upgrade is stored as healthy. Returns the reason for this wait,
+   * or undefined if there is none. `of` names the objects' add-on. If `of` is undefined, all add-ons except packages are
+   * checked.
    */
   waitOf(of: string | undefined): RemovalWait | undefined {
     const { pipeline, healthy } = this.#ports;
@@ -183,7 +184,10 @@ export class AutomaticRollback {
     for (const upgrade of upgrades) await this.#rollBackIfDue(upgrade, term);
   }
 
-  /** Reads the Pods of unready workloads. If they are in a crash loop, the version no longer counts as healthy. */
+  /**
+   * Reads the Pods of unready workloads. If an upgrade's Pods are in a crash loop, the upgrade loses its healthy status, and
+   * the version before it becomes the last healthy version again.
+   */
   async #readPods(term: Term): Promise<void> {
     const { engine, pods, healthy, clock } = this.#ports;
     const rows = rowsByAddon(engine);
@@ -273,7 +277,8 @@ export class AutomaticRollback {
         previous: this.times.previousOf(addon, rows, timer),
         ...this.facts.keyOf(addon),
       });
-    // Forget the last healthy version if it has itself been unhealthy past the time limit, so no rollback uses it.
+    // The add-on still runs its last healthy version, but has been unhealthy for longer than the time limit. Forget that
+    // version, so that no rollback returns to it.
     else if (healthy?.version === version && timer.isExpired(limit, now)) all.delete(addon);
     else if (healthy !== undefined || unready === undefined) this.#timers.set(addon, timer);
     return healthy !== undefined && this.facts.isUpgraded(addon) ? { addon, timer, healthy, unready, rows } : undefined;

@@ -52,7 +52,10 @@ export class CrashWatch {
     return template !== undefined && templates?.includes(template) === false;
   }
 
-  /** Records an outage for all watched add-ons. Called if the API server is unreachable, or watching has just begun. */
+  /**
+   * Records an outage for all watched add-ons, so that their current crashes are not blamed on an upgrade. Also called at
+   * startup and on becoming leader, because an earlier outage would have gone unnoticed.
+   */
   noteOutage(): void {
     for (const [addon] of this.#watched) this.#outages.set(addon, { at: this.#ports.clock.now(), isOver: false });
   }

@@ -181,8 +181,8 @@ export class Dependencies {
     const delayed = new Map(
       [...(this.#ports.engine.desired.delayed?.values() ?? [])].map((object) => [object.digest, object]),
     );
-    // Revoke the permission to render a package version that is installed, or no longer in the source. A refresh, or a
-    // package that is removed and added back, must wait for its dependencies again.
+    // `#released` lets a package version be rendered. Drop the entry once that version is installed or is no longer in the
+    // source, so that a refresh, or a package that is added back, waits for its dependencies again.
     for (const [name, input] of this.#released)
       if (!packages.some((each) => each.input === input && each.state !== "current")) this.#released.delete(name);
     return rules.dependencies.flatMap((dependency): readonly Waiter[] => {
@@ -231,8 +231,8 @@ function describeError(view: AddonSnapshot["packages"][number] | undefined): str
 }
 
 /**
- * Returns a function that explains why an add-on is not in sync and ready. It ignores the add-on's pending prunes to avoid
- * a deadlock: those prunes may be waiting for another add-on that depends on this one.
+ * Returns a function that explains why an add-on is not in sync and ready. Pending prunes are ignored, to avoid a deadlock:
+ * a prune in add-on A may wait for add-on B, while B waits for A as its dependency.
  */
 function readinessOfAddons(
   { engine, pods }: Pick<DependenciesPorts, "engine" | "pods">,

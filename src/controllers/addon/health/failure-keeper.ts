@@ -121,8 +121,8 @@ export class FailureKeeper {
         if (!hasFailed) return last;
         seen = "";
         keep((await ifAllowed(listPods(term, selection))) ?? []);
-        // If no exit was seen, save an empty list. This clears a failure from an earlier attempt, but keeps any failure
-        // that is already stored for this attempt.
+        // If no container exit was seen, store an empty list. That clears the failure of an earlier attempt. A failure that
+        // is already stored for this attempt is kept and returned.
         return (await last) ?? (await this.#keep(attempt, [], term))[0];
       },
     };

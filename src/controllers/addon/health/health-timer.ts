@@ -22,8 +22,8 @@ export class HealthTimer {
    */
   readonly crash: string | undefined;
   /**
-   * The furthest rollout progress that each object has reached. Only exceeding it counts as progress, so a Pod that crashes
-   * and becomes ready again does not restart the timer.
+   * The furthest rollout progress that each object has reached. The timer restarts only if an object gets further than this,
+   * so a Pod that crashes and becomes ready again does not restart it.
    */
   readonly #furthest: Map<string, number> = new Map();
   #progressAt: number;

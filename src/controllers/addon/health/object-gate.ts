@@ -38,8 +38,8 @@ export class ObjectGate {
   }
 
   /**
-   * True if an object that could have been applied was skipped because a read failed. The next desired set retries the
-   * read.
+   * True if reading an object's applied version failed, so that the object was left out of the desired set. The next call of
+   * {@link filter} retries the read.
    */
   get isIncomplete(): boolean {
     return this.#isIncomplete;
@@ -50,7 +50,7 @@ export class ObjectGate {
     this.#isPreviousApplied = false;
   }
 
-  /** Calls `declare`. Until it resolves, {@link filter} does not delay the object versions with these digests. */
+  /** Lets the object versions with these digests be applied. {@link filter} does not delay them while `declare` runs. */
   async release(digests: readonly Digest[], declare: () => Promise<void>): Promise<void> {
     this.#released = new Set(digests);
     try {

@@ -62,7 +62,8 @@ export function rolloutBlockerOf(workload: WorkloadPods, lostBy: number, now: nu
 /**
  * Finds a Pod of the workload's current template that is in a crash loop, unless an outage explains the crashes.
  *
- * @param outageAt when the API server or a dependency was last unavailable. Only a container that started later counts.
+ * @param outageAt when the API server or a dependency was last unavailable. Crashes of containers that started before this
+ *   time are ignored.
  */
 export function crashingPod(workload: WorkloadPods, outageAt: number | undefined): PodFacts | undefined {
   return workload.pods.find(
@@ -77,8 +78,9 @@ export function crashingPod(workload: WorkloadPods, outageAt: number | undefined
 }
 
 /**
- * Finds the Pod that blocks a StatefulSet's rollout and that Kubernetes will never replace. That is the first unready Pod,
- * if its revision is outdated. Returns undefined while any Pod is terminating or an updated Pod is not ready.
+ * Finds the Pod that blocks a StatefulSet's rollout and that Kubernetes will never replace. That is the unready Pod with the
+ * lowest ordinal, if its revision is outdated. Returns undefined while the controller is still replacing Pods, that is,
+ * while a Pod is terminating or an updated Pod is not ready.
  */
 export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
   if (workload.kind !== "StatefulSet" || workload.updateRevision === "") return undefined;
@@ -99,9 +101,9 @@ export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
 export function hasFailedRevision(workload: WorkloadFacts, pod: PodFacts, known: RevisionHealth | undefined): boolean {
   if (known?.healthy.includes(pod.revision)) return false;
   if (known?.failed.includes(pod.revision)) return true;
-  // Without a record of this revision, assume that it failed unless it is `currentRevision`, because a revision becomes
-  // current only when all its Pods are ready. The exception is a StatefulSet's first revision, which is current from the
-  // start. It counts as failed if the Pod was created with the StatefulSet and was never ready.
+  // Keelson has no record of this revision, so use the StatefulSet's status. A revision becomes `currentRevision` only when
+  // all its Pods are ready, so treat any other revision as failed. A StatefulSet's first revision is current from the start,
+  // so treat it as failed too if its Pod was never ready.
   const isFirst = pod.wasNeverReady && pod.createdAt - workload.createdAt <= FIRST_POD_MS;
   return pod.revision !== workload.currentRevision || isFirst;
 }

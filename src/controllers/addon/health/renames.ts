@@ -58,8 +58,8 @@ export class Renames {
     if (this.#read === desired) return;
     const rows = rowsByAddon(engine);
     for (const [name, version] of [...healthy].filter(([addon]) => !rows.has(addon))) {
-      // Find the add-ons that could be this one under a new name. Include those that already have an older healthy version:
-      // the same rename may have happened before and been undone by a rollback.
+      // The add-on `name` is gone. Find the add-ons that could be `name` after a rename. Include add-ons that have an older
+      // healthy version of their own: the same rename may have happened before and been undone by a rollback.
       const added = [...rows].filter(([addon]) => (healthy.get(addon)?.revision ?? 0) < version.revision);
       if (added.length === 0) continue;
       const members = await store.members(version.revision, signal).catch(ifMissing);
@@ -72,9 +72,9 @@ export class Renames {
 }
 
 /**
- * Handles a change that both renames an add-on and brings back a version that was rolled back automatically. Copies the
- * add-on's healthy version to the new name. Call it before choosing the active versions, so that the rejected version is not
- * applied even once.
+ * Keeps a version that was rolled back automatically from being applied again under a new add-on name. If a new add-on
+ * matches the rejected version of a removed add-on, it inherits the removed add-on's healthy version. Call this before
+ * choosing the active versions, so that the rejected version is not applied even once.
  */
 export function followRejected(
   healthy: Map<string, HealthyVersion>,
@@ -97,9 +97,10 @@ function renamed(name: string, version: HealthyVersion): HealthyVersion {
 }
 
 /**
- * Whether `addon` is the add-on `former` after a rename. It must have more than half of the objects that `former` had in the
- * revision (`members`), and no other add-on in that revision may be named `addon`. The two names can be equal, because a
- * rollback restores the former name.
+ * Whether `addon` is the add-on `former` after a rename. `members` are the objects of a revision that contains `former`.
+ * Both conditions must be met:
+ * - `addon` has more than half of the objects that `former` had in the revision.
+ * - The revision has no other add-on named `addon`. `former` itself may have that name, because a rollback restores it.
  */
 function succeeds(addon: string, rows: readonly DesiredRow[], members: Members, former: string): boolean {
   const owners = [...members.values()].map(addonOfEntry);

@@ -56,8 +56,9 @@ export class RevisionMemory {
     if (this.#isWatching && isNew && !hasFailed()) this.#mark(row, revision, "failed");
     if (live?.readiness !== "Current") return;
     const since = ready?.revision === revision ? ready.since : clock.monotonic();
-    // A revision that has been observed since its creation starts out as failed, and becomes healthy after being ready for
-    // `stableMs`. Any other ready revision is marked healthy at once, because it is unknown how long it has been ready.
+    // A revision that this process has watched since its creation is marked failed until it has been ready for `stableMs`. A
+    // revision that is not marked failed becomes healthy as soon as it is seen ready, because it is unknown how long it has
+    // been ready.
     if (!hasFailed() || clock.monotonic() - since >= stableMs) this.#mark(row, revision, "healthy");
     else this.#ready.set(key, { revision, since });
   }

@@ -17,8 +17,8 @@ const SHOWN_NODES = 3;
 
 /**
  * Checks whether something other than the new version makes an upgrade unhealthy. There are two such causes:
- * - A rollout waits for a Pod of another version. This always counts, because it may also make the add-on's other workloads
- *   unready.
+ * - A rollout waits for a Pod of another version. Unless the wait is brief, this counts even if the add-on's other workloads
+ *   are unready too, because the blocked rollout may be the reason for that.
  * - A rollout waits for unreachable nodes. Such a workload still serves requests, so this counts only if the rest of the
  *   add-on is healthy.
  *

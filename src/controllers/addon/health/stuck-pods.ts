@@ -137,8 +137,8 @@ export class StuckPods {
   }
 
   /**
-   * The stuck Pod that may be deleted now. Undefined until the StatefulSet is in sync, because another client may have
-   * changed its live template.
+   * The stuck Pod that may be deleted now. Undefined while the StatefulSet is out of sync: another client may have changed
+   * its Pod template, and the replacement Pod would be created from that template.
    */
   #deletable(row: DesiredRow): PodFacts | undefined {
     const { engine, pods, clock } = this.#ports;

@@ -39,14 +39,18 @@ export class UpgradeFacts {
       defaultMs,
     } = this.#ports;
     const written = current?.rules.rollbackAfter.get(this.#sourceNameOf(addon));
-    // The `keelson.dev/rollback-after` annotation may exist without being found: the add-on may have an invalid file, or
-    // may have been removed while it is pinned. In those cases, use the limit stored with the last healthy version.
+    // A missing `keelson.dev/rollback-after` annotation does not always mean that the add-on has none. The annotation may be
+    // in an invalid file, or a pinned add-on's files may have been removed. In those cases, use the limit that was stored
+    // with the last healthy version.
     const isUnknown =
       written === undefined && current !== undefined && (this.isPinned(addon) || hasInvalidFiles(addon, current));
     return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
   }
 
-  /** An add-on's name in the source. If it was renamed while it is pinned, it runs under its former name. */
+  /**
+   * An add-on's name in the source. That differs from `addon` if the add-on was renamed while pinned, because it keeps
+   * running under its former name.
+   */
   #sourceNameOf(addon: string): string {
     for (const [{ manifest }, move] of this.#ports.enforced()?.moves ?? [])
       if (move.addon === addon && move.isRenamed === true) return addonOf(manifest);
@@ -60,8 +64,8 @@ export class UpgradeFacts {
   }
 
   /**
-   * Whether a rollback decides the add-on's version. Running a stored revision does not prove that: a node with outdated
-   * files also applies a revision, without any pin.
+   * Whether the add-on is rolled back. It is not enough to check that the add-on runs a stored revision, because a leader
+   * with outdated files also applies a revision, without any rollback.
    */
   isPinned(addon: string): boolean {
     const { stage, version } = this.#ports.enforced()?.decisions.of(addon) ?? {};
@@ -77,8 +81,8 @@ export class UpgradeFacts {
   }
 
   /**
-   * The digest of the input from which the add-on's active version was rendered. If the add-on runs a stored revision, the
-   * digest is taken from `same`, the healthy version that matches that revision.
+   * The digest of the files and values from which the add-on's active version was rendered. If the add-on runs a stored
+   * revision, the digest comes from `same`, which is the healthy version that matches the revision.
    */
   keyOf(addon: string, same?: HealthyVersion): Pick<HealthyVersion, "key"> {
     const { directory, decisions } = this.#ports.enforced() ?? {};
@@ -100,7 +104,10 @@ export class UpgradeFacts {
       : undefined;
   }
 
-  /** Returns a reason to skip the rollback if this version was rolled back before, and a user has resumed it anyway. */
+  /**
+   * Returns a reason to skip the rollback if this version was rolled back before, and a user has applied it again with
+   * `keelson resume`.
+   */
   retryOf(addon: string): string | undefined {
     const { pipeline, records, healthy } = this.#ports;
     const rejected = records.control.rejected?.get(addon)?.rejected;

@@ -12,8 +12,9 @@ interface UpgradeTimesPorts {
 }
 
 /**
- * Maintains two times in the record of an add-on's last healthy version: when an upgrade began, and until when a crash loop
- * causes a rollback.
+ * Maintains two times in the record of an add-on's last healthy version:
+ * - `leftAt`: when an upgrade replaced this version.
+ * - `previous.until`: until when a crash loop of this version causes a rollback to the version before it.
  */
 export class UpgradeTimes {
   readonly #ports: UpgradeTimesPorts;
