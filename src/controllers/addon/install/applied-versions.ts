@@ -46,8 +46,8 @@ interface RecordSurroundings {
  * passwords.
  *
  * `replaced` lists the record's earlier renders. Their objects may still be live because the API server rejected an update.
- * Such objects are accepted in either of these cases:
- * - The current files match the active render anyway (`isWanted`).
+ * Such objects do not contradict the record in either of these cases:
+ * - The current files match the active render, so the user wants that render applied (`isWanted`).
  * - Other live objects show that the active render was applied.
  */
 export async function isContradicted(
@@ -77,8 +77,8 @@ export async function isContradicted(
 export type RevisionReader = Pick<RevisionStore, "list" | "members">;
 
 /**
- * The digests of a package's objects in recent revisions. If a pause or an error blocked an update, these older versions
- * may still have been live when the package's record was backed up.
+ * The digests of a package's objects in recent revisions. These older versions may still have been live when the package's
+ * record was backed up, because a pause or an error can block an update. They therefore do not contradict the record.
  */
 async function notYetReplaced(
   { name, id }: { readonly name: string; readonly id: string },
@@ -113,7 +113,7 @@ export interface RevisionInputPorts {
 }
 
 /**
- * Checks whether a package's files and values are those that rendered its chart in the running revision. Returns
+ * Compares a package's current files and values with those that the `running` revision was rendered from. Returns
  * `same-files` if the files match, but the `valuesFrom` values cannot be compared.
  *
  * Revisions from earlier Keelson releases have no `inputs` field, so the digest in `source` is compared instead. That digest
@@ -135,10 +135,12 @@ export async function compareInput(
 }
 
 /**
- * Finds the revision that records which files the package `name` in `running` was rendered from. That is usually `running`
- * itself. A revision from an earlier Keelson release has no `inputs` field, and records only the files that were in the
- * source at the time. After a rollback, those files belong to another version than the objects. In that case, returns the
- * first revision that had these objects.
+ * Finds the revision that shows which files the objects of package `name` in `running` were rendered from. That is usually
+ * `running` itself, through its `inputs` field.
+ *
+ * A revision from an earlier Keelson release lacks that field, and records only the files that were in the source when it
+ * was stored. If a rollback created the revision, those files are not the ones that produced its objects. The result is then
+ * the first revision that had the same objects.
  */
 export async function renderedIn(
   running: RevisionSummary,
@@ -164,12 +166,14 @@ export async function renderedIn(
 }
 
 /**
- * Whether the cluster still runs the objects from a package's earlier render instead of those from its active render. That
- * can happen if the API server rejected the new objects, or if the leader stopped. It also happens if the active render has
- * another namespace or `mode: EnsureExists`, because such a render never replaces the earlier objects.
+ * Whether the cluster still runs the objects of a package's `earlier` render instead of those of its `active` render.
+ * Possible causes:
+ * - The API server rejected the new objects, or the leader stopped before applying them.
+ * - The active render has another namespace or `mode: EnsureExists`, so it never replaces the earlier objects.
  */
 export async function stillRuns(earlier: Render, active: Render, context: DryRunContext): Promise<boolean> {
-  // If both renders are EnsureExists, no object is updated, so it is harmless to keep the earlier render's generated values.
+  // If both renders are EnsureExists, Keelson updates no existing object. It is then harmless to assume that the earlier
+  // render still runs, and to keep its generated values.
   if (active.isEnsureExists === true && earlier.isEnsureExists === true) return true;
   const own = context.overridden(earlier.objects.map((each) => inMode(each, "Reconcile")));
   const known = new Set([...own, ...context.overridden(earlier.objects)].map(({ digest }) => digest));
@@ -189,15 +193,19 @@ export async function stillRuns(earlier: Render, active: Render, context: DryRun
   );
 }
 
-/** Whether all objects of a render have existed ever since the revision was stored, so that no uninstall has deleted one. */
+/**
+ * Whether all objects of a render were created before the revision was stored, and still exist. If so, the package has not
+ * been uninstalled since.
+ */
 export async function existedSince({ time }: RevisionSummary, { objects }: Render, term: Term): Promise<boolean> {
   const located = await mapInParallel(objects, (object) => locate(object, term));
   return located.every(({ live }) => Date.parse(live?.metadata.creationTimestamp ?? "") <= Date.parse(time));
 }
 
 /**
- * Of an uninstalled package's `renders`, newest first, the one whose generated passwords were left in the cluster. That is
- * an earlier render if the package was uninstalled after a rollback. Undefined if the live Secrets match none.
+ * Finds the render whose generated passwords are still in the cluster after the package was uninstalled. `renders` is sorted
+ * newest first. The match is not the newest render if the package was rolled back before the uninstall. Undefined if no
+ * render matches the live Secrets.
  */
 export async function renderOfLivePasswords(
   record: PackageRecord,

@@ -30,8 +30,8 @@ export function hasLostApis({ apis, promised = "" }: Capabilities, current: Capa
 }
 
 /**
- * Adds the APIs that the chart's own CRDs will provide. Also lists them in `promised`, so that they do not count as removed
- * while the cluster does not serve them yet.
+ * Adds the APIs that the chart's own CRDs will provide. Also lists them in `promised`. Otherwise {@link hasLostApis} would
+ * report them as removed until the CRDs are installed.
  */
 export function withApis(capabilities: Capabilities, apis: readonly GroupVersionKind[]): Capabilities {
   const all = new Set([...capabilities.apis.split(" "), ...apis.map(hashOf)]);
@@ -54,8 +54,8 @@ export class CapabilityReader {
   }
 
   /**
-   * The capabilities, or undefined if they changed during or after the last {@link poll}. CRDs arrive in bursts, so one
-   * change is likely to be followed by more.
+   * The capabilities, once they have stopped changing. Undefined if they changed during or after the last {@link poll}: CRDs
+   * arrive in bursts, so more changes are likely.
    */
   get settled(): Capabilities | undefined {
     return equalJson(this.#polled, this.#last?.value) ? this.#polled : undefined;

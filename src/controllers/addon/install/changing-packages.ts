@@ -47,15 +47,16 @@ export class ChangingPackages {
   }
 
   /**
-   * Whether a package's files may still be incomplete. If `render` was made from the same files, they do not have to stay
-   * unchanged for `settleMs` first.
+   * Whether a package's files may still be incomplete. Files normally count as complete once they have been unchanged for
+   * `settleMs`. Files that match the last `render` need no such wait.
    */
   isBeingWritten(found: FoundPackage, render: RenderDetails | undefined): boolean {
     if (this.#hasUnsettledFiles(found)) return true;
     const seen = this.#seen?.get(found.name ?? "");
     if (seen === undefined || found.kind === "invalid" || found.tree === undefined) return false;
     if (render?.input === found.input || this.#clock.monotonic() >= seen.settlesAt) return false;
-    // At startup no change has been observed, so wait only if the package has fewer files than its last render had.
+    // At startup, it is unknown when the files last changed. Wait only if the package has fewer files than at its last
+    // render, which suggests an unfinished copy.
     return !seen.isInitial || seen.files < (render?.files ?? 0);
   }
 

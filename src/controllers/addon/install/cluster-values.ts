@@ -80,8 +80,9 @@ export class ClusterValues {
   }
 
   /**
-   * Returns the data of a referenced object. If this add-on set has a manifest for the object, uses the data that will be
-   * applied. The live object may have drifted, or may still contain the values of a rollback that is no longer active.
+   * Returns the data of a `valuesFrom` object. If this add-on set has a manifest for the object, the manifest's data takes
+   * precedence. The live object is less reliable: it may have drifted, or may still have the values from a rollback that has
+   * ended.
    */
   #objectOf(reference: ValuesReference): ValuesObject {
     const live = this.#followed.get(keyOf(reference))?.object ?? NOT_READ;

@@ -1,5 +1,5 @@
-// Helm and kustomize accept an empty file, but a full disk or a failed command leaves one too. Rendering it would replace
-// generated values and remove objects, so such an upgrade is rejected.
+// Rejects an upgrade if one of the package's files has become empty. A full disk or a failed command can leave an empty
+// file, and Helm and kustomize would accept it. The resulting render would replace generated values and remove objects.
 import { posix } from "node:path";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
@@ -12,8 +12,8 @@ import {
 } from "../../../source/index.ts";
 
 /**
- * Rejects an upgrade of `active` if a file that it needs is empty, or if the chart has lost all of its templates. Files in a
- * chart archive are not checked, because a user could not change them.
+ * Rejects an upgrade from the render `active` if a required file is empty, or if the chart has lost all of its templates.
+ * Files in a chart archive are not checked, because a user could not fix them.
  *
  * @throws KeelsonError `InvalidTemplate`
  */
@@ -55,8 +55,8 @@ export function blankGeneratorFiles({ folder, tree = new Map(), descriptor }: Va
 }
 
 /**
- * Rejects an upgrade of a kustomization if a generator's file is empty, and was not in `active`. Earlier Keelson releases did
- * not record the empty files, so their renders are not checked.
+ * Rejects an upgrade of a kustomization if a file that a generator reads has become empty since the given render. Earlier
+ * Keelson releases did not record which files were empty, so upgrades from their renders are not checked.
  *
  * @throws KeelsonError `InvalidTemplate`
  */
@@ -67,7 +67,7 @@ export function rejectEmptiedGenerators({ folder, blank }: Render, found: ValidP
   throw new KeelsonError("InvalidTemplate", message);
 }
 
-/** The files that a kustomization reads in this way. */
+/** The files that a kustomization parses as YAML (`yaml`), or that its generators read as they are (`text`). */
 function filesOf(tree: PackageFiles, kustomize: string | undefined, wanted: "yaml" | "text"): readonly string[] {
   const root = kustomize === undefined ? undefined : kustomizationIn(tree, kustomize);
   const files = root === undefined ? [] : [...kustomizationFiles(tree, root)];

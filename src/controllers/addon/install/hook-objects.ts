@@ -69,7 +69,8 @@ export async function runHook(
 ): Promise<HookOutcome> {
   const { run, isSuperseded } = context;
   const found = await find(hook, context).catch((error: unknown) => {
-    // If the hooks no longer need to run, ignore this read error. The package's new inputs may fix its cause.
+    // Ignore this read error if the remaining hooks are no longer needed. Otherwise the error would block the package's
+    // newer version, which may be the fix for it.
     if (isSuperseded() && isKeelsonError(error, "NoMatch", "Forbidden", "BadRequest")) return undefined;
     throw error;
   });
@@ -95,7 +96,10 @@ export async function runHook(
   return { ...outcome, why: keepsPod(hook) ? `${why}; see ${logs}` : why };
 }
 
-/** Whether a failed hook's Pod remains. When a Job fails, the Job controller deletes its Pods that are still running. */
+/**
+ * Whether a hook's Pod still exists after the hook has failed. A failed Job loses its Pod if the Pod was still running, as
+ * with `restartPolicy: OnFailure` or a deadline. A TTL or the `hook-failed` delete policy also removes the Pod.
+ */
 function keepsPod(hook: ManifestObject): boolean {
   const { spec } = treeOf(hook);
   const restarts = fieldOf(fieldOf(fieldOf(spec, "template"), "spec"), "restartPolicy") === "OnFailure";
@@ -157,8 +161,9 @@ export async function leaveHooks(
 }
 
 /**
- * Creates a hook's object. Like Helm, applies it over an existing object unless a delete policy removes that object first.
- * Replaces an existing Job or Pod if applying over it would not run the hook.
+ * Creates a hook's object. If the object already exists, applies over it, as Helm does. The existing object is deleted first
+ * if the hook has the policy `before-hook-creation`. An existing Job or Pod is also deleted first if it has not succeeded,
+ * or if the API server rejects the update.
  */
 async function start(hook: ManifestObject, found: Found, context: HookContext): Promise<KubeObject> {
   const { live } = found;

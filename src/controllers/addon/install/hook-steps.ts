@@ -28,7 +28,9 @@ import {
 } from "./records.ts";
 import { keelsonEntries, locate } from "./take-over-managers.ts";
 
-/** If objects of these kinds remain after an uninstall, they may need the Secrets and ConfigMaps that hooks created. */
+/**
+ * Kinds that may need the Secrets and ConfigMaps that hooks created. This matters if such objects remain after an uninstall.
+ */
 const NEEDS_SETTINGS = ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "PersistentVolumeClaim"];
 
 const SAMPLED_OBJECTS = 2;
@@ -65,8 +67,8 @@ export async function advanceHooks(record: PackageRecord, run: HookRun, step: Ho
     namespace: render?.namespace ?? "",
     isSuperseded: () => isSuperseded(record, situation()),
   };
-  // Store `startedAt` before creating the hook's object. Keelson then stops reverting drift, which would otherwise undo the
-  // hook's changes.
+  // Store `startedAt` before creating the hook's object. For `pre-*` hooks, `startedAt` makes Keelson stop reverting drift,
+  // so that it does not undo the hook's changes.
   if (hook !== undefined && run.startedAt === undefined && !context.isSuperseded())
     return save(withStart(record, run, clock.now()));
   const attempt = { addon: record.name, hook: describeHook(record, run), id: `${run.id} ${run.done} ${run.failures}` };

@@ -52,8 +52,8 @@ export class Installer {
   /** True while the record is being saved. The step is then not aborted: an aborted write may still reach the server. */
   #isSaving = false;
   /**
-   * True once a plan has previewed this package. Later renders then also run in plan mode, so that they match the plan even
-   * if the preview is discarded.
+   * True once `keelson plan` has previewed this package. Later renders then also use plan mode. If the preview is discarded
+   * and the package is rendered again, the result thus still matches the plan.
    */
   #isPlanned = false;
 
@@ -64,8 +64,8 @@ export class Installer {
 
   get state(): PackageState {
     const situation = this.#ports.situation();
-    // Hide a render error while the package is pinned. Nothing is rendered during a pin, so a new leader would not report
-    // the error either.
+    // Hide a render error while the package is pinned. A new leader would not see the error, because nothing is rendered
+    // during a pin, and the status should not depend on which instance leads.
     const failure = this.#failure?.kind === "render" && !situation.isFollowing ? undefined : this.#valid(this.#failure);
     const [error, warning] =
       failure?.kind === "rerender" ? [undefined, failure.message] : [failure?.message, undefined];
@@ -250,7 +250,8 @@ export class Installer {
     const backoff = before?.backoff ?? new Backoff(retry, clock);
     const message =
       step.kind === "hook" ? `${describeHook(this.#record, step.run)}: ${messageOf(error)}` : messageOf(error);
-    // Log only for a removed package. Otherwise the reporter logs the error, and attributes it to `keelson.yaml`.
+    // Log the error here only if the package was removed. For any other package, `AddonReporter` logs it as an error in
+    // `keelson.yaml`.
     if (situation().found === undefined && before?.message !== message) this.#log("error", message);
     this.#failure = {
       inputs,

@@ -33,7 +33,8 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
   );
   const added = replaced && context.asEarlier(replaced);
   const all = [...(before.earlier ?? []).filter((each) => !(added && isSame(each, added))), added ?? []].flat();
-  // Sort the running render last, so that trimming the list never drops it, even after many rolled-back upgrades.
+  // The list is trimmed from the front. Move the render that runs during a rollback to the end, so that it is kept even
+  // after many failed upgrades.
   const earlier = all
     .filter((each) => record.active === undefined || !isSame(each, record.active))
     .toSorted((a, b) => Number(a.id === context.runningId) - Number(b.id === context.runningId))
@@ -57,8 +58,8 @@ function isSame(a: Pick<Render, "id" | "input">, b: Pick<Render, "id" | "input">
 }
 
 /**
- * The record after a change of the files has interrupted a hook run. The run's progress is saved in its render. If the run
- * is resumed later, the unfinished hook starts again.
+ * Updates the record after a change of the files has interrupted a sequence of hooks. The progress is saved in the render
+ * that the hooks belong to. If the files return to that render, the unfinished hook starts again.
  */
 export function withInterrupted(record: PackageRecord, run: HookRun): PackageRecord {
   if (isRemoval(run)) return { ...record, run: undefined };
@@ -82,7 +83,8 @@ export function continuingNext(record: PackageRecord): PackageRecord | undefined
  * that version's unfinished `post-*` hooks still run.
  */
 export function continuingWith(record: PackageRecord, render: Render, runId: string): PackageRecord {
-  // Earlier Keelson releases stored no hook progress, so fall back to `owesHooks`.
+  // Records from earlier Keelson releases have no `progress`. For those, `owesHooks` shows whether the `post-*` hooks are
+  // unfinished.
   const isOwed = render === record.active && record.owesHooks === true;
   const run =
     render.progress ?? (isOwed ? newRun(runId, render.isUpgrade ? "post-upgrade" : "post-install") : undefined);

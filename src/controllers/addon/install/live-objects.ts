@@ -84,8 +84,8 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       [...engine.objects].every((row) => row.desired?.manifest.package?.name !== name || isDone(row, run, engine)),
     isRemovalConfirmed(name) {
       const all = statuses(name);
-      // The removal is not confirmed while any prune is held. Ignore a Namespace or CRD whose prune is held only
-      // temporarily, because that prune may be waiting for the delete hooks.
+      // The removal counts as confirmed only once none of the package's prunes is held. Ignore a temporary hold on a
+      // Namespace or CRD: that prune may be waiting for the delete hooks, which in turn wait for this confirmation.
       const hasHolds = all.some(
         (each) => each.kind === "kept" && isHeld(each) && !(isData(each) && each.untilMs !== undefined),
       );

@@ -22,8 +22,8 @@ export class NewWebhooks {
   /** The withheld webhook configurations, by package name. */
   readonly #withheld: Map<string, ReadonlySet<string>> = new Map();
   /**
-   * The monotonic time at which any package last finished a render or a hook. Renders share a queue, so a package that
-   * waits for its turn is not stuck while other packages make progress.
+   * The monotonic time at which any package last finished a render or a hook. `LIMIT_MS` is measured from this time, because
+   * renders share a queue: a package may wait long for its turn without being stuck.
    */
   #progressAt = 0;
 

@@ -75,8 +75,8 @@ export async function verifiedRecord(record: PackageRecord, context: ChangeConte
 }
 
 /**
- * If the files were reverted to a stored version that is still running or partly installed, returns a record that
- * continues with that version instead of upgrading. Otherwise returns undefined.
+ * Handles files that were reverted to a stored version. If that version is still running or partly installed, returns a
+ * record that continues with it instead of upgrading. Otherwise returns undefined.
  */
 async function returnedRecord(
   record: PackageRecord,
@@ -85,8 +85,8 @@ async function returnedRecord(
 ): Promise<PackageRecord | undefined> {
   const [situation, { store, programs }] = [ports.situation(), ports];
   const [{ active }, { running }, context] = [record, situation, { ...ports, ...term }];
-  // If the files match the render that a user has rolled back to, switch to that render first, even if a `keelson refresh`
-  // is pending. If the refresh ran first, the switch would undo it.
+  // If the files match the render that a user has rolled back to, switch to that render before handling a pending
+  // `keelson refresh`. In the other order, the switch would discard the refreshed render.
   if (!returnsToChosen(record, situation)) {
     if (isRefreshed(record, situation)) return undefined;
     const continued = continuedRecord(record, found);
@@ -103,16 +103,17 @@ async function returnedRecord(
   const input = kept ? "other" : await compareInput(running, found, context);
   const render = input === "other" ? kept : await (await programs()).fromRevision(running, found, context, input);
   if (render === undefined) return undefined;
-  // If the package was uninstalled and then brought back by a rollback, run its install hooks again. The rollback
-  // restored the package's objects, but not what those hooks had set up. A package that was only orphaned has no record
-  // either, but it has kept its objects.
+  // If the package was uninstalled and then brought back by a rollback, run its install hooks again: the rollback restored
+  // the package's objects, but not what those hooks had set up. `record.isInstalled` is also false for a package that was
+  // only orphaned. `existedSince` recognizes that case, because orphaned objects were never deleted.
   const isInstalled = record.isInstalled || (await existedSince(running, render, term));
   return (isInstalled ? continuingWith : withRender)(record, render, randomUUID());
 }
 
 /**
- * If the version from before `keelson adopt` still runs, and the files now describe it, returns a record that continues with
- * that version. Its input is unknown, so only a dry run can tell.
+ * Handles files that were changed to match the version that ran before `keelson adopt`. If that version still runs, returns
+ * a record that continues with it instead of upgrading. Keelson has no input digest for that version, so it compares with a
+ * dry run.
  */
 async function returnedToAdopted(
   record: PackageRecord,
@@ -135,8 +136,9 @@ async function earlierOf({ earlier = [] }: PackageRecord, { ports, term }: Chang
 }
 
 /**
- * If the files move the package back to a namespace in which an earlier render still runs, as when a typo is corrected,
- * returns a record in which that render is active. The files then upgrade it, instead of being installed over it.
+ * Handles a package that moves back to its former namespace, for example after a typo in the namespace is corrected. If an
+ * earlier render still runs there, returns a record in which that render is active. The new files are then rendered as an
+ * upgrade of it, not as a new installation.
  */
 async function movedBack(
   record: PackageRecord,
@@ -160,8 +162,9 @@ function continuedRecord(record: PackageRecord, { input }: AliasedPackage): Pack
 }
 
 /**
- * Installs a package again after its uninstall. Reuses the stored render if the files and values are unchanged. If they have
- * changed and the package's volumes or generated passwords still exist, the installation needs `keelson adopt`.
+ * Installs a package again after its uninstall. Reuses the stored render if the files and values are unchanged. Otherwise a
+ * new render would generate new passwords, so the installation needs `keelson adopt` while the old volumes or passwords
+ * still exist.
  */
 async function reinstalledRecord(
   before: PackageRecord,
@@ -245,8 +248,8 @@ export async function renderedRecord(
   // If the first installation's post-install hooks did not finish, install again: an upgrade would skip those hooks.
   const isUnfinished = active?.input === found.input && owesHooks === true && active.isUpgrade !== true;
   if (!isMoved && !isUnfinished && !hasLostNamespace(record, situation)) return change(record);
-  // Render as a fresh installation, but then restore `isInstalled`: the active render is still installed, and the change
-  // may be reverted.
+  // Clear `isInstalled` so that the package is rendered as a fresh installation. Restore it afterwards, because the active
+  // render is still installed, and becomes the wanted version again if the user reverts the change.
   const changed = await change({ ...record, isInstalled: false });
   return changed.next === undefined || changed.isMigrating === true
     ? changed

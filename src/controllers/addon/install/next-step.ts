@@ -17,13 +17,18 @@ export interface Situation {
   /** True if the package was just added to the source, and its files are still being written. */
   readonly isArriving?: boolean;
   /**
-   * True if the package was really removed: it is missing from the source, the files have stopped changing, no source error
-   * explains its absence, and pruning is on. Only then may its record be deleted.
+   * True if the package was really removed. Only then may its record be deleted. All of these conditions must be met:
+   * - The package is missing from the source, and no source error explains that.
+   * - The files have stopped changing.
+   * - Pruning is on.
    */
   readonly isRemoved?: boolean;
-  /** What new files wait for before they are rendered: dependencies, or the fix of an override. */
+  /**
+   * What must happen before changed files are rendered: dependencies must become ready, or an invalid override must be
+   * fixed.
+   */
   readonly awaited?: string | undefined;
-  /** True if the package tracks the source: it is not pinned, and this node's files do not lag behind the cluster. */
+  /** True if the package follows its files in the source. False if it is pinned, or if this node's files are outdated. */
   readonly isFollowing: boolean;
   /**
    * After a rollback, the revision that is active instead of the package's render. It stays set until the version from the
@@ -80,8 +85,8 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
 }
 
 /**
- * The next step of a pinned package. A record that was restored from a backup is verified even during a pin, because its
- * render shows which objects have moved into the package.
+ * The next step of a pinned package. A record that was restored from a backup is verified even during a pin. Until then its
+ * render is not used, and the render is needed to tell which objects have moved into the package.
  */
 function pinnedStep(record: PackageRecord, situation: Situation): PackageStep | undefined {
   if (situation.running === undefined) return undefined;
@@ -89,8 +94,8 @@ function pinnedStep(record: PackageRecord, situation: Situation): PackageStep | 
 }
 
 /**
- * Returns a step that stores the new folder of a package that was moved but cannot be rendered now. If the package's
- * `keelson.yaml` later becomes unreadable, only the stored folder identifies the package.
+ * If a package has moved to another folder but cannot be rendered now, returns a step that only stores the new folder. This
+ * cannot wait: if `keelson.yaml` later becomes unreadable, only the stored folder identifies the package.
  */
 export function folderStep(record: PackageRecord, { found, isListed }: Situation): PackageStep | undefined {
   const isMoved = !isListed && record.isMigrating !== true && latestOf(record) !== undefined;
@@ -162,8 +167,8 @@ export function returnedTo(record: PackageRecord, { found, running }: Situation)
 }
 
 /**
- * Whether the files match the render that a user has rolled back to. That render stays active even if a newer render has
- * the same input, for example after a revert or a refresh.
+ * Whether the files match the render that a user has rolled back to. If so, the package keeps that render, even if a newer
+ * render was made from the same files and values (after a revert or a refresh).
  */
 export function returnsToChosen(record: PackageRecord, situation: Situation): boolean {
   return situation.isReviewed === true && returnedTo(record, situation) !== undefined;
@@ -186,10 +191,10 @@ export function obstacleOf(
     situation.running?.inputs?.[record.name] === inputKey(mergedOf(found));
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
   if (isKnown && !isRefresh) return undefined;
-  // Do not render a paused package. The new render would become active without being applied. If the user then reverted the
-  // edit, ending the pause could apply that edit before the revert is rendered. The exception is a package of release
-  // manifests without dependencies, whose revert is rendered at once. Waiting also matters because a dependency may break
-  // during the pause.
+  // Do not render a paused chart or kustomization. The new render would become active, but would not be applied. If the user
+  // then reverted the edit and ended the pause, the unwanted render could be applied before the revert is rendered. Release
+  // manifests do not have this problem, because their revert is rendered at once. They still wait if they have dependencies,
+  // because a dependency may break during the pause.
   if (isPaused && (found.tree !== undefined || awaited !== undefined)) return "pause";
   return awaited === undefined ? undefined : "dependency";
 }
@@ -224,8 +229,9 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
 }
 
 /**
- * Whether to keep an uninstalled package's render, which is the case while one of its generated passwords still exists.
- * Secrets that hooks created are not watched, so they are assumed to exist while the package has PersistentVolumeClaims.
+ * Whether to keep an uninstalled package's render. It is kept while any of its generated password Secrets still exists.
+ * Keelson does not watch Secrets that hooks created, so it assumes that they exist while the package has
+ * PersistentVolumeClaims.
  */
 export function keepsRender(record: PackageRecord, live: LiveObjects): boolean {
   // An EnsureExists package needs no stored render, because an uninstall deletes none of its objects. If the package is

@@ -11,7 +11,7 @@ export function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<stri
   return new Map(objects.map((each) => [identityOf(each), each]));
 }
 
-/** Those of the `others` that `objects` lacks. */
+/** The objects that are in `others` but not in `objects`. */
 export function missingFrom(
   objects: readonly ManifestObject[],
   others: readonly ManifestObject[] = [],

@@ -30,8 +30,8 @@ export interface PackagePlan {
   /** The fields in `generated` whose current value is replaced. Absent if there are none. */
   readonly replaced?: readonly string[];
   /**
-   * The objects that the upgrade drops, if the plan has no steps for them yet: `Deployment web`. That is the case during a
-   * pause, and for objects that are not taken over yet. They are pruned after the upgrade.
+   * The objects that are pruned after the upgrade, such as `Deployment web`. Lists only objects that have no prune step in
+   * the plan yet, because the package is paused or the objects are not taken over yet.
    */
   readonly dropped?: readonly string[];
   /** Set if the render or a hook has failed. The plan then lacks the changes that would follow. */
@@ -94,7 +94,10 @@ function changeOf(
   };
 }
 
-/** Whether a previewed record has no hook to run, and keeps or returns to a render that the stored record has. */
+/**
+ * Whether a preview found nothing to do. True if no hook would run, and the previewed render is already in the stored
+ * record, as its active render or as an earlier one.
+ */
 function isUnchanged(record: PackageRecord, previewed: PackageRecord): boolean {
   const { run, active } = previewed;
   const isStored = [record.active, ...(record.earlier ?? [])].some(
@@ -104,8 +107,8 @@ function isUnchanged(record: PackageRecord, previewed: PackageRecord): boolean {
 }
 
 /**
- * A package's state once the hooks of its previewed record have succeeded. Unchanged if one of them has failed, or if its
- * return after an uninstall was refused. Pure.
+ * The state that a package will have once the previewed hooks have succeeded. Returns `state` unchanged if a hook has
+ * failed, or if Keelson refused to reinstall the package after an uninstall. Pure.
  */
 export function stateAfterHooks(state: PackageState, previewed: PackageRecord): PackageState {
   const { found } = state.situation;
@@ -114,12 +117,13 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
     return previewed.run?.event === "pre-delete" ? { ...state, record: afterHooks(previewed, previewed.run) } : state;
   const { name, isRestored, refreshed } = previewed;
   const latest = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
-  // The upgrade of a paused chart is not rendered before the pause ends, so no deletion can be held or confirmed yet.
+  // Keep the objects that a paused chart's upgrade would drop. The daemon does not render the upgrade until the pause ends,
+  // so the plan must not offer their deletions for confirmation yet.
   const staying =
     latest && state.situation.isPaused && latest.chart ? missingFrom(latest.objects, state.record.active?.objects) : [];
   const active = latest && staying.length > 0 ? { ...latest, objects: [...latest.objects, ...staying] } : latest;
-  // After a revert, the active render is still among the earlier ones. Remove it, as storing the record would. Otherwise
-  // the revert would not count as finished, and the plan would keep the pinned revision.
+  // After a revert, the new active render is also still listed in `earlier`. Remove it from that list, as storing the record
+  // would. Otherwise the revert would look unfinished, and the plan would keep the pinned revision.
   const earlier = previewed.earlier?.filter(({ id, input }) => id !== active?.id || input !== active?.input);
   const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);
   return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords } };

@@ -45,7 +45,10 @@ export interface PackageState {
   readonly record: PackageRecord;
   readonly situation: Situation;
   readonly error: string | undefined;
-  /** The error of a render that a cluster change triggered. Only a warning: the stored render still matches the files. */
+  /**
+   * The error of a render that was triggered by a change in the cluster's version or APIs. It is only a warning, because the
+   * stored render still matches the files.
+   */
   readonly warning: string | undefined;
 }
 
@@ -56,7 +59,8 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
   const { folder, input } = found;
   // The view contains no objects while a take-over is in progress, or while a restored record is being verified.
   const isTakingOver = record.isMigrating === true || record.isRestored === true;
-  // Leave out a re-added package's objects while its files are being written, because its overrides may not exist yet.
+  // Also leave out the objects while a package that was just added back is still being copied, because its overrides may not
+  // have arrived yet.
   const hasObjects = !isTakingOver && record.isUninstalled !== true && situation.isArriving !== true;
   const { active, run }: Partial<PackageRecord> = hasObjects ? record : {};
   const rendered = active?.input;
@@ -143,7 +147,8 @@ function startedHook(record: PackageRecord): ObjectRef | undefined {
 
 /**
  * The time until which drift is not reverted, because a `pre-*` hook may scale a workload down or delete it. If the hook's
- * Pod has not started, this time is limited to `SLOW_HOOK_MS`, because the Pod may be waiting for a missing object.
+ * Pod has not started after `SLOW_HOOK_MS`, drift is reverted again: the Pod may be waiting for a missing object that
+ * Keelson would recreate.
  */
 function yieldsUntil({ record: { run }, situation: { now, isFollowing }, error }: PackageState): number | undefined {
   if (run?.startedAt === undefined || !run.event.startsWith("pre-") || error !== undefined) return undefined;
@@ -223,7 +228,7 @@ function mayGrow(found: FoundPackage, { active, next }: PackageRecord): boolean 
   return found.kind === "invalid" || found.tree !== undefined || hasNew(renderManifests(found), active);
 }
 
-/** Whether the version in the files has an object of this kind and name, as far as is known without a render. */
+/** Whether the package's current files may declare an object of this kind and name. Does not run Helm or kustomize. */
 function mayDeclare(found: FoundPackage, { active, next }: PackageRecord, ref: ObjectRef): boolean {
   if (found.kind === "invalid") return false;
   const render = [next, active].find((each) => each?.input === found.input);
@@ -250,8 +255,8 @@ function problemsOf(found: FoundPackage, { record, situation, error }: PackageSt
   const message = error ?? (isObsolete ? undefined : record.run?.failure?.message);
   if (message === undefined) return [];
   const problem = packageProblem(found.folder, { message });
-  // The package's files are readable, so attribute the problem to this package only. A failed hook blocks no prune at all,
-  // because the render succeeded and the package's objects are known.
+  // The package's files are readable, so the error cannot hide another add-on's objects. Attribute it to this package only.
+  // A failed hook blocks no prune at all, because the render succeeded and the package's objects are known.
   return [
     { ...problem, ...(record.run !== undefined && { holds: false }), named: { kind: "Addon", name: record.name } },
   ];

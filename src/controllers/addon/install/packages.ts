@@ -216,8 +216,8 @@ export class Packages {
   /**
    * Renders the changed packages without storing them. Until {@link endPreview}, views show the state after all hooks.
    *
-   * `declare` passes the views to the engine. It is called before rendering, so that the engine sees a render that was
-   * restored from a backup before the render that replaces it. The daemon uses the same order.
+   * `declare` passes the views to the engine, and is called before rendering. If a render was restored from a backup, the
+   * engine thus sees that render first and its replacement second, just as in the daemon.
    */
   async preview(term: Term, declare: () => Promise<void>): Promise<void> {
     await Promise.all(this.#active.map((installer) => installer.previewVerification(term)));

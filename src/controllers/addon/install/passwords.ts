@@ -54,8 +54,9 @@ export function passwordsOf(record: PackageRecord): ReadonlySet<string> {
 }
 
 /**
- * The keys of the Secrets to keep when `objects` replace the active render's objects. If that removes a volume, the
- * generated Secrets that are removed with it are kept. The result also includes the Secrets kept by earlier upgrades.
+ * The keys of the Secrets to keep when `objects` replace the active render's objects. If `objects` drop a volume, the
+ * generated Secrets that they also drop are kept, because the volume's data may need them. Secrets that earlier upgrades
+ * kept are included.
  */
 export function passwordsLeftBy(record: PackageRecord, objects: readonly ManifestObject[]): readonly string[] {
   const { active, leftPasswords = [] } = record;

@@ -63,7 +63,8 @@ export class ProgramRenders {
       if (taken !== undefined) return taken;
     }
     if (record.active !== undefined) rejectEmptiedFiles(record.active, found);
-    // After a rollback, the files may be returning to the version that runs, which `active` says nothing about.
+    // Skip this check during a rollback. It compares the files with `active`, but the cluster runs another version. The
+    // files may be returning to that version, in which a generator's file may well have been empty.
     if (record.active !== undefined && options.isRolledBack !== true) rejectEmptiedGenerators(record.active, found);
     const render = await renders.first(record.isInstalled);
     const { active, owesHooks, isInstalled } = record;
@@ -72,17 +73,17 @@ export class ProgramRenders {
       active !== undefined &&
       differences([...active.objects, ...active.hooks], [...render.objects, ...render.hooks]).length === 0;
     if (!isSame || owesHooks === true) return withRender(record, render, randomUUID());
-    // Keep the active render's id, because a new id would run the package's Jobs again. The new render would get another id
-    // if values have been masked since the last render.
+    // The objects are unchanged, so keep the active render's id: a new id would run the package's Jobs again. The computed
+    // id could differ, because masking more values as secret changes it.
     return { ...record, active: { ...render, id: active.id } };
   }
 
   /**
-   * Rebuilds the render of the running revision. This is needed if the files match that revision's input, but the record no
-   * longer has its render. Renders the chart again, and copies the generated values from the revision.
+   * Rebuilds the render of the running revision, by rendering the chart again and copying the generated values from the
+   * revision. This is needed if the files match the revision, but the record no longer has its render.
    *
-   * If `input` is `same-files`, the chart's values may have changed. The result is then undefined unless the rebuilt objects
-   * equal the revision's.
+   * `same-files` means that only the files are known to match, and the chart's values may have changed. The result is then
+   * undefined unless the rebuilt objects equal the revision's.
    */
   async fromRevision(
     revision: Revision,
@@ -113,8 +114,9 @@ export class ProgramRenders {
   }
 
   /**
-   * For a plan: marks the generated fields that a stored upgrade has yet to write, by comparing it with a new render. The
-   * stored values are the ones that will be applied, so the objects keep their digests. Marks nothing if the render fails.
+   * For a plan: marks the fields with generated values in an upgrade that is stored but not finished. Finds them by
+   * comparing the stored render with a new one. The objects keep their stored values and digests, because those will be
+   * applied. Marks nothing if the new render fails.
    */
   async withGeneratedFields(record: PackageRecord, found: ValidPackage, term: Term): Promise<PackageRecord> {
     const stored = latestOf(record);
@@ -143,8 +145,8 @@ export class ProgramRenders {
   /** Masks each field of the render that depends on the package's secret values. Nothing else changes. */
   async masked(render: Render, found: AliasedPackage, { client, signal }: Term): Promise<Render> {
     const { secrets, objects, hooks, isUpgrade = false } = render;
-    // If an earlier Keelson release masked this render, only search it for the secret values instead of rendering again.
-    // Upgrading Keelson must not run Helm or kustomize.
+    // A render with masked objects but no `secrets` digest is from an earlier Keelson release. Only search such a render for
+    // the secret values instead of rendering again, because upgrading Keelson must not run Helm or kustomize.
     const isSearchOnly = secrets === undefined && [...objects, ...hooks].some(isMasked);
     const masked = await this.#renderer.masked(render, found, { client, isUpgrade, isSearchOnly, signal });
     return { ...masked, secrets: found.secrets };
@@ -161,8 +163,9 @@ export class ProgramRenders {
     if (before?.version === capabilities.version && !hasLostApis(before, capabilities)) {
       const groups = this.#capabilities.groupsAddedSince(before);
       const unavailable = before.unavailable.filter((group) => capabilities.unavailable.includes(group));
-      // Also check the API groups that have become available again. `groups` has only groups with new kinds. The kinds of
-      // these groups may not be new, because discovery may have listed them from its cache during the outage.
+      // `groups` lists only the API groups with new kinds, so also check the groups that were unavailable and have
+      // recovered. Such a group may seem to have no new kinds, because discovery may have listed them from its cache during
+      // the outage.
       const recovered = before.unavailable
         .filter((group) => !unavailable.includes(group))
         .map((each) => each.replace(/\/.*/, ""));
@@ -182,8 +185,8 @@ export class ProgramRenders {
     const needsTwin = looksUp ? added.length > 0 : changed.length > 0;
     const twin = needsTwin ? await this.#again(found, isUpgrade, context) : render;
     const generated = differences(render.objects, twin.objects);
-    // Do not switch to the new render if an earlier Keelson release computed different values from the same files. Earlier
-    // releases dropped nulls in overrides, and applied `targetPath` in list order. The corrected values must wait for the
+    // Earlier Keelson releases computed some values differently: they dropped nulls in overrides, and applied `targetPath`
+    // in list order. If that affects this package, do not switch to the new render. The corrected values must wait for the
     // package's next upgrade.
     const hasOtherValues =
       (found.aliasOf !== undefined && found.descriptor.unsetValues !== undefined) || found.dueMerged !== undefined;
@@ -193,8 +196,8 @@ export class ProgramRenders {
     }
     const isAddable = added.every((each) => twin.objects.some(({ digest }) => digest === each.digest));
     const objects = isAddable ? [...kept, ...added] : kept;
-    // Collect the changes that are not applied. Skip this if the chart calls `lookup`: a difference may then only mean that
-    // the chart now finds its own objects.
+    // Collect the differences from the new render that stay unapplied, to report that the chart needs `keelson refresh`.
+    // Skip this if the chart calls `lookup`: a difference may then only mean that the chart now finds its own objects.
     const ignored = looksUp ? [] : differences(objects, render.objects).filter((field) => !generated.includes(field));
     const isSame = objects.length === active.objects.length && objects.every((each, at) => each === active.objects[at]);
     return {
@@ -216,8 +219,8 @@ export class ProgramRenders {
       const twin = needsTwin
         ? (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render
         : undefined;
-      // Find the generated Secrets by comparing with a second render. If the chart calls `lookup`, make that render without
-      // cluster access: otherwise it would reuse the generated values.
+      // Find the generated Secrets by comparing with a second render. If the chart calls `lookup`, run the second render
+      // without cluster access. Otherwise the chart would reuse the live values, and the two renders would not differ.
       const fresh = hasPasswords ? (looksUp ? await this.#withoutCluster(found, options) : twin) : undefined;
       return {
         ...render,

@@ -23,8 +23,8 @@ export interface AliasedPackage extends PackageWithValues, Pick<RenderDetails, "
   /** If `input` is an alias, the package's real input digest. */
   readonly aliasOf?: Digest;
   /**
-   * The `merged` digest (of the input with all values merged in) that the package's next upgrade will use. Set if an
-   * earlier Keelson release computed different values from the same files.
+   * Set if an earlier Keelson release computed different chart values from the same files. The package keeps those values
+   * until its next upgrade. This is the `merged` digest that it will get then.
    */
   readonly dueMerged?: Digest;
 }
@@ -104,8 +104,8 @@ export function detailsOf(found: AliasedPackage): RenderDetails {
 }
 
 /**
- * Whether {@link synced} would change a render whose input matches the package. `legacyInput` is compared because it is a
- * digest of the whole `keelson.yaml`, so it changes with any edit of that file.
+ * Whether a render has the package's current input, but other details that {@link synced} must update. Comparing
+ * `legacyInput` detects any edit of `keelson.yaml`, because that digest covers the whole file.
  */
 export function isBehind(render: Render | undefined, found: AliasedPackage): boolean {
   if (render?.input !== found.input) return false;

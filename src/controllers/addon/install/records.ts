@@ -56,7 +56,10 @@ export function latestOf({ next, active }: PackageRecord): Render | undefined {
   return next ?? active;
 }
 
-/** Whether Helm or kustomize made a render. Earlier Keelson releases marked only a chart's. */
+/**
+ * Whether Helm or kustomize made a render. Such a render has `files`. If an earlier Keelson release stored it, only a chart
+ * can be recognized, by `chart`.
+ */
 export function isFromProgram(render: Render | undefined): boolean {
   return (render?.chart ?? render?.files) !== undefined;
 }
@@ -72,8 +75,9 @@ export function isRemoval(run: HookRun | undefined): boolean {
 }
 
 /**
- * Returns the record updated to begin an installation of `next`, or an upgrade to it. If an existing Helm release is being
- * adopted, its objects are applied once before the upgrade.
+ * Returns the record updated to begin an installation of `next`, or an upgrade to it. Without `pre-*` hooks, `next` becomes
+ * active at once. The exception is the take-over of a Helm release, whose existing objects must be applied once before the
+ * upgrade.
  */
 export function withRender(record: PackageRecord, next: Render, id: string): PackageRecord {
   const run = newRun(id, record.isInstalled ? "pre-upgrade" : "pre-install");

@@ -29,8 +29,8 @@ import {
 
 const MAX_REJECTION = 200;
 /**
- * The field manager identity for dry runs. One identity works for every add-on set, because a dry run renames all of an
- * object's former field managers to `FORMER_MANAGER`.
+ * The field manager identity for dry runs. The default set's identity works for every set, because a dry run first renames
+ * the object's former field managers, including Keelson's own, to `FORMER_MANAGER`.
  */
 const IDENTITY = { ...addonIdentity(namesOf("")), sibling: FORMER_MANAGER };
 const MARK_PREFIXES: readonly string[] = [KEELSON_PREFIX, "meta.helm.sh/"];
@@ -65,8 +65,8 @@ export interface DryRun extends Located {
 }
 
 /**
- * Dry-runs an apply of each object as if Keelson already owned the fields of the tool that installed it. `writers` are the
- * Helm release's field managers.
+ * Dry-runs an apply of each object. The dry run pretends that Keelson has already taken over the fields that the installing
+ * tool owns. `writers` are the Helm release's field managers.
  */
 export function dryRun(
   objects: readonly ManifestObject[],
@@ -86,8 +86,8 @@ export function dryRun(
 }
 
 /**
- * Marks missing Jobs as succeeded. For a chart that was installed completely, a missing Job has run, and its TTL or a hook
- * has deleted it.
+ * Marks missing Jobs as succeeded. Use it only for a chart that was installed completely. A Job of such a chart is missing
+ * because it has run, and was then deleted by its TTL or by a hook.
  */
 export function withSucceededJobs(runs: readonly DryRun[]): readonly DryRun[] {
   return runs.map((run) => {

@@ -36,9 +36,9 @@ export async function fromObjects(
   const events = isInstalled ? (["pre-upgrade", "post-upgrade"] as const) : (["pre-install", "post-install"] as const);
   const isGenerating = twins.some(([a, b]) => differences(a, b).length > 0);
   const isHarmless = !isGenerating && !events.some((event) => hasHooks(render, event));
-  // Skip the comparison for a first installation if the chart has no generated values or hooks, because applying it is
-  // harmless. If Keelson installed the objects before, compare anyway: the chart is then rendered as an upgrade, which may
-  // produce different objects.
+  // Without generated values or hooks, applying the chart over the existing objects is harmless, so a first installation
+  // needs no comparison. If Keelson installed the objects before, compare anyway: the chart is then rendered as an upgrade,
+  // which may produce different objects.
   if (isHarmless && !isInstalled) return undefined;
 
   const closest = await closerOf({ isUpgrade: isInstalled, twins, twinsOf }, context);
@@ -53,7 +53,10 @@ export async function fromObjects(
   };
 }
 
-/** Renders a chart with the live values of its generated fields, and dry-runs it. `isUpgrade` is tried first. */
+/**
+ * Renders a chart with the live values of its generated fields, and dry-runs the result. If that shows changes, also tries
+ * the opposite value of `isUpgrade`, and returns the render that is closer to the live objects.
+ */
 export async function closestRender(found: ValidPackage, isUpgrade: boolean, context: Context): Promise<Compared> {
   const twinsOf = await twinsFor(found, context);
   return closerOf({ isUpgrade, twins: await twinsOf(isUpgrade), twinsOf }, context);
@@ -105,8 +108,9 @@ async function existingObjects(
   const mayRemain = (each: Located): boolean =>
     isOfOtherAddon(each) || each.object.labels[MODE_LABEL] === "EnsureExists";
   if (existing.length === all.length || !existing.every(mayRemain)) return existing;
-  // Only some of the chart's objects exist, and each of them is an EnsureExists object or belongs to another add-on. Count
-  // only those that differ from this chart's manifests; identical objects are simply shared.
+  // Only some of the chart's objects exist, and each of them is an EnsureExists object or belongs to another add-on. If such
+  // an object matches this chart's manifest, it is merely shared and does not show that the chart is installed. Return only
+  // the objects that differ.
   const runs = await dryRun(
     existing.map(({ object }) => object),
     [],

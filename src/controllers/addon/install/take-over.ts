@@ -84,8 +84,9 @@ function asTakenOver({ render, runs }: Pick<Candidate, "render" | "runs">): Rend
 }
 
 /**
- * If the package now describes what ran before `keelson adopt`, and that still runs, returns a render with the live
- * generated values. Such a package needs no upgrade. `ran` is the render that the take-over stored.
+ * Checks whether the package's files match the version that ran before `keelson adopt`, and whether that version still runs.
+ * If so, no upgrade is needed, and the result is a render with the live generated values. `ran` is the render that the
+ * take-over stored.
  */
 export async function returnToAdopted(
   ran: Render,
@@ -145,8 +146,8 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
     signal,
   });
   const objects = withOrigins(released.objects, rendered);
-  // If the release is stored in a namespace other than the package's, use the package's own hooks. No dry run checks hooks,
-  // so the release's hooks cannot be trusted.
+  // If the release's Secrets are stored outside the package's namespace, take the hooks from the package's files. The dry
+  // runs check only the release's objects, so nothing would verify the hooks in those Secrets.
   const { hooks } = isElsewhere ? rendered : released;
   const chart = isUpgrade ? { name, version, ...(appVersion && { appVersion }) } : rendered.chart;
   return {
@@ -187,9 +188,9 @@ async function leftOver(
 }
 
 /**
- * The manifest to reconcile for an object until the `pre-*` hooks of an upgrade accepted with `keelson adopt` have run. It
- * is built from the live object, not from the last deployed Helm revision. A later revision may have been rolled out before
- * it failed, so the deployed revision may no longer work with the application's data.
+ * After `keelson adopt` accepts an upgrade, Keelson reconciles each object as it runs until the `pre-*` hooks have finished.
+ * Returns the manifest for that time, built from the live object. The last deployed Helm revision would be unsafe to use: a
+ * later revision may have been rolled out, and changed the application's data, before it failed.
  */
 function asItRuns({ object, live, fields }: DryRun): readonly ManifestObject[] {
   if (isFromCrds(object)) return [object];
