@@ -60,8 +60,8 @@ export function presenceOf(given: readonly Layer[], { files, generation, paths }
   const local = given.filter(({ id }) => isLocal(id));
   const needed = Math.max(0, ...keysOf(isLocal).map((key) => Number(placeOf(key).id)));
   if (local.length < needed) {
-    // Fewer `--overrides` directories were passed than before, so ignore all of them and keep the stored files. Paths
-    // differ between machines, so we cannot tell which directory is missing.
+    // Fewer `--overrides` directories were passed than before. We cannot tell which one is missing, because paths differ
+    // between machines. So ignore all of them, and keep the stored files.
     const unread = unreadLayers(needed, paths);
     const words =
       local.length === 0

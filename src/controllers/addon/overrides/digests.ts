@@ -1,6 +1,8 @@
-// Computes digests of the overrides that target objects. Keelson 0.3.0 and earlier stored one combined digest in a revision
-// for a chart's files and these overrides. To recognize a revert to those files, Keelson needs the digest that the overrides
-// had at the time, so earlier digests are kept. Pure.
+// Computes digests of the overrides that target objects. Pure.
+//
+// The digests of earlier overrides are kept too. In a revision, Keelson 0.3.0 and earlier stored only one combined digest
+// for a chart's files and the overrides. To check whether the current files match such a revision, Keelson must combine
+// their digest with the digest that the overrides had at the time.
 import type { StoredOverrides } from "../../../history/index.ts";
 import { type Digest, digestOf } from "../../../object/index.ts";
 import { isForAddon, type Override, targetKey } from "./override.ts";
@@ -31,8 +33,8 @@ export function storedDigestsOf({ files, earlier }: Pick<StoredOverrides, "files
 }
 
 /**
- * The digests of earlier overrides, to store with the `current` ones. If there are too many, the oldest are kept, because
- * they are needed only for revisions that an earlier Keelson release stored.
+ * The digests of earlier overrides, to store along with the `current` overrides. If there are too many, the newest are
+ * dropped. The digests are needed only for revisions from earlier Keelson releases, and those revisions are the oldest.
  */
 export function earlierDigests(known: readonly Digest[], current: Digest | undefined): readonly Digest[] {
   const kept = [...new Set(known)].slice(0, MAX_EARLIER);

@@ -21,13 +21,14 @@ export interface ReadOverrides extends ActiveFiles {
   readonly overrides: readonly Override[];
   readonly problems: readonly Problem[];
   /**
-   * The targets that a file with an error names, and that its last good version does not. A setting may just have moved from
-   * such a target into the file. Maps `KIND NAME` to the file.
+   * The targets that are new in an invalid override file: the file names them, but its last good version does not. A user
+   * may just have moved a setting from such a target into the file, so applying the target now could drop that setting. Maps
+   * each target, as `KIND NAME`, to the file.
    */
   readonly doubted: ReadonlyMap<string, string>;
 }
 
-/** Limits the pairs that {@link targetsIn} forms in a large document. */
+/** The maximum number of kinds that {@link targetsIn} takes from one document, since it pairs every kind with every name. */
 const MAX_KINDS = 20;
 const NONE: ActiveFiles = { files: new Map(), mounts: [] };
 
@@ -86,7 +87,10 @@ function doubtedIn(
   return doubted;
 }
 
-/** Pairs each `kind` with each `name` of the same document. The text may be invalid YAML or JSON, so it is only searched. */
+/**
+ * Guesses the targets of an invalid override file, as `KIND NAME`. The file may not be parsable, so this searches each
+ * document's text for `kind` and `name` values, and returns every combination.
+ */
 function targetsIn(bytes: Uint8Array): readonly string[] {
   const valuesOf = (key: string, text: string): readonly string[] =>
     [...text.matchAll(new RegExp(`\\b${key}["']?[ \\t]*:[ \\t]*["']?([\\w.:/-]+)`, "g"))].map(

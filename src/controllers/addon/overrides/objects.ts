@@ -63,8 +63,9 @@ export function overrideObjects(
 }
 
 /**
- * The error for an object of a plain file that an invalid override names for the first time. A package's objects need none,
- * because the package is not rendered again until the override is fixed.
+ * Returns an error if the object is a new target of an invalid override file (see `ReadOverrides.doubted`). The error keeps
+ * the object from being applied. A package's objects need no error, because the package is not rendered again until the file
+ * is fixed.
  */
 function doubtOf(target: ManifestObject, { doubted }: ObjectsContext): Problem | undefined {
   const file = doubted?.get(`${target.kind} ${target.name}`);
@@ -96,8 +97,8 @@ function findTargets(
         targetKey(object) === targetKey(override) &&
         (namespace === undefined || (placeOf(object) ?? namespace) === namespace),
     );
-    // An override without a namespace is ambiguous if it matches objects in different namespaces. At least one of those
-    // objects must name a namespace in its manifest; otherwise they may all be cluster-scoped.
+    // An override without a namespace is ambiguous if it matches objects in different namespaces. If none of their manifests
+    // names a namespace, the objects may all be cluster-scoped, so report no ambiguity.
     const isAmbiguous =
       namespace === undefined &&
       new Set(targets.map(placeOf)).size > 1 &&

@@ -8,7 +8,7 @@ import { DESCRIPTOR_API_VERSION } from "../../../source/index.ts";
 export interface Override extends ManifestIdentity {
   /** Where the override is defined. `origin.file` is an absolute path, or starts with `_environments/`. */
   readonly origin: Origin;
-  /** The id of the override's directory. Two overrides of the same field cause a warning only if they have the same id. */
+  /** The id of the override's directory. Overriding a field twice causes a warning only within one directory. */
   readonly layer: string;
   /** The document without the fields that identify its target. */
   readonly patch: JsonObject;

@@ -82,8 +82,8 @@ function overrideOf(value: unknown, place: Pick<Override, "origin" | "layer" | "
     );
   const isEnabling = fieldOf(rest.annotations, DISABLING) === "enabled" && fields.$patch !== "delete";
   const own = isEnabling ? withoutSwitch(rest) : rest;
-  // If the target is a whole add-on, keep the namespace in the patch. Such a target is matched by name alone, so the
-  // namespace is a value to override.
+  // For an override of a whole add-on, keep the namespace in the patch. An add-on is matched by name alone, so the namespace
+  // does not identify the target: it is a new value to set.
   const metadata = isForAddon(identity) && written ? { ...own, namespace: written } : own;
   const isDisabling = fieldOf(rest.annotations, DISABLING) === "disabled" || fields.$patch === "delete";
   return {

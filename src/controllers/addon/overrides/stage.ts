@@ -74,7 +74,7 @@ export class OverrideStage {
   readonly #writes: Limiter = new Limiter(1);
   #lastGood: ActiveFiles | undefined;
   /**
-   * An input to the digest with which a user confirms removing overrides. It changes after each removal, so that a
+   * Part of the digest that a user passes to confirm removing overrides. It changes after each removal, so that an old
    * confirmation cannot be reused.
    */
   #generation = "";
@@ -119,7 +119,7 @@ export class OverrideStage {
     return this.#taken?.read.overrides.filter((each) => isForAddon(each) && each.name === addon) ?? [];
   }
 
-  /** An override file with an error that names one of these targets for the first time, each given as `KIND NAME`. */
+  /** Finds an invalid override file in which one of these targets (`KIND NAME`) is new. See `ReadOverrides.doubted`. */
   invalidFileFor(targets: () => readonly string[]): string | undefined {
     const doubted = this.#taken?.read.doubted;
     return doubted?.size ? targets().flatMap((target) => doubted.get(target) ?? [])[0] : undefined;
@@ -157,8 +157,8 @@ export class OverrideStage {
     const environment = isMissing ? this.#environment : (files.environments?.selected ?? []).map(({ name }) => name);
     const presence = this.#presence(files, context);
     const { layers, held } = presence;
-    // If the override files have not changed, keep their earlier merge errors while the add-on directory is incomplete or
-    // has an error. The target of a bad override may be missing then, which would make the override look valid.
+    // While the add-on directory is incomplete or has an error, the target of a bad override may be missing. The override
+    // would then look valid, so keep the earlier merge errors, unless the override files have changed.
     const mayHideTargets = isPartial || files.problems.length + files.blank.size > 0;
     const seen = JSON.stringify(
       layers.map(({ directory }) => [...(directory?.nested ?? [])].map(([path, { digest }]) => [path, digest])),
@@ -219,7 +219,8 @@ export class OverrideStage {
       ...read.problems.map((problem) => ({
         ...problem,
         message: `${problem.message} (${consequence})`,
-        // The file may enable what another override disables, so it holds deletions as an unreadable manifest does.
+        // If any override disables its target, the invalid file may be meant to enable that target again. So block prunes,
+        // as for an unreadable manifest.
         ...(read.overrides.some(({ isDisabling }) => isDisabling) && { holds: true, named: undefined }),
       })),
       ...(this.storeError === undefined
@@ -289,8 +290,8 @@ export class OverrideStage {
   }
 
   /**
-   * Reports an error if an overrides directory is omitted or empty, and the overrides stored in the cluster cannot be read.
-   * The stored overrides may include some from that directory.
+   * Reports an error if an overrides directory is omitted or empty while the overrides stored in the cluster cannot be read.
+   * Keelson then cannot tell whether that directory had overrides that would be lost.
    */
   #unknownAbsence(layers: readonly Layer[], { paths }: TakeContext): readonly Problem[] {
     if (this.#lastGood !== undefined || this.#loadError === undefined) return [];
