@@ -21,7 +21,8 @@ export async function noteDirectory(
 ): Promise<void> {
   if (decided === undefined) return;
   const { directory, decisions } = decided;
-  // Record the directory's digest even while all add-ons are rolled back: this node may go down in the meantime.
+  // Record the directory's digest even while all add-ons are rolled back, because this node may be down by the time the
+  // rollback ends.
   const { version, stage } = decisions.of();
   if (version.kind !== "source" && (stage !== "pinned" || lag.lag !== undefined)) return;
   const desired = decisions.some(({ version }) => version.kind === "revision") ? undefined : resolved;

@@ -70,9 +70,12 @@ export function withLeaving(
 }
 
 /**
- * The keys of a revision's EnsureExists objects and Jobs that are missing from the source because of an error. `hidden` can
- * miss these, because it lists only objects whose prune is blocked: EnsureExists objects are never pruned, and a finished
- * Job may no longer exist. Such an object counts if its file is in `faulty`, or if the rest of its add-on is in `hidden`.
+ * The keys of a revision's EnsureExists objects and Jobs that are missing from the source because of an error. `hidden`
+ * lists only objects whose prune is blocked, so it can lack these: EnsureExists objects are never pruned, and a finished Job
+ * may no longer exist.
+ *
+ * An object is included if its file has an error (`faulty`). It is also included if its add-on has objects in `hidden`, and
+ * no desired objects.
  */
 function createdOnce(
   members: Members,

@@ -36,8 +36,8 @@ export class LagCheck {
   #directory: AddonSnapshot | undefined;
   #lag: Facts["lag"];
   /**
-   * The revision that is applied while the source cannot be read or verified. Undefined if this leader already had the
-   * newest files when the failure began.
+   * The revision to apply while the source cannot be read or verified. Undefined if this leader had already read the newest
+   * files when the failure began, because it then keeps applying those.
    */
   #fallback: Facts["lag"];
   readonly #checks: Limiter = new Limiter(1);
@@ -54,8 +54,8 @@ export class LagCheck {
   }
 
   /**
-   * Whether the first check has finished. Nothing may be applied until then, because an old directory would become the
-   * newest revision.
+   * Whether the first check has finished. Nothing may be applied until then. Otherwise outdated files could be applied and
+   * stored as the newest revision.
    */
   get isKnown(): boolean {
     return this.#isKnown;
@@ -132,9 +132,10 @@ export class LagCheck {
   }
 
   /**
-   * Schedules the next check of whether another node has a newer directory. If none has, and `why` is set, this node stops
-   * counting as lagging and logs `why`. Callers set `why` if the directory has changed, or if the previous check also found
-   * no newer directory.
+   * Schedules the next check of whether this node still lags. If that check finds no newer directory on another node, the
+   * result depends on `why`:
+   * - If `why` is set, the lag ends and `why` is logged. Callers set it after the directory has changed.
+   * - Otherwise one more check is scheduled, this time with a `why`.
    */
   #checkLater(why: string | undefined): void {
     this.#cancel();

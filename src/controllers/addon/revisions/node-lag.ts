@@ -38,9 +38,11 @@ export interface LagInput {
 }
 
 /**
- * Whether this node's directory lags behind the cluster. It lags if it is outdated or empty, and another node's directory
- * either matches the newest revision or is not recorded in any revision yet. If the directories of all other nodes are
- * outdated too, a user has reverted the change, so there is no lag. Pure.
+ * Whether this node's directory lags behind the cluster. It lags if both conditions are met:
+ * - This node's directory is outdated or empty.
+ * - Another node's directory is newer: it matches the newest revision, or is not in any revision yet.
+ *
+ * If all other nodes have outdated directories too, a user has reverted the change, so there is no lag. Pure.
  */
 export function lagOf({ node, directory, revisions, noted, expired = [], unrecorded }: LagInput): Lag | undefined {
   const newest = revisions.at(-1);
@@ -52,8 +54,8 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
   if (!isKnown(directory)) return undefined;
   const changed = unrecordedSince(newest.revision, unrecorded);
   const isNewest = newest.digest === directory;
-  // Choose the nodes that may have a newer directory. If this node matches the newest revision, the only candidate is the
-  // last leader, and only if it applied changes that are not in any revision yet.
+  // Choose the nodes that may have a newer directory. If this node matches the newest revision, only the last leader can be
+  // ahead of it. That leader is ahead only if it applied changes that are not in any revision yet.
   const others = [...noted].filter(
     ([name]) => name !== node && (!isNewest || (changed.length > 0 && name === unrecorded?.node)),
   );

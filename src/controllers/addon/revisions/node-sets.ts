@@ -18,14 +18,17 @@ import type { SetDigests } from "./set-digests.ts";
 /** A directory's digest, and the sequence number of the file snapshot that it was computed from. */
 interface NotedDirectory {
   readonly digest: Digest;
-  /** True if the directory was found not to lag. */
+  /** True if a check has shown that the directory is not older than the one applied to the cluster. */
   readonly isActive: boolean;
   readonly filesSequence: number | undefined;
   /** See {@link filesOf}. */
   readonly files: string | undefined;
 }
 
-/** How long one delivery may take to reach all nodes. Within this time, the order of arrival says nothing about age. */
+/**
+ * How long an update of the files may take to reach all nodes. If two nodes got different files within this time, the files
+ * that arrived later are not necessarily newer.
+ */
 const DELIVERY_MS = 3 * 60_000;
 const NODES = defineResource("v1", "Node", "nodes", { namespaced: false });
 
@@ -36,8 +39,8 @@ export interface NodeSetsPorts {
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly names: SetNames;
   /**
-   * What this process may do with its host's entry in the nodes ConfigMap. Only `join` creates it. Otherwise a host without
-   * an entry is assumed to be a workstation, whose directory never lags.
+   * What this process may do with its host's entry in the nodes ConfigMap. Only `join` creates an entry. With `update` or
+   * `read`, a host without an entry is assumed to be a workstation, and its directory is never treated as outdated.
    */
   readonly access: "join" | "update" | "read";
   readonly isLeading: () => boolean;
@@ -51,8 +54,8 @@ export interface NodeSetsPorts {
 }
 
 /**
- * Tracks the directory digest of each control-plane node. Followers record theirs too, because during a rolling upgrade
- * leadership may fail over to a node that does not have the new release yet.
+ * Tracks the directory digest of each control-plane node. Followers record theirs too. During a rolling upgrade, a node that
+ * still has the old files may become the leader, and it needs the other nodes' digests to notice that.
  */
 export class NodeSets {
   readonly #ports: NodeSetsPorts;
@@ -77,7 +80,8 @@ export class NodeSets {
       evidence.mounts,
     );
     const files = filesOf(snapshot.snapshot);
-    // If the same files have a new digest, a follower must find out whether it lags before it replaces its entry.
+    // A changed setting, such as the environment, gives the same files a new digest, which would make old files look new. So
+    // a follower does not replace its entry in the nodes ConfigMap if its files are outdated.
     const hasOtherSettings = this.#noted?.digest !== digest && isSameFiles(this.#noted?.files, files);
     if (hasOtherSettings && !isLeading() && (await this.findLag(snapshot, signal)) !== undefined) return;
     await this.#note({ digest, filesSequence: snapshot.filesSequence, files, isActive: true }, signal);
@@ -105,8 +109,9 @@ export class NodeSets {
       noted.delete(lag.node);
       return lagWith(directory);
     };
-    // Another environment, default namespace or key gives the same files another digest, so old files would look new. A
-    // node that lags therefore keeps its entry until its files change.
+    // Changing the environment, the default namespace or a decryption key gives the same files a new digest, so old files
+    // would look new. If the files are unchanged, therefore check for a lag with the digest that this node recorded earlier.
+    // A node that lags keeps that digest until its files change.
     const [entry = NOTHING, files] = [own?.data[node], filesOf(snapshot.snapshot)];
     const isEntryValid = entry !== NOTHING && entry !== same && isSameFiles(notedFiles(own, node), files);
     const former = isEntryValid ? await lagWith(entry) : undefined;
@@ -117,9 +122,9 @@ export class NodeSets {
   }
 
   /**
-   * On the leader, marks this node's previous directory (from before this process started) as outdated. Other nodes may
-   * still have that directory, and it is possible that no revision records it: for example, if it only added a chart that
-   * never rendered.
+   * If the directory changed while this process was not running, the leader marks the previous directory as outdated. Other
+   * nodes may still have that directory. The revisions alone may not identify it as old: for example, no revision records a
+   * directory that only added a chart that failed to render.
    */
   async #outdateFormer(signal: AbortSignal): Promise<void> {
     const [former, { client, names, isLeading }] = [this.#former, this.#ports];
@@ -142,9 +147,10 @@ export class NodeSets {
   }
 
   /**
-   * Returns the digest to use when checking whether a directory is outdated. A directory that matches no revision may be an
-   * old one with an error, such as a broken file. If an older revision contains all of the directory's objects and the
-   * newest revision does not, the result is the older revision's digest.
+   * Returns the digest to use when checking whether a directory is outdated. That is normally the directory's own digest.
+   *
+   * An old directory with a broken file matches no revision, so it would look new. To detect this, finds the newest revision
+   * that contains all of the directory's objects. If that is an older revision, returns that revision's digest.
    */
   async #standsFor(
     directory: AddonSnapshot & { readonly desired: DesiredSet; readonly own: Digest },
@@ -154,16 +160,17 @@ export class NodeSets {
     const { desired, own, packages, packageInputs, packageAliases } = directory;
     if (own === NOTHING || revisions.some(({ digest }) => digest === own)) return own;
     const newest = revisions.at(-1);
-    // Skip packages that failed. Their input digest belongs to the render stored in the cluster, which may be newer than
-    // this directory.
+    // Compare only the packages that have not failed. A failed package has the input digest of the render that is stored in
+    // the cluster, and that render may be newer than this directory.
     const valid = Object.entries(packageInputs).filter(([name]) =>
       packages.every((each) => each.name !== name || each.state !== "failed"),
     );
     for (const each of revisions.toReversed()) {
       const has = ([name, input]: readonly [string, string]): boolean =>
         [input, ...(packageAliases?.[name] ?? [])].includes(each.source?.packages[name] ?? "");
-      // Also skip an older revision that was made from the same directory as the newest one. It may contain a pinned
-      // add-on's old objects. An outdated directory would match those, and be mistaken for the newest directory.
+      // Also skip an older revision that has the newest revision's digest. If an add-on was pinned at the time, that
+      // revision contains the add-on's old objects. An outdated directory would match those objects, and so get the newest
+      // digest.
       if (!valid.every(has) || (each !== newest && each.digest === newest?.digest)) continue;
       if (await this.#containsAll(each.revision, desired, signal)) return each === newest ? own : each.digest;
     }
@@ -204,8 +211,8 @@ export class NodeSets {
     const { client, names, node } = this.#ports;
     const own = await this.#read(signal);
     if (!this.#isNode(own)) return;
-    // If the directory is empty, keep the node's previous entry. Losing its files is not a revert, so this node must still
-    // count as ahead of nodes with older directories.
+    // If the directory is empty, keep the node's previous entry. The node has lost its files, which does not mean that a
+    // user reverted them, so it must still count as ahead of nodes with older directories.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (before === undefined && own?.data[node] !== entry) this.#former = own?.data[node];
     const files = (directory === NOTHING ? notedFiles(own, node) : noted.files) ?? null;
@@ -231,8 +238,9 @@ export class NodeSets {
   }
 
   /**
-   * When the leader's directory changes, returns the annotation that marks the previous one as outdated, even if it was
-   * never stored as a revision. A directory that another node got well before this change is outdated too.
+   * When the leader's directory changes, returns the annotation that marks the previous directory as outdated, even if no
+   * revision records it. If the files were edited, also marks the directories that other nodes received more than
+   * `DELIVERY_MS` ago.
    */
   #outdatedBy(
     now: NotedDirectory,
@@ -240,7 +248,8 @@ export class NodeSets {
     nodes: OwnConfigMap | undefined,
   ): Record<string, string> {
     const { [this.#ports.node]: replaced = now.digest, ...others } = nodes?.data ?? {};
-    // If no file was read again, the digest differs only because a package's input got an alias.
+    // An unchanged `filesSequence` means that the files are the same, so nothing is outdated. The digest then differs only
+    // because a package's input digest was replaced by an equivalent one (see `withAlias`).
     if (!this.#ports.isLeading() || before?.filesSequence === now.filesSequence || replaced === now.digest) return {};
     const isEdited = before !== undefined && !isSameFiles(before.files, now.files);
     const isOld = (node: string): boolean =>
@@ -265,8 +274,8 @@ export class NodeSets {
   }
 
   /**
-   * Whether a node was removed from the cluster. Returns false if this node's own Node object is not found either, because
-   * a missing Node then proves nothing.
+   * Whether a node was removed from the cluster. As a cross-check, also looks up this node's own Node object. If that is not
+   * found either, the lookup proves nothing, and the result is false.
    */
   async #isGone(name: string, signal: AbortSignal): Promise<boolean> {
     if ((await this.#checkExists(name, signal)) !== "absent") return false;

@@ -31,8 +31,11 @@ export interface RetentionPorts {
 }
 
 /**
- * Deletes old revisions. Keeps the newest `limit` revisions, those with an add-on's last few versions, those that are
- * pinned, active or healthy, and those that match a node's directory.
+ * Deletes old revisions. Keeps these:
+ * - the newest `limit` revisions
+ * - the revisions that contain an add-on's last few versions
+ * - the pinned, active and healthy revisions
+ * - the revisions that match a node's directory
  */
 export class Retention {
   readonly #ports: RetentionPorts;

@@ -57,8 +57,8 @@ const MIN_CHECK_INTERVAL_MS = 100;
 const CHECK_INTERVAL_FACTOR = 20;
 
 /**
- * The longest time that storing a revision waits for packages to render, if other add-ons have already changed. Waiting
- * lets one change of the source produce one revision. `first` applies if there is no revision yet.
+ * How long a new revision is delayed for packages that are still rendering, once other add-ons have changed. The delay lets
+ * one change of the source produce one revision. `first` is the limit for the first revision.
  */
 const RENDERS_WITHIN_MS = { first: 30_000, later: 5_000 } as const;
 const FLUSH_WITHIN_MS = 2_000;
@@ -67,10 +67,11 @@ const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
 
 /**
  * Stores a revision whenever the desired objects differ from the newest revision and have been applied. They count as
- * applied once every object is in sync, has failed, or is waiting indefinitely. Objects that are missing only because of an
- * error in the directory are copied from the previous revision. Without them, a rollback to the new revision would delete
- * those objects, and so would a node that applies it in place of outdated files. Sends no request while the desired objects
+ * applied once every object is in sync, has failed, or is waiting indefinitely. Sends no request while the desired objects
  * are unchanged.
+ *
+ * Objects that are missing only because of an error in the directory are copied from the previous revision. Otherwise
+ * applying the new revision would delete them, whether for a rollback or in place of a node's outdated files.
  */
 export class RevisionRecorder {
   readonly #ports: RevisionRecorderPorts;
@@ -89,8 +90,8 @@ export class RevisionRecorder {
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
   /**
-   * Copies of the objects that were missing at the last check because of errors in the source, and of those removed from the
-   * desired set since. They are kept in memory because they might not be in any stored revision.
+   * Copies of objects that may be missing only because of an error in the source, since they might not be in any stored
+   * revision. Has the objects that the last check found missing, and all that have left the desired set since.
    */
   #hiddenObjects: RevisionDraft["objects"] = [];
   #checkIntervalMs = MIN_CHECK_INTERVAL_MS;
@@ -153,9 +154,12 @@ export class RevisionRecorder {
   }
 
   /**
-   * Call before `desired` takes effect. Stores the current objects as a revision in two cases: `desired` replaces a package
-   * render that is not in any revision yet, or the revision was only waiting for another add-on to render. In all other
-   * cases it stores nothing, so that rapid edits of plain manifests do not each create a revision. Never rejects.
+   * Call before `desired` takes effect. If `desired` replaces a version that is not in any revision yet, first stores that
+   * version as a revision, but only in these cases:
+   * - `desired` replaces a package's render.
+   * - The revision was due, and was only waiting for another add-on to render.
+   *
+   * In other cases it stores nothing, so that rapid edits of plain manifests do not each create a revision. Never rejects.
    */
   async declaring(desired: DesiredSet, next: Decided, signal: AbortSignal): Promise<void> {
     const { unrecorded, enforced } = this.#ports;
@@ -225,9 +229,11 @@ export class RevisionRecorder {
   async #flush(signal: AbortSignal, isLast: boolean): Promise<void> {
     const [{ desired }, decided] = [this.#ports.engine, this.#ports.enforced()];
     this.#seen = desired;
-    // Store no revision if the directory is missing. Its packages stay desired, but the other add-ons would be absent.
+    // Store no revision if the directory is missing. Only its packages stay desired, so the revision would lack all other
+    // add-ons.
     if (desired.objects.size === 0 || desired.isEmpty || decided === undefined) return;
-    // Store no revision if a version is unknown or a render is pending: the desired objects are not the applied ones.
+    // Store no revision while an add-on's active version cannot be read, or while a render is pending. The desired objects
+    // would not match what runs in the cluster.
     if (decided.decisions.some(({ version }) => version.kind === "unknown") || this.#awaitsRenders(decided, isLast))
       return;
     const before = this.#settled?.desired === desired ? this.#settled.hidden : undefined;
@@ -258,8 +264,8 @@ export class RevisionRecorder {
     const { desired, decided, objects } = contents;
     const { packageInputs, packages } = decided.directory;
     const isWhole = isFirst && objects.length === desired.objects.size;
-    // The source's digest includes the objects that are missing because of an error, so that an error alone creates no
-    // revision.
+    // Include the objects that are missing because of an error in the source's digest. An error then does not change the
+    // digest, and so does not create a revision.
     const own = isWhole ? this.#ports.digests.of(desired, packageInputs) : sourceOf(desired, objects, packageInputs);
     const digest = packages.length === 0 && desired.delayed === undefined ? own.digest : setDigest(objects);
     const source = (await sourceBesideRevisions(decided, this.#ports, signal)) ?? own;
@@ -298,17 +304,17 @@ export class RevisionRecorder {
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
-    // Also include live objects that may belong to a package whose render or hooks have not finished. For example, an
-    // object's manifest may just have moved into the package. While the prune waits for `--prune-settle`, the rule
-    // `package-not-rendered` may not have reported the object yet, so check `isRendering` too.
+    // Also include live objects that may have moved into a package whose render or hooks have not finished. The prune rule
+    // `package-not-rendered` normally reports them. It may not have done so yet while a prune waits for `--prune-settle`
+    // (`reason` is then undefined), so include those objects too while any package is rendering.
     const isRendering = enforced()?.decisions.some(({ stage }) => stage === "rendering") === true;
     const unknown = waiting.filter(
       ({ findings, reason }) =>
         (isRendering && reason === undefined) || findings?.some(({ rule }) => rule === "package-not-rendered"),
     );
-    // Delay the revision only for prunes that wait for `--prune-settle`. A prune that waits for a rollout may wait forever,
-    // and rolling back that rollout needs this revision. Do not wait for a slow render either, because the other add-ons'
-    // changes would go unrecorded in the meantime.
+    // Delay the revision only while a prune waits for `--prune-settle`. Do not wait for a rollout: it may never finish, and
+    // rolling it back needs this revision. Do not wait for a slow render either, because the other add-ons' changes would go
+    // unrecorded in the meantime.
     const isSettling = waiting.some(
       ({ reason, findings = [] }) =>
         reason === undefined && (!isRendering || findings.some(({ rule }) => rule === "just-left")),

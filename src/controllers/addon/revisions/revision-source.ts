@@ -13,8 +13,8 @@ export interface SourcePorts {
 }
 
 /**
- * Computes the directory digest for a new revision while some add-ons run a stored revision instead of their files. Returns
- * undefined if no add-on does, because the digest can then be computed from the desired objects.
+ * Computes the directory digest for a new revision. The digest normally comes from the desired objects, but those do not
+ * reflect the files while an add-on runs a stored revision. Returns undefined if no add-on runs one.
  */
 export async function sourceBesideRevisions(
   { directory, decisions }: Decided,
@@ -28,9 +28,10 @@ export async function sourceBesideRevisions(
     return sourceOf(desired, objectsOf(desired), directory.packageInputs);
   };
   if (version.kind !== "revision") return ofFiles();
-  // Record the current files even while the whole set is pinned. Otherwise, if a user reverted the files, a node that is
-  // down would still seem to have the newest directory, and the reverted files would look outdated. If this node's directory
-  // is outdated or empty, keep the newest revision's digest instead.
+  // Record the digest of the current files even while the whole set is pinned. Suppose that a user reverts the files while
+  // one node is down. Without a new digest, the node that is down would still match the newest revision, and the reverted
+  // files would look outdated.
+  // The exception is if this node's directory is outdated or empty: then keep the newest revision's digest.
   const isKept = lag.lag !== undefined || isEmptySource(input);
   const newest = isKept ? ((await store.list(signal)).at(-1) ?? version.revision) : undefined;
   const { digest } = newest === undefined ? await ofFiles() : (newest.source ?? newest);

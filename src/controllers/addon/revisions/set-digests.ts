@@ -31,8 +31,8 @@ export function sourceOf(
       ? applied
       : [...applied.filter(({ key }) => !delayed.has(key)), ...objectsOf({ objects: delayed })];
   if (Object.keys(inputs).length === 0) return { digest: setDigest(objects), packages: {} };
-  // Include the objects in plain manifests that are unused because a package declares them too. Without them, the digest
-  // would depend on the stored renders, which can change while a node is down.
+  // If a package and a plain manifest declare the same object, the plain manifest is unused (`shadowed`). Include it anyway.
+  // Otherwise the digest would depend on the stored renders, which can change while a node is down.
   const plain = [...objects, ...objectsOf({ objects: shadowed })].filter(
     ({ manifest }) => manifest.package === undefined,
   );
@@ -59,8 +59,8 @@ export class SetDigests {
    */
   ofFiles(directory: AddonSnapshot, desired: DesiredSet, mounts: Iterable<string>): Digest {
     const { snapshot, addons, packages, packageInputs } = directory;
-    // Use a fixed digest for an invalid package. A revision uses the input of the package's stored render instead, but that
-    // can differ between nodes: a follower may know only an older render.
+    // Use a fixed digest for an invalid package, so that all nodes compute the same value. Revisions use the input of the
+    // package's stored render instead. That would not work here, because a follower may know only an older render.
     const inputs = packages.map(({ name, folder, state, filesInput }) =>
       state === "failed" && filesInput === undefined ? [`${folder}/`, INVALID] : [name, packageInputs[name]],
     );
@@ -68,7 +68,8 @@ export class SetDigests {
     const isPlain = (file: string): boolean =>
       !isAbsolute(file) && !isEnvironmentPath(file) && packages.every(({ folder }) => !isInFolder(file, folder));
     const files = [
-      // While the source is refused or unavailable, the snapshot has the last good files. Keep their digest.
+      // A problem without a file, together with `failure`, means that the source is rejected or unavailable. The snapshot
+      // then has the last good files, so that problem must not change their digest.
       ...snapshot.problems.flatMap(({ file, holds }) => (holds && !(file === "" && snapshot.failure) ? file : [])),
       ...snapshot.blank,
       ...addons.omitted.map(({ manifest }) => manifest.origin.file),

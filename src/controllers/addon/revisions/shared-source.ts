@@ -8,7 +8,9 @@ import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
 import type { Lag } from "./node-lag.ts";
 import type { NodeSetsPorts } from "./node-sets.ts";
 
-/** A kubelet updates a volume within two minutes. Older files that stay for longer than this are a revert. */
+/**
+ * A kubelet updates a volume within two minutes. If a Pod still has older files after this time, a user has reverted them.
+ */
 const VOLUME_DELAY_MS = 3 * 60_000;
 
 /** The input of {@link volumeLagOf}. The times are in milliseconds since the epoch. */
@@ -17,7 +19,7 @@ interface VolumeInput {
   readonly directory: Digest;
   /** Oldest first. */
   readonly revisions: readonly Pick<RevisionSummary, "revision" | "digest" | "source" | "time">[];
-  /** The digest of this Pod's files, in the form that `unrecorded` has. */
+  /** The digest of this Pod's files, computed like `Unrecorded.files.digest` so that the two can be compared. */
   readonly files?: string | undefined;
   readonly unrecorded?: Unrecorded | undefined;
   /** When this Pod got its files. */
@@ -26,14 +28,15 @@ interface VolumeInput {
 }
 
 /**
- * The lag of a Pod whose volume may not be updated yet: another Pod has just applied other files. If this Pod got its files
- * after that, they are the newer ones, even if they revert a change. Pure.
+ * Checks whether this Pod's volume may be outdated, because another Pod has just applied different files. There is no lag if
+ * this Pod got its files after the other Pod's were applied: they are then newer, even if they revert a change. Pure.
  */
 export function volumeLagOf({ directory, revisions, files, unrecorded, arrivedAt, now }: VolumeInput): Lag | undefined {
   const digests = revisions.map((each) => (each.source ?? each).digest);
   const [newest, digest] = [revisions.at(-1)?.revision, digests.at(-1)];
   if (newest === undefined) return undefined;
-  // The newest files were applied in the first revision that has them, or later if they have no revision yet.
+  // Find out when the newest files were applied. If they are not in any revision yet, `unrecorded` has the time. Otherwise
+  // use the time of the first revision in the latest series with those files.
   const first = revisions[digests.findLastIndex((each) => each !== digest) + 1];
   const changed = unrecordedSince(newest, unrecorded);
   const applied =

@@ -30,9 +30,9 @@ const WRITE_WITHIN_MS = 2_000;
 const MAX_NAMED = 2_000;
 
 /**
- * Stores which add-ons differ from the newest revision, before their objects are applied. Without this list, a rollback
- * would go back one version too far, and a lagging leader would downgrade those add-ons. One write covers any number of
- * add-ons. No method rejects.
+ * Stores the names of the add-ons that differ from the newest revision, before their objects are applied. Without this list,
+ * the newest revision would be mistaken for what runs. A rollback would then go back one version too far, and a leader with
+ * outdated files would downgrade those add-ons to the revision. One write covers any number of add-ons. No method rejects.
  */
 export class UnrecordedVersions {
   readonly #ports: UnrecordedPorts;
@@ -86,8 +86,8 @@ export class UnrecordedVersions {
 
   /** Call before a new desired set takes effect, with the result of {@link changedBy}. */
   async declaring(desired: DesiredSet, changed: ReadonlySet<string>): Promise<void> {
-    // Ignore an empty source, because it changes nothing in the cluster. If all add-ons were listed as changed, a leader
-    // with outdated files would stop reverting their drift.
+    // Ignore an empty source, because it changes nothing in the cluster. Listing all add-ons as changed would do harm: a
+    // leader with outdated files leaves the listed add-ons alone, so it would stop reverting all drift.
     if (desired.isEmpty) return;
     this.#desired = desired;
     await this.#update(async () => this.#add(changed));
