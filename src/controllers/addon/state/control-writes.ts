@@ -157,8 +157,8 @@ export function writeAutomaticPin(
         by: AUTOMATIC,
         rejected,
       },
-      // Remove the failed version's digests from the `barred` list, so that only the pin blocks that version. If a user
-      // later removes the pin, the version may be applied again.
+      // Remove the failed version's digests from `barred`, so that only the pin blocks that version. A user can then allow
+      // the version again just by removing the pin.
       [addonKey("rejected", addon)]: {
         addon,
         rejected,
@@ -170,8 +170,8 @@ export function writeAutomaticPin(
 }
 
 /**
- * Ends an automatic rollback, unless a user has replaced its pin. The add-on versions that the pin rejected stay blocked.
- * The exception is `tried`, the input digest of the version that is about to be applied.
+ * Ends an automatic rollback, unless a user has replaced its pin. The versions that the pin rejected stay blocked, except
+ * for the one that is about to be applied. `tried` is that version's input digest.
  */
 export function endAutomaticPin(
   term: Term,

@@ -24,9 +24,9 @@ export const CONTROL_KEYS = {
 } as const;
 
 /**
- * The reasons not to prune that a user saw before confirming a deletion. Each entry pairs the ids of some reasons with the
- * objects that they applied to. An object is identified by its uid, or by its kind and add-on if the user saw only a count
- * of such objects.
+ * The reasons not to prune that a user saw before confirming a deletion. Each entry lists the `ids` of some reasons, and the
+ * `items` that they applied to. An item is an object's uid. For objects that the user saw only as a count, it is their kind
+ * and add-on.
  */
 export type ShownList = readonly (readonly [ids: readonly string[], items: readonly string[]])[];
 

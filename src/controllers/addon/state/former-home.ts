@@ -116,9 +116,10 @@ function formerNames(names: SetNames): SetNames {
 }
 
 /**
- * Extracts the blocked prunes from an older Keelson release's state. Confirmations are not imported. If that release read
- * the same directory, the source counts as unchanged, so the objects of a file that was removed during the upgrade are
- * pruned normally.
+ * Extracts the blocked prunes from an older Keelson release's state. Confirmations are not imported.
+ *
+ * A switch to another source normally blocks prunes. If the older release read the same directory, the upgrade does not
+ * count as a switch. A file that was removed during the upgrade then has its objects pruned normally.
  */
 function holdsOf(stored: OwnConfigMap, path: string | undefined): SavedState | undefined {
   const state = decodeState(stored.data[STATE_KEY]);

@@ -16,9 +16,9 @@ const ANSWER = "keelson.dev/answer";
  */
 const ANSWER_WITHIN_MS = 5_000;
 /**
- * Replaces `ANSWER_WITHIN_MS` if the owner claimed the set in the same leadership term as this instance. Such an owner is
- * nearly always this instance's previous process, which was restarted and cannot answer. The timeout is shorter because no
- * add-on is applied during the wait.
+ * A shorter `ANSWER_WITHIN_MS`, for an owner that claimed the set in this instance's own leadership term. Such an owner is
+ * nearly always this instance's process from before a restart, which cannot answer. A longer wait would only delay applying
+ * the add-ons.
  */
 const TWIN_ANSWERS_WITHIN_MS = 1_000;
 const POLL_INTERVAL_MS = 200;
@@ -139,8 +139,8 @@ export class InstanceGuard {
     const owner = ownerOf(own);
     const challenger = own.annotations[CHALLENGE];
     if (owner !== undefined && owner !== instance) {
-      // Do not call `onLost` if the owner uses our Lease in another term: leader election will stop one of the two
-      // instances.
+      // If the new owner was elected through our Lease in another term, do not call `onLost`. Leader election will stop
+      // whichever of the two instances has lost the Lease.
       if (!this.#isOfAnotherTerm(own))
         onLost(new KeelsonError("AnotherInstance", `instance ${owner} took over while this one was not responding`));
     } else if (challenger !== undefined && challenger !== instance && own.annotations[ANSWER] !== challenger) {

@@ -1,6 +1,6 @@
-// The status ConfigMap lists the package folders whose rendered output is stored in the cluster. If this list is empty, no
-// request is needed to list the stored renders. The list also keeps a folder from being treated as plain manifests if both
-// its `keelson.yaml` and its stored render are lost.
+// The status ConfigMap lists the folders of the packages that have a stored render. The list has two uses:
+// - If it is empty, no request is needed to list the stored renders.
+// - If a package loses both its `keelson.yaml` and its stored render, its folder is still not read as plain manifests.
 
 import * as v from "valibot";
 import type { Term } from "../../../runtime/index.ts";

@@ -60,9 +60,10 @@ export interface SourceState {
    */
   readonly behind?: Readonly<Record<string, number>>;
   /**
-   * Set when the source becomes empty, and cleared once it has its previous files again. `files` is the digest of those
-   * files. `earlier` is set if the source was also empty on an earlier occasion that still blocks prunes. It is the number
-   * of the desired set at that time.
+   * Set when the source becomes empty, and cleared once it has its previous files again.
+   * - `files` is the digest of those previous files.
+   * - `earlier` is the number of an earlier desired set in which the source was empty too. Set only if that still blocks
+   *   prunes.
    */
   readonly emptied?: { readonly files: string; readonly earlier?: number };
 }
@@ -146,7 +147,9 @@ function pack(state: SavedState): string {
   return gzipSync(JSON.stringify(state), { level: 6 }).toString("base64");
 }
 
-/** Decodes the saved state. Returns undefined if it is missing or damaged, which blocks pruning removed objects. */
+/**
+ * Decodes the saved state. Returns undefined if it is missing or damaged. Without the state, removed objects are not pruned.
+ */
 export function decodeState(text: string | undefined): SavedState | undefined {
   if (text === undefined) return undefined;
   try {

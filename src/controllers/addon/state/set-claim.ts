@@ -46,9 +46,12 @@ const CLAIM_BACKOFF = { baseMs: 500, maxMs: 10_000 } as const;
 
 /**
  * Makes this instance the only one that manages a set of add-ons during one leadership term. It first imports the state of
- * an older Keelson release, then claims ownership in the status ConfigMap. If an instance from another election is the
- * owner, this instance waits for that ownership to end. If this instance runs without leader election, it fails instead of
- * waiting. Add-ons are applied only after the claim is written, unless that write fails: see `#claim`.
+ * an older Keelson release, then claims ownership in the status ConfigMap.
+ *
+ * The current owner may be an instance that was elected through another Lease. This instance then waits until that owner
+ * stops, or fails if it runs without leader election.
+ *
+ * Add-ons are applied only after the claim is written, unless that write fails: see `#claim`.
  */
 export class SetClaim {
   readonly #options: SetClaimOptions;

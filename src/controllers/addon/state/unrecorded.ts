@@ -12,8 +12,8 @@ export interface Unrecorded {
   /** The node whose directory the changed add-ons were read from. */
   readonly node?: string | undefined;
   /**
-   * If there is no `node`: the digest of the files that the changed add-ons were read from, and the time in milliseconds
-   * since the epoch.
+   * Set instead of `node` if the source is not a node's directory. `digest` identifies the files that the changed add-ons
+   * were read from. `at` is when this record was written, in milliseconds since the epoch.
    */
   readonly files?: { readonly digest: string; readonly at: number } | undefined;
 }
