@@ -39,8 +39,8 @@ export function shortDigestOf(digest: string): string {
 export function fullDigestOf(held: HeldReport, digest: string): string {
   const covered = coveredBy(held, digest);
   if (covered?.findings === undefined) return digest;
-  // If the list is truncated, identify objects by kind instead of by uid. A plan and a status may list different objects of
-  // a long list, but must produce the same digest.
+  // If the list is truncated, identify objects by kind instead of by uid. A plan and a status must produce the same digest,
+  // but may have truncated the list to different objects.
   const subjectOf = (item: HeldItem): string =>
     "object" in item ? (covered.more === undefined ? item.uid : groupKindKey(item.object)) : groupKindKey(item);
   const reasons = reasonsIn(covered).flatMap(([item, ids]) => ids.map((id) => `${subjectOf(item)} ${id}`));

@@ -133,7 +133,8 @@ function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: Read
     const findings = all.filter((each) => each.hidden || staying.includes(each));
     return { outcome: "stays" as const, label: "Stays", findings };
   }
-  // If the object's manifest may only be missing because of an error in the source, do not call the object a leftover.
+  // If an error in the source may be hiding the object's manifest, omit the reasons that describe the object as a leftover:
+  // it may not have been removed at all.
   const isHidden = all.some(({ hidden }) => hidden);
   const own = all.filter(({ about = "", leftOver }) => !listed.has(about) && !(isHidden && leftOver));
   const findings = own.length > 0 ? own : all;

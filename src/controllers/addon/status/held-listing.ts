@@ -20,9 +20,10 @@ export interface HeldListing {
 }
 
 /**
- * Lists as many objects as fit into the status, with CRDs, Namespaces and volumes first. Of the rest, those whose deletion
- * a user can confirm are counted in groups, by add-on, kind and prune rules. A CRD, Namespace or volume is never grouped.
- * If it does not fit, it is omitted until listed objects are deleted and make room. Pure.
+ * Lists as many objects as fit into the status, with CRDs, Namespaces and volumes first. Pure.
+ *
+ * The remaining objects are only counted, in groups by add-on, kind and prune rules. A group includes only objects whose
+ * deletion a user can confirm, and never a CRD, Namespace or volume. Those are omitted until there is room to list them.
  */
 export function heldListing(kept: readonly Kept[], waits: readonly Waiting[] = []): HeldListing {
   const table = new FindingTable();

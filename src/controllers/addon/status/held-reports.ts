@@ -47,8 +47,8 @@ export interface HeldObject {
 }
 
 /**
- * If there are too many objects to list, this counts those of one add-on and kind whose deletion a user can confirm. CRDs,
- * Namespaces and volumes are never grouped like this.
+ * A count of objects that did not fit into the list. They have the same add-on and kind, and a user can confirm their
+ * deletion. CRDs, Namespaces and volumes are never grouped like this.
  */
 export interface HeldGroup extends Pick<HeldObject, "addon" | "leftOver" | "foreign" | "findings"> {
   readonly group: string;
@@ -83,8 +83,8 @@ export interface HeldChangeReport {
 /** The deletions and changes that wait for `keelson prune --confirm`. */
 export interface HeldReport {
   /**
-   * The digest to pass to `keelson prune --confirm` to delete the listed objects that this add-on set applied. If it
-   * applied none of them, this equals `foreignDigest`. Absent if nothing can be confirmed.
+   * The digest to pass to `keelson prune --confirm`. It confirms the deletion of the listed objects that this add-on set
+   * applied. If the set applied none of the listed objects, this equals `foreignDigest`. Absent if nothing can be confirmed.
    */
   readonly digest?: string;
   /**

@@ -23,8 +23,8 @@ function listOf(objects: readonly Kept[]): HeldList | undefined {
 }
 
 /**
- * The values that an object contributes to the digest. A Namespace also contributes the reason why its deletion is blocked,
- * because that text lists the objects that would be deleted with it.
+ * The values that an object contributes to the digest. A Namespace also contributes the text of its reason, which lists the
+ * objects that would be deleted with it. The digest thus changes if those objects change.
  */
 function toConfirm({ live, filter, reason, ownReason = reason }: Kept): readonly string[] {
   return filter === "holds-others" ? [live.key, live.uid, ownReason] : [live.key, live.uid];
@@ -126,9 +126,10 @@ function heldChanges(failures: EngineStatus["failures"] = new Map()): readonly H
 }
 
 /**
- * Builds the report of blocked deletions and changes. A digest never confirms an object that the report omits. The CRDs,
- * Namespaces and volumes of an add-on get no per-add-on digest while its other deletions are still `waiting`, for example
- * for delete hooks to finish.
+ * Builds the report of blocked deletions and changes. A digest never confirms an object that the report omits.
+ *
+ * An add-on's CRDs, Namespaces and volumes come last. While its other deletions still wait, for example for delete hooks,
+ * the report has no per-add-on digest for them.
  */
 export function heldReport(
   kept: readonly Kept[],
