@@ -9,8 +9,8 @@ import { digestsOf, isVersioned } from "./digests.ts";
 const WAITS = { rejected: "waiting", dependency: "waiting", pause: "paused", orphaning: "orphaning" } as const;
 
 /**
- * Describes the source's version of an add-on. Its digests are computed only if the add-on is pinned to a revision or has
- * versions that were rolled back automatically, because computing them iterates over all objects.
+ * Describes the source's version of an add-on. Computing its digests iterates over all objects, so they are included only if
+ * they are needed: if the add-on is pinned, or has versions that were rolled back automatically.
  */
 export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves: Moves): Candidate {
   const { addon = "", pin, rejected } = record;
@@ -27,31 +27,32 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
     };
   if (pin === undefined && rejected.length === 0) return progress;
   const moved = [...moves].flatMap(([each, move]) => (move.addon === addon ? each : []));
-  // An error in another add-on matters only if some of this add-on's objects have moved there. Ignore objects that do not
-  // count towards the version, such as a shared Namespace, which is assigned to whichever package comes first.
+  // Find the add-ons that some of this add-on's objects have moved to, because an error in their files affects this add-on
+  // too. Ignore objects that are not part of the version's digest. For example, a shared Namespace is assigned to whichever
+  // package comes first, so it can move without any edit.
   const declaring = moved.flatMap(({ manifest, mode }) =>
     isVersioned({ kind: manifest.kind, mode }) ? addonOf(manifest) : [],
   );
   if ([...new Set([addon, ...declaring])].some((name) => hasInvalidFiles(name, directory))) return progress;
   const pinned = pin?.version.revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) ?? [];
   if (pinned.some(({ manifest }) => directory.snapshot.blank.has(manifest.origin.file))) return progress;
-  // Return no digests for a removed add-on: it has no new version. It counts as removed if it was not renamed, and at most
-  // half of its objects have moved to other add-ons.
+  // Return no digests for a removed add-on, because it has no new version. An add-on that is missing from the source does
+  // not count as removed if it was renamed, or if more than half of its objects have moved to other add-ons.
   const isDeclared =
     moved.some((each) => moves.get(each)?.isRenamed) ||
     directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
   if (!isDeclared && 2 * moved.length <= pinned.length) return progress;
   const digests = digestsOf(addon, directory, moves);
-  // Also compute the digest as if no object had moved between add-ons (`declared`). Pinning an add-on to a revision can
-  // itself make an object count as moved, which changes the `input` digest. That change alone would look like a new version
-  // and end the rollback.
+  // Also compute the input digest as if no object had moved between add-ons (`declared`). A pin can by itself make an object
+  // count as moved, and so change the `input` digest. Without `declared`, that would look like a new version and end the
+  // rollback.
   const declared = pin === undefined || moves.size === 0 ? undefined : digestsOf(addon, directory)?.input;
   return { ...progress, digests: digests && { ...digests, declared } };
 }
 
 /**
- * The new package name of a rolled-back add-on that was renamed or converted to a package. That package's version is then
- * the add-on's candidate.
+ * If a rolled-back add-on was renamed or converted and is now a package, returns that package's name. The package then
+ * provides the add-on's version in the source.
  */
 export function packageSucceeding(addon: string, moves: Moves): string | undefined {
   return [...moves].find(([, move]) => move.addon === addon && move.isRenamed)?.[0].manifest.package?.name;

@@ -17,8 +17,8 @@ export interface Objects {
 /** An object whose manifest was moved into or out of an add-on's files while that add-on is rolled back. */
 export interface Move {
   /**
-   * The rolled-back add-on that the object is assigned to. Undefined if the object moved into a rolled-back add-on, but was
-   * not part of the version that was reverted.
+   * The rolled-back add-on that the object is assigned to. Undefined if the rollback does not apply to the object: its
+   * manifest is now in the rolled-back add-on, but it was not part of the reverted version.
    */
   readonly addon: string | undefined;
   /** True if the rollback keeps the object: it existed before the reverted change, or another add-on may need it. */
@@ -35,8 +35,8 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   const moves = new Map<Declared, Move>();
   if (versions.size === 0) return moves;
   const running = byKey(objects.running, objects);
-  // Process the rollbacks that list their objects (`covers`) last, so that their entries in `moves` win. After a rename,
-  // such a rollback must take precedence over a revision that is still active under the add-on's other name.
+  // Process the rollbacks that list their objects (`covers`) last, so that they overwrite other entries in `moves`. This
+  // matters after a rename, when an older revision may still be active under the add-on's other name.
   const ranked = [...versions].toSorted(
     ([, a], [, b]) => Number(a.covers !== undefined) - Number(b.covers !== undefined),
   );
@@ -45,8 +45,9 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     const own = objects.source.filter(isOwn);
     const [declared, stored] = [byKey(own, objects), byKey(revision.contents.filter(isOwn), objects)];
     const listed = covers && new Set(covers);
-    // Whether the rollback applies to an object. If the rollback lists its objects, the list decides. Otherwise, check
-    // whether the object belongs to this add-on: according to its applied manifest if there is one, or else the revision.
+    // Whether the rollback applies to an object. If the rollback lists its objects, the list decides. Otherwise it applies
+    // if the object's applied manifest belongs to this add-on. If the object is not applied, it must be in the add-on's
+    // revision.
     const isCovered = (each: Declared): boolean => {
       const keys = keysOf(each, objects);
       const ran = running.get(keys[0]);
@@ -66,17 +67,18 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
         moves.set(each, { addon: undefined, isKept: true });
     }
   }
-  // Ignore a move if the add-on that now declares the object has its own rollback that lists the object. A rollback under
-  // an add-on's new name takes precedence over the revision that is still active under the former name.
+  // Ignore a move if the object's new add-on is rolled back too, and that rollback lists the object. After a rename, the
+  // rollback under the new name thus wins over a revision that is still active under the former name.
   const isListedByOwn = (each: Declared): boolean =>
     keysOf(each, objects).some((key) => versions.get(addonOf(each.manifest))?.covers?.includes(key));
   return new Map([...moves].filter(([each]) => !isListedByOwn(each)));
 }
 
 /**
- * Finds the new names of a renamed add-on. An add-on qualifies if it is not in the revision, and either it has most
- * of the add-on's objects or most of its own objects came from the add-on. `left` are the objects that moved out of the
- * add-on. `size` is the number of objects that the add-on has in the revision.
+ * Finds the new names of a renamed add-on. Only add-ons that are not in the revision are considered. Such an add-on
+ * qualifies if it received most of the old add-on's objects, or if most of its own objects came from the old add-on.
+ *
+ * `left` are the objects that moved out of the old add-on. `size` is the number of objects that it has in the revision.
  */
 function successors(
   left: readonly Declared[],
@@ -131,8 +133,8 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const ran = running.get(key);
     if (ran === undefined) return isInRevision ? each : undefined;
     const { version } = decisions.of(moved?.addon ?? addon);
-    // If the rollback does not list its objects, keep the applied manifest. That manifest still names the object's former
-    // add-on, which is the only evidence that the object has moved.
+    // If the rollback does not list its objects, keep the applied manifest (`ran`). Only that manifest still names the
+    // object's former add-on, so replacing it would erase the evidence that the object has moved.
     const isListed = version.kind === "revision" && version.covers !== undefined;
     return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? underPinnedName(each, moved) : ran;
   };
@@ -140,10 +142,11 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     source.map((each) => [each, versionOf(each)]),
     objects,
   );
-  // Omit a revision's object if it had moved to another add-on before the rollback. The other add-on's manifest is applied.
+  // `taken` is used below to skip a revision's objects that had moved to another add-on before the rollback. For those, the
+  // other add-on's manifest is applied.
   const taken = byKey(following, objects);
-  // Also keep an applied object that has moved into a rolled-back add-on and is now missing from the source, whether it was
-  // removed or its file has an error.
+  // An applied object may have moved into a rolled-back add-on, and then disappeared from the source through a removal or a
+  // file error. Keep such an object as it is applied.
   const movedIn = [...running].flatMap(([key, ran]) => {
     const addon = addonOf(ran.manifest);
     const [revision, { version }] = [revisionOf(addon, ran), decisions.of(addon)];
@@ -161,8 +164,9 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
 }
 
 /**
- * Two rollbacks can restore the same object, if it had another add-on in each of their revisions. The rollback that lists
- * the object wins, and otherwise the last one in `offered`.
+ * Chooses one manifest for each object. Two rollbacks can restore the same object, if it belonged to a different add-on in
+ * each of their revisions. The rollback that lists the object in `covers` wins. Otherwise the last manifest in `offered`
+ * wins.
  */
 function onePerObject(offered: readonly Declared[], decisions: Decisions, objects: Objects): readonly Declared[] {
   const isListed = (each: Declared): boolean => {
@@ -180,8 +184,9 @@ function onePerObject(offered: readonly Declared[], decisions: Decisions, object
 
 /**
  * Removes the duplicates that arise while an object is moving between two add-ons and both declare it. Each pair in
- * `versions` is `[manifest in the source, manifest chosen to be applied]`, and the result has the chosen manifests. If a
- * pair's two manifests differ, the pair is dropped when another pair provides the same object.
+ * `versions` is `[manifest in the source, manifest chosen to be applied]`. Returns the chosen manifests.
+ *
+ * A manifest that was chosen from the source is always kept. Any other is kept only if no other pair provides its object.
  */
 function withoutRepeats(
   versions: readonly (readonly [Declared, Declared | undefined])[],
@@ -207,8 +212,9 @@ function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined
 }
 
 /**
- * If an object has moved into an add-on that was renamed while rolled back, assigns the object to the add-on's former name.
- * The rollback uses that name, so the add-on would otherwise run under both names.
+ * Handles an add-on that was renamed while it is rolled back. If an object has moved into the add-on, changes the object's
+ * file path to the add-on's former name. The rollback uses the former name, so the add-on would otherwise run under both
+ * names.
  */
 function underPinnedName(declared: Declared, moved: Move | undefined): Declared {
   if (moved?.isRenamed !== true || moved.addon === undefined) return declared;
@@ -218,8 +224,8 @@ function underPinnedName(declared: Declared, moved: Move | undefined): Declared 
 }
 
 /**
- * Replaces a package's CRDs from the revision with those rendered from the source, because custom resources may already use
- * the newer fields.
+ * During a rollback of a package, keeps the CRDs that were rendered from the source instead of restoring those from the
+ * revision. Existing custom resources may already use the newer fields.
  */
 function withNewestCrds(stored: readonly Declared[], objects: Objects): readonly Declared[] {
   const packages = new Set(stored.flatMap(({ manifest }) => manifest.package?.name ?? []));
@@ -233,8 +239,9 @@ function isCrd({ manifest }: Declared): boolean {
 }
 
 /**
- * Returns an object's two possible keys, because its scope is not known here: the key with its namespace, and the
- * cluster-scoped key. Use the first key to check whether two manifests declare the same object.
+ * Returns two possible keys for an object, because without discovery it is unknown whether its kind is namespaced. The first
+ * key has the namespace, and the second is cluster-scoped. Use the first to check whether two manifests declare the same
+ * object.
  */
 function keysOf({ manifest }: Declared, { defaultNamespace }: Objects): readonly [string, string] {
   const { group, kind } = groupVersionKindOf(manifest);

@@ -79,8 +79,8 @@ interface CandidateDigests {
    */
   readonly render?: Digest | undefined;
   /**
-   * Undefined for a chart. `members` has the shortened digest of each object. `moved` is the number of objects that moved
-   * into or out of a package; such a move changes an object's digest.
+   * Used to detect that objects have only moved between add-ons; undefined for a chart. `members` has the shortened digest
+   * of each object. `moved` counts the objects that moved into or out of a package, since such a move changes their digests.
    */
   readonly objects?: { readonly members: readonly string[]; readonly moved: number } | undefined;
 }
@@ -144,7 +144,8 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   if (overruled !== undefined) return candidate.isPaused === true ? { ...overruled, activates: undefined } : overruled;
   const { active, pin } = record;
   const isRejected = isRejectedIn(record, candidate);
-  // A revision stays active until the pause ends, because the source's version cannot be applied before that.
+  // If a paused add-on runs a revision, keep that revision active even though the source's version is ready. The source's
+  // version cannot be applied until the pause ends.
   const isDeferred = candidate.isPaused === true && active.kind === "revision" && candidate.isReady && !isRejected;
   const { stage, reason, isReady, isRefused = false } = isDeferred ? PAUSED : candidate;
   // A package with `mode: Unmanaged` has no objects. Count it as a new version anyway, because it is a deliberate change and

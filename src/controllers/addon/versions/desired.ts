@@ -47,9 +47,9 @@ export function desiredInput(
   // If this node's files are older than those applied to the cluster, ignore the files and their errors.
   if (stage === "lagging" || (stage === "pinned" && isLagging))
     return { ...NOTHING, isHeld: stage === "pinned", policies, releases, declared };
-  // Report the source's errors to the engine even while all add-ons are pinned to a revision. An error blocks pruning only
-  // for objects that disappear after the engine first sees it. If the engine sees the errors now, they will not block the
-  // prunes that follow a later `keelson resume`.
+  // Report the source's errors to the engine even while all add-ons are pinned to a revision. The engine remembers when it
+  // first saw each error. An error that it first saw only after `keelson resume` would look new, and would block the prunes
+  // that follow.
   if (stage === "pinned")
     return { ...NOTHING, snapshot: input.snapshot, broken: input.broken, isHeld: true, policies, releases, declared };
   // Compute `isSourceEmpty` from the source's objects, not from `declared`. A pinned add-on has objects even if the
@@ -64,8 +64,8 @@ export function desiredInput(
 function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredInput["releases"] {
   return new Map(
     decided.directory.packages.flatMap(({ name, renderId, succeededJobs, state, rendered, input: files }) => {
-      // Return no release id while the package's stored record is being updated without rendering again. The update could
-      // still change the id, because a record from an earlier Keelson version lacks the `merged` input digest.
+      // Return no release id while the package's record awaits an update that needs no render. If the record is from an
+      // earlier Keelson release, that update adds the `merged` input digest, which could change the id.
       if (state === "rendering" && rendered === files && decided.decisions.of(name).version.kind === "source")
         return [];
       const { id, input } = activeRender(name, decided);
@@ -153,7 +153,7 @@ function policyOfRevision({ revision, isAutomatic, covers }: RevisionVersion, st
 function pendingOf(view: PackageView, { version, stage, reason: why }: Decision): readonly PendingVersion[] {
   const { name: addon, input: digest, state, message = "it is being rendered", waitsFor, mayDeclare } = view;
   if (state === "current" || state === "unmanaged" || waitsFor === "orphaning") return [];
-  // Assume that an unrendered package has new objects, because any object may have moved into it.
+  // If the package's new version is not rendered yet, assume that it has new objects: any object may have moved into it.
   const isNew =
     view.rendered === undefined || view.isGrowing === true || (state === "rendering" && version.kind === "source");
   if (version.kind !== "source" && !isNew) return [];

@@ -18,8 +18,8 @@ export interface VersionMember {
 }
 
 /**
- * A digest of an add-on's objects. Omits CRDs, because a rollback does not change them. Also omits EnsureExists objects,
- * because they are never upgraded, and a shared Namespace can move between packages.
+ * A digest of an add-on's objects, without CRDs and EnsureExists objects. A rollback does not change CRDs, and EnsureExists
+ * objects are never upgraded. Omitting them also keeps the digest stable if a shared Namespace moves to another package.
  */
 export function versionDigest(members: readonly VersionMember[]): Digest {
   return digestOf(upgradedIn(members).sort());
@@ -57,9 +57,10 @@ export function versionsOf(objects: Iterable<Declared>): ReadonlyMap<string, Dig
 export const inputKey: (merged: Digest) => Digest = memoizeByText((merged) => digestOf(["input", merged]), 16_384);
 
 /**
- * The digests that an automatic rollback stores, so that the failed version is not applied again. Omits `key`, the digest
- * of the package's files and values, if the last healthy version has the same one. In that case, `keelson refresh` or an
- * override caused the failure.
+ * The digests that an automatic rollback stores, so that the failed version is not applied again.
+ *
+ * `key` is the digest of the package's files and values. It is omitted if the last healthy version has the same `key`. The
+ * files and values are then not at fault: `keelson refresh` or an override caused the failure.
  */
 export function rejectedBy(
   { input, key, render }: NonNullable<Candidate["digests"]>,
@@ -71,9 +72,9 @@ export function rejectedBy(
 /** The digests of the source's version of an add-on; undefined if the source has none. */
 export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, moves?: Moves): Candidate["digests"] {
   const view = packages.find(({ name }) => name === addon);
-  // Returns the add-on that an object counts towards. If the object moved between plain manifest files while an add-on is
-  // rolled back, `moves` decides. Ignore `moves` for packages, because a package always consists of its rendered objects,
-  // and moving an object into or out of a package changes the object's digest.
+  // Returns the add-on whose version includes an object. If the object moved between plain manifest files during a rollback,
+  // `moves` names that add-on. `moves` is ignored for packages: a package always consists of its rendered objects, and an
+  // object gets a new digest when it moves into or out of a package.
   const ownerOf = (each: Declared): string | undefined => {
     const move = view === undefined && each.manifest.package === undefined ? moves?.get(each) : undefined;
     return move === undefined ? addonOf(each.manifest) : move.addon;

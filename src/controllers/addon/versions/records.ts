@@ -47,8 +47,8 @@ export class AddonRecords {
   #pins: ReadonlyMap<string, LoadedPin> = new Map();
   #active: ReadonlyMap<string, Active> = new Map();
   /**
-   * The version in the newest revision. For add-ons that are plain manifest files, this is the only stored copy of the
-   * active version. Loaded only while an entry in the control ConfigMap has an error.
+   * The version in the newest revision. It is loaded only while an entry in the control ConfigMap has an error. Affected
+   * add-ons then keep their active version, and for plain manifest files this is the only stored copy of it.
    */
   #newest: Version | undefined;
 
@@ -68,8 +68,8 @@ export class AddonRecords {
   }
 
   /**
-   * The objects of the newest revision, which were applied before this process became leader. Read only if an add-on is
-   * rolled back.
+   * The objects that were applied before this process became leader, taken from the newest revision. They are loaded only if
+   * an add-on is rolled back.
    */
   get ranBefore(): Revision["contents"] | undefined {
     return this.#ranBefore;
