@@ -16,9 +16,9 @@ export interface Cluster {
   /** Receives the heartbeats of the engine's loops. */
   readonly watchdog?: Watchdog | undefined;
   /**
-   * Looks up an object's cached summary by the metadata in a write's response. A summary is found if the watch delivered the
-   * written object before the response arrived, and the object matched `desired`. Reusing the summary avoids comparing
-   * thousands of objects with their manifests twice. By default, no summary is reused.
+   * Returns the cached summary (`LiveRecord`) of an object that we have just written, given the metadata in the response.
+   * Finds a summary only if the watch event arrived before the response and showed that the object matches `desired`.
+   * Reusing that summary avoids comparing thousands of objects with their manifests twice. Default: nothing is reused.
    */
   readonly seen?: (desired: DesiredObject, state: KubeObject["metadata"]) => LiveRecord | undefined;
   /** Masks Secret values in messages taken from an object's status. */

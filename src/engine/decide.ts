@@ -16,7 +16,7 @@ export interface ObjectFacts {
   /** The object is a Job that must not run again: it succeeded, and is now gone or terminating. See `FinishedJobs`. */
   readonly isDone: boolean;
   readonly jobBackoff?: JobBackoff | undefined;
-  /** A watch or a lookup has shown whether the object exists. */
+  /** It is known whether the object exists, either from a watch or from a direct read. */
   readonly isKnown: boolean;
   /** The time at which the object's pause ends (wall clock, milliseconds); undefined if it is not paused. */
   readonly pausedUntil: number | undefined;
@@ -41,8 +41,8 @@ export function decide(facts: ObjectFacts): Decision {
 }
 
 function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
-  // If the object came from a package (an add-on with a `keelson.yaml`), make it a candidate for removal whatever its mode.
-  // The package may have switched to `mode: Unmanaged`. Its objects must then be orphaned, and only candidates can be
+  // An object from a package (an add-on with a `keelson.yaml`) is a removal candidate in every mode, even EnsureExists. The
+  // reason is that a package that switches to `mode: Unmanaged` must orphan all its objects, and only candidates are
   // orphaned.
   if (live?.package !== undefined && live.terminating === undefined)
     return isKnown ? { kind: "candidate", live } : UNKNOWN;
@@ -95,8 +95,8 @@ function decideAbsence(desired: DesiredObject, { wasThere }: ObjectFacts): Decis
 
 function decideReconcile(desired: DesiredObject, live: LiveRecord, facts: ObjectFacts): Decision {
   const { key } = desired;
-  // The baseline is the result of this process's last apply. Ignore it if it is from an earlier manifest and another leader
-  // has since applied the current manifest.
+  // The baseline is the result of this process's last apply. It is outdated if the manifest has changed since and another
+  // leader has already applied the new manifest. Ignore the baseline in that case.
   const isSuperseded = facts.baseline?.digest !== desired.digest && live.applied === desired.digest;
   const baseline = isSuperseded ? undefined : facts.baseline;
   if (isConverged(desired, live, baseline, facts.isVerified)) return CONVERGED;
@@ -124,8 +124,8 @@ function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baselin
   if (baseline !== undefined && baseline.digest !== desired.digest) return changed;
   if (baseline === undefined && !live.hasApplyEntry) return { kind: "adopted" };
   if (baseline === undefined && live.applied !== desired.digest) return changed;
-  // Report drift only if the live object was compared with the current manifest. An instance that is not the leader may see
-  // the leader's write before it has loaded the new manifest. It then compares the object with the old manifest.
+  // Report drift only if the live object was compared with the current manifest. A follower may see the leader's write
+  // before loading the new manifest itself. The follower then compares with the old manifest, and finds false drift.
   const isCompared = (live.comparedWith ?? desired.digest) === desired.digest;
   if (baseline === undefined && (!isCompared || live.drift.length === 0)) return { kind: "unverified" };
   return {

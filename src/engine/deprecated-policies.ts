@@ -9,8 +9,8 @@ interface PackageFacts {
   /** The digest of the overrides that are merged into rendered objects; absent if there are none. */
   readonly overrides?: Digest | undefined;
   /**
-   * The value of `input` when the active manifests were rendered. Undefined if the package has not been rendered; its
-   * objects are then unknown.
+   * The value of `input` when the active manifests were rendered. Undefined if the package has never been rendered, in which
+   * case Keelson does not know which objects the package contains.
    */
   readonly rendered: Digest | undefined;
   /**

@@ -70,8 +70,8 @@ export function ignoresFields({ manifest }: DesiredObject): boolean {
 }
 
 /**
- * Returns the object with `keelson.dev/applied` in the format of Keelson's first release, which is only the digest. Live
- * objects written by that release are compared with this result, so that the old format alone does not cause a write.
+ * Returns the object with `keelson.dev/applied` in its old format, which is only the digest. Keelson's first release wrote
+ * that format. Comparing its objects with this result avoids an apply that would change only the annotation's format.
  */
 export function withBareDigest(tree: KubeObject, { digest }: DesiredObject): KubeObject {
   const annotations = { ...tree.metadata.annotations, [APPLIED_ANNOTATION]: digest };

@@ -57,8 +57,8 @@ export interface SetRemark {
 }
 
 /**
- * Identifies a chart's current installation or upgrade. As in Helm, each new release creates any of the chart's Jobs that
- * do not exist.
+ * Identifies a chart's current installation or upgrade. As in Helm, every upgrade recreates the chart's Jobs that no longer
+ * exist in the cluster.
  */
 export interface ChartRelease {
   readonly id: string;
@@ -91,8 +91,8 @@ export interface DesiredSet extends DeprecatedAddons {
   /** The current release of each chart, by package name. */
   readonly releases?: ReadonlyMap<string, ChartRelease> | undefined;
   /**
-   * New object versions that wait for a dependency, by key. Meanwhile, {@link objects} contains the version that was last
-   * applied, if that version is known.
+   * New or changed manifests that must not be applied until a dependency is ready, by object key. Meanwhile, {@link objects}
+   * contains the object's last applied manifest, if that is known.
    */
   readonly delayed?: ReadonlyMap<string, DesiredObject> | undefined;
   /** Declarations in plain manifest files that are unused because a package declares the same object, by object key. */
@@ -159,10 +159,11 @@ export const NOTHING_DESIRED: DesiredSet = {
 };
 
 /**
- * Resolves each declared object's resource and namespace. If an object is declared more than once,
- * {@link activeDeclaration} picks the declaration to use. Each declaration is then reported as an error, unless all have
- * the same content and at least one comes from a package. Unchanged objects are reused from `previous`, so callers can
+ * Resolves each declared object's API resource and namespace. An unchanged object is reused from `previous`, so callers can
  * detect changes by reference.
+ *
+ * If an object is declared more than once, {@link activeDeclaration} picks the declaration to use, and every declaration is
+ * reported as an error. Identical declarations are not an error if at least one of them comes from a package.
  */
 export async function resolveDesired(
   input: DesiredInput,
@@ -255,7 +256,10 @@ function placeObjects(
   return { objects, shadowed };
 }
 
-/** Whether a CRD in the same set defines the object's API group. If so, it is no error that the kind is not served yet. */
+/**
+ * Whether a CRD in the same set defines the object's API group. If so, the object's kind is expected to be served once that
+ * CRD is applied, and no error is reported.
+ */
 function isDefinedIn(objects: ReadonlyMap<string, DesiredObject>, key: string): boolean {
   const group = objects.get(key)?.ref.group;
   if (group === undefined || group === "") return false;
@@ -315,7 +319,8 @@ function placeOf({ declared, resource, previous }: Placing, context: ResolveCont
     origin: manifest.origin,
     resource,
     phase: phaseOf(gvk),
-    // A rollback must be able to undo a change that recreated the object, although only that change has the annotation.
+    // Also honour the annotation on the manifest that a rollback replaces. If an upgrade had to recreate the object, undoing
+    // the upgrade must recreate it too, but the older manifest may lack the annotation.
     mayRecreate: [manifest, restored?.replaces].some((each) => each?.annotations[RECREATE_ANNOTATION] === "allowed"),
     isRestored: restored !== undefined,
     manifest,

@@ -27,8 +27,8 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds 
    */
   readonly ignoresLegacy?: boolean;
   /**
-   * If true, the user replaced the default prune list. The list then also limits the pruning of package objects and
-   * webhooks, which can otherwise be pruned even if their kind is not listed. Default false.
+   * True if the user replaced the default prune list (the kinds that may be pruned). With the default list, webhooks and
+   * objects of packages can be pruned even if their kind is not listed. With a user's list they cannot. Default false.
    */
   readonly isListExplicit?: boolean;
   /**
@@ -63,7 +63,7 @@ export interface EngineState {
    * Keelson release stored its confirmation.
    */
   readonly confirmedFindings?: ConfirmedFindings;
-  /** The uids of objects whose prune stays held, because a user's confirmation did not include them. */
+  /** The uids of objects that still need a confirmation, because a user confirmed other deletions but not these. */
   readonly passedOver?: readonly string[];
 }
 
@@ -111,8 +111,9 @@ export interface EngineOptions {
   /** Kinds whose objects are only read by name, once per pass. They are never listed, watched or remembered. */
   readonly unwatched?: readonly GroupKind[];
   /**
-   * Lowers latency for a small set, in two ways. The kinds in the prune list are watched from the start with full objects,
-   * not only metadata. If no watch has reported a desired object, it is applied without being read first. Default false.
+   * Lowers latency for a small set, in two ways. Default false.
+   * - The kinds in the prune list are watched with full objects from the start, instead of with metadata only.
+   * - A desired object that no watch has reported is applied at once, without a GET to check whether it exists.
    */
   readonly isEager?: boolean;
   /**
@@ -121,9 +122,11 @@ export interface EngineOptions {
    */
   readonly isSearching?: boolean;
   /**
-   * Restricts the engine to the actions in a reviewed plan. Return `leave` to skip an action, or `refuse` to fail it.
-   * Return `execute` to run it, provided that the object has not changed since the plan was created, or `exempt` to run it
-   * in any case. Default: every action is exempt.
+   * Restricts the engine to the actions in a reviewed plan. Called before each action, and returns one of:
+   * - `execute`: run the action, but only if the object has not changed since the plan was created.
+   * - `exempt`: run the action without that check. This is the default.
+   * - `leave`: skip the action.
+   * - `refuse`: fail the action.
    */
   readonly admit?: (step: Step) => "execute" | "exempt" | "leave" | "refuse";
   /**

@@ -138,9 +138,11 @@ export class Engine {
   }
 
   /**
-   * Confirms blocked deletions, given the objects' uids. Also accepts the digest of an apply that is blocked because it
-   * would lose stored values ({@link HeldChange}). `shown` maps each uid to the ids of the findings (reasons not to delete)
-   * that the user saw. Any other finding still blocks the deletion. Without `shown`, all current findings are confirmed.
+   * Records that a user confirmed blocked deletions, given the objects' uids. `uids` may also contain the digest of a CRD
+   * change that is blocked because it would lose stored values ({@link HeldChange}).
+   *
+   * `shown` maps each uid to the ids of the findings (reasons not to delete) that the user saw. Only those findings are
+   * overridden; any other finding still blocks the deletion. Without `shown`, all current findings are overridden.
    */
   confirm(uids: Iterable<string>, shown?: ReadonlyMap<string, readonly string[]>): void {
     this.#judge.confirm(uids, shown);
@@ -197,8 +199,8 @@ export class Engine {
   }
 
   /**
-   * Starts watches although the engine is in list mode. Polling with lists would miss deletions, and would miss the result
-   * of a Job that its TTL removes.
+   * Starts watches for a one-shot run, which normally only lists. Repeated lists would miss deletions. They would also miss
+   * the result of a Job if its TTL deletes the Job between two lists.
    */
   async openWatches(signal: AbortSignal): Promise<void> {
     this.#hasOpenedWatches = true;

@@ -33,8 +33,8 @@ const OBJECT: Contested = { kind: "object" };
 const NOBODY: Contested = { kind: "field", manager: UNKNOWN, path: "managedFields", subresource: "" };
 const CONFLICT_AFTER = 5;
 /**
- * The number of drift reverts after which a conflict starts if the other manager is unknown. Used instead of
- * `CONFLICT_AFTER`, for example if an object keeps changing but no field differs.
+ * Like `CONFLICT_AFTER`, the number of drift reverts after which a conflict starts. This lower number applies if the other
+ * manager is unknown, for example if an object keeps changing although no field differs from the manifest.
  */
 const NOISY_AFTER = 3;
 /** A conflict ends when the contested field has not needed a repair for this long. */
@@ -103,8 +103,8 @@ export function conflictOf(contest: RepairHistory | undefined, now: number): Man
 }
 
 /**
- * Pairs each drifted field with the manager that changed it. A removed field has no owner, so it is attributed to a manager
- * that changed other fields. If no field differs, returns one entry with an unknown manager.
+ * Pairs each drifted field with the manager that changed it. managedFields do not record who removed a field, so a removal
+ * is blamed on the owner of another drifted field. If no field differs, returns one entry with an unknown manager.
  */
 function contested(fields: readonly DriftedField[]): readonly Contested[] {
   if (fields.length === 0) return [NOBODY];

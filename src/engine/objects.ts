@@ -131,8 +131,8 @@ export class Objects {
   }
 
   /**
-   * Stores an object's live state. `isSettled` is false if the state comes from a list and any watch is still listing. The
-   * decision for a new object then stays `unknown`. `baseline` is the state that counts as in sync from now on.
+   * Stores an object's live state. Pass `isSettled: false` for a listed object while some watch is still listing, so that no
+   * action is planned yet for a new object. `baseline` is the state that counts as in sync from now on.
    */
   put(live: LiveRecord, { source = "", isSettled = true, baseline }: PutOptions = {}): void {
     const row = this.#rowOf(live.key);
@@ -189,8 +189,8 @@ export class Objects {
   }
 
   /**
-   * Marks objects as not yet seen in the cluster. `keys` lists the objects that the previous leader had not applied.
-   * Creating one of them is then not reported as reverting drift, even if this process once saw an object of that name.
+   * Marks the objects that the previous leader had not applied yet (`keys`) as never seen in the cluster. This process may
+   * have seen an older object with the same name, and would otherwise report the creation as reverting a deletion.
    */
   rememberUnapplied(keys: readonly string[]): void {
     for (const row of keys.flatMap((key) => this.#rows.get(key) ?? [])) this.#change(row, { wasThere: false });
@@ -323,13 +323,13 @@ export class Objects {
     row.isVerified = live?.fingerprint !== undefined && this.#verified.has(live.fingerprint);
     row.decision = decide(row);
     const { kind } = row.decision;
-    // Rerun the prune rules if this row is a prune candidate, or if its uid changed. The uid matters because a candidate
-    // can be the same object as a desired one, served under another API group.
+    // Rerun the prune rules if this row is a prune candidate, or if its uid changed. The rules compare uids to protect a
+    // candidate that is really a desired object, listed under a second API group.
     if (kind === "candidate" || live?.uid !== uid) this.#generation += 1;
     member(this.#open, row, kind === "blocked" || (desired !== undefined && kind !== "converged"));
     member(this.#candidates, row, kind === "candidate");
-    // If the object is in sync, use its current state as the baseline for drift detection, unless this manifest already has
-    // an up-to-date baseline.
+    // Make the current state of an in-sync object its baseline, the state against which drift is detected. Skip this if the
+    // baseline is already up to date.
     if (
       kind === "converged" &&
       desired?.mode === "Reconcile" &&
@@ -350,7 +350,7 @@ export class Objects {
     if (desired !== undefined && live !== undefined) jobs.seen(desired, live, release);
     const isAbsent = desired !== undefined && row.isKnown && (live === undefined || isLeavingJob(live));
     row.isDone = isAbsent && jobs.isDone(desired, release);
-    // Reset `wasThere` for a finished Job, so that recreating the Job in a later upgrade is not reported as reverting
+    // Forget that a finished Job existed. Otherwise, recreating the Job in a later upgrade would be reported as reverting
     // drift.
     if (row.isDone) row.wasThere = false;
     row.jobBackoff = isAbsent ? jobs.backoffOf(desired) : undefined;

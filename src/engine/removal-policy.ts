@@ -17,8 +17,9 @@ export interface RemovalPolicy {
   /** Keep the add-on's CRDs, Namespaces and volumes. Set after an automatic rollback, which no user has reviewed. */
   readonly keepsData?: boolean | undefined;
   /**
-   * Whether an object is removed because the add-on was rolled back. False for an object that moved into this add-on from
-   * another one: the source then decides whether it is removed. Default: true for every object.
+   * Whether a rollback of this add-on is the reason that an object is no longer desired. False for an object that moved into
+   * this add-on from another add-on. Such an object is pruned only if the source no longer declares it. Default: true for
+   * every object.
    */
   readonly isUndone?: ((key: string) => boolean) | undefined;
   /** If set, the add-on's objects are orphaned instead of deleted. The value is the reason. */
@@ -34,7 +35,10 @@ export interface RemovalPolicy {
    * volumes, these Secrets are deleted only after a confirmation.
    */
   readonly passwords?: Pick<ReadonlySet<string>, "has"> | undefined;
-  /** Whether the add-on's chart declares an object as an upgrade hook. Such an object was not removed. */
+  /**
+   * Whether the add-on's chart now declares an object as an upgrade hook. Such an object is no longer in the desired set,
+   * but must not be pruned.
+   */
   readonly isHook?: ((ref: ObjectRef) => boolean) | undefined;
   readonly hold?: RemovalHold | undefined;
   readonly wait?: RemovalWait | undefined;

@@ -125,8 +125,8 @@ export class Worker {
     const again = recheckAt(removal);
     if (again !== undefined) queue.add(key, again);
     // Report a status change if the object is kept, or if its deletion is delayed with a `reason`, so that the user sees
-    // why. The report also lets the controller store the current revision: it waits only for deletions that are delayed
-    // without a `reason`.
+    // why. The controller needs this report too. It postpones storing a revision until pending deletions are done, but does
+    // not wait for a deletion that has a `reason`.
     if (removal?.kind === "kept" || (removal?.kind === "waiting" && removal.reason !== undefined))
       this.#options.listener.onStatus();
     if (removal?.kind !== "step" && removal?.kind !== "waiting") objects.setFailure(key, undefined);
@@ -148,9 +148,10 @@ export class Worker {
   }
 
   /**
-   * Whether an object still exists although a watch reported it as deleted. Checked only if Keelson recently reverted drift
-   * on the object. A watch cannot distinguish a deletion from a removed label, so this method reads the object. If it
-   * exists, it is queued as ordinary drift, and the back-off for field manager conflicts applies.
+   * Whether an object still exists although a watch reported it as deleted. A watch also reports a deletion if another
+   * client only removes our label, so this method reads the object. An object that still exists is queued as ordinary drift,
+   * so the back-off for field manager conflicts applies. The read is made only if Keelson recently reverted drift on the
+   * object.
    */
   async #isStillThere({ key, contest }: ObjectRow, step: Step, term: AbortSignal): Promise<boolean> {
     if (step.reason.kind !== "deleted" || contest === undefined) return false;
@@ -217,9 +218,8 @@ export class Worker {
     const { key } = step;
     const requeue = requeueAfter(error);
     if (requeue.kind !== "stopped") {
-      // Report an outage only if this object did not fail the same way last time. One object's requests may keep failing
-      // while the server is up, for example because a proxy rejects their size. That must not repeatedly pause all other
-      // objects.
+      // Reporting an outage pauses the work on all objects, so do not report one if this object failed the same way last
+      // time. One object's requests can keep failing while the server is up, for example because a proxy rejects their size.
       const isNew = objects.get(key)?.failure?.error.code !== error.code;
       if (requeue.kind === "when-reachable" && isNew) reachability.lost(error);
       if (requeue.kind === "look-again") await this.#recheck(step, term);
@@ -309,8 +309,9 @@ function isContested({ reason }: Step, { worst }: RepairHistory): boolean {
 }
 
 /**
- * Whether the only drift is in the ownership of an atomic list. If another client writes a field inside such a list, it
- * takes ownership of the whole list, even if Keelson ignores that field. Keelson then applies again, but reverts no value.
+ * Whether the only drift is that we lost ownership of an atomic list (a list that one manager owns as a whole). This happens
+ * if another client writes a field inside the list, even a field listed in `keelson.dev/ignore-fields`. Keelson then applies
+ * again to regain the list, but reverts no value.
  */
 function isIgnoredChange(step: Step): boolean {
   if (step.kind !== "apply" || !ignoresFields(step.desired)) return false;
@@ -323,8 +324,8 @@ function isOfSource({ reason: { kind } }: Step): boolean {
 }
 
 /**
- * Whether a create found that the object already existed. A watch cannot distinguish a deletion from a removed label, so
- * only the response to the write reveals this.
+ * Whether an object that we tried to create already existed. This happens if another client removed our label, because a
+ * watch reports that as a deletion. Only the response to our write shows that the object was still there.
  */
 function wasThere(step: Step, outcome: Change["outcome"]): boolean {
   return (step.kind === "create" || step.kind === "ensure") && outcome !== "created" && outcome !== "failed";

@@ -5,8 +5,9 @@ import type { SetIdentity } from "../set.ts";
 import type { ApplyStep } from "../step.ts";
 
 /**
- * Whether the object existed before an add-on declared it, and so must not be deleted with the add-on. That is not the case
- * if it already had our labels, or if it was written by Keelson or by a program that Keelson replaces.
+ * Whether the apply must mark the object as adopted: it existed before an add-on declared it, so it must not be deleted with
+ * the add-on. An existing object is not marked if it already has our labels. Nor is it marked if Keelson, or a program that
+ * Keelson replaces, wrote it.
  */
 export function isAdoption({ live, desired, reason }: ApplyStep, { predecessors = [] }: SetIdentity): boolean {
   if (live.isAdopted || losesProtection(live, desired)) return true;
@@ -17,8 +18,9 @@ export function isAdoption({ live, desired, reason }: ApplyStep, { predecessors 
 }
 
 /**
- * Whether a rollback removes the protection from an object with data. The source may have dropped the object while it was
- * protected. The end of the rollback would then delete it.
+ * Whether a rollback would remove the prune protection from a CRD, Namespace, volume or Secret. For example, a user protects
+ * a volume, removes its manifest from the source, and then rolls back to a revision without the protection. When the
+ * rollback ends, the volume has neither a manifest nor protection, and would be pruned.
  */
 function losesProtection(live: ApplyStep["live"], { isRestored, ref, manifest }: DesiredObject): boolean {
   const isProtected = live.isPruneDisabled || live.modeLabel === "EnsureExists";

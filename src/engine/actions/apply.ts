@@ -55,7 +55,7 @@ interface Attempt {
   readonly needsLive: boolean;
   readonly remarks: string[];
   readonly warnings: Set<string>;
-  /** Fields that lost their managedFields entry in `takeOver`. Any that have no owner after the apply are deleted. */
+  /** Fields whose managedFields entry `takeOver` dropped. If such a field has no owner after the apply, it is deleted. */
   readonly orphaned: FieldSet[];
 }
 
@@ -96,8 +96,8 @@ export async function applyObject(
 
 /** Edits managedFields so that the apply drops the fields that were removed from the manifest, and no others. */
 async function prepareOwnership(attempt: Attempt, { live, desired, reason }: ApplyStep): Promise<void> {
-  // Also take over the fields if the object moved into or out of a package (an add-on with a `keelson.yaml`), because its
-  // field manager then changes. `needsTakeover` was computed too early to cover this case.
+  // Objects of packages (add-ons with a `keelson.yaml`) have their own field manager. So if the object moved into or out of
+  // a package, take its fields over from our previous manager. `needsTakeover` was computed too early to cover this.
   const hasMoved = live.hasApplyEntry && (live.package === undefined) !== (desired.manifest.package === undefined);
   if (live.needsTakeover || hasMoved) await takeOver(attempt);
   if (!live.isTrackingReliable) await migrateVersions(attempt);
@@ -111,8 +111,9 @@ async function prepareOwnership(attempt: Attempt, { live, desired, reason }: App
 const SCALED: ReadonlySet<string> = new Set(["Deployment", "ReplicaSet", "ReplicationController", "StatefulSet"]);
 
 /**
- * Gives up ownership of ignored fields, and of `spec.replicas` if the manifest omits it, so that an apply without them
- * keeps their values. Returns the object if patched. Pass `applied` after an apply that included the ignored fields.
+ * Removes some fields from our managedFields entry, so that an apply that omits them does not delete them. The fields are
+ * those in `keelson.dev/ignore-fields`, and `spec.replicas` if the manifest omits it. Returns the object if it was patched.
+ * If an apply has just set the ignored fields, pass that apply's object as `applied`.
  */
 async function giveUp(attempt: Attempt, applied?: KubeObject): Promise<KubeObject | undefined> {
   const {
@@ -219,8 +220,8 @@ async function sendTree(attempt: Attempt, onto?: KubeObject["metadata"]): Promis
 }
 
 /**
- * After our first apply to an existing or restored object, makes us the sole owner of the fields that we applied. Returns
- * the patched object, or undefined if no patch was needed.
+ * Makes Keelson the only owner of the fields that it applied. Does so only on the first apply to an object that already
+ * existed, or that was restored from a backup. Returns the patched object, or undefined if no patch was needed.
  */
 async function completeAdoption(
   attempt: Attempt,
@@ -345,10 +346,10 @@ async function migrateStored(attempt: Attempt): Promise<undefined> {
 }
 
 /**
- * Repairs a rejected apply: patches the list item or struct around each invalid field, applies again, and removes the
+ * Repairs a rejected apply. Patches the list item or struct around each invalid field, applies again, and removes the
  * patch's Update entry from managedFields. If the patch or the apply is rejected, the next patch replaces a larger part.
- * Fields that a later apply error names are ignored unless the `first` error named them too. If all attempts fail, throws
- * the apply's error, because the errors of our own patches mean nothing to the user.
+ * Only fields named in `first`, the original error, are repaired. If all attempts fail, throws the last apply's error,
+ * because an error about one of our patches would mean nothing to the user.
  */
 async function replaceParents(attempt: Attempt, first: KeelsonError): Promise<WriteResult> {
   const repair = new ParentRepair(attempt.tree, first.causes);

@@ -25,9 +25,10 @@ const PAGE = 100;
 /**
  * Checks whether applying a CRD would drop values from stored custom resources. Returns a deterministic message that names
  * the affected resources and fields, or says that they cannot be checked. Returns undefined if nothing is lost, or if the
- * object is not a CRD. Custom resources are listed only if the schema change could drop values. The check is stricter if
- * another tool installed the CRD and a package (an add-on with a `keelson.yaml`) now declares it. In that case, removing
- * any version or field counts as a loss.
+ * object is not a CRD. To save requests, the custom resources are read only if the schema change could drop values.
+ *
+ * The check is stricter if another tool installed the CRD and a package (an add-on with a `keelson.yaml`) now declares it.
+ * In that case, removing any version or field counts as a loss.
  */
 export async function droppedValues(
   cluster: Pick<Cluster, "client" | "identity">,
@@ -98,9 +99,11 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
   if (oldStorage === undefined || newStorage === undefined) return found;
   for (const version of new Set([oldStorage, newStorage, ...storedVersions(live)])) {
     const isKept = after.has(version);
-    // Assume that a conversion webhook preserves the values. For a version that is being removed, the live CRD's webhook
-    // counts too, because the storage migration keeps that webhook until it finishes. Do not rely on a webhook if the
-    // current storage version is being removed: that version may contain values that no other version can express.
+    // Assume that a conversion webhook preserves the values of objects that are stored in `version`.
+    // - If `version` stays, the new CRD must have the webhook.
+    // - If `version` is removed, the live CRD's webhook is enough, because the storage migration keeps it until the end.
+    // - If the removed `version` is the current storage version, no webhook is enough. That version may contain values that
+    //   no other version can express.
     const isConverted = isKept ? hasWebhook(wanted) : version !== oldStorage && [live, wanted].some(hasWebhook);
     const isMoved = (!isKept || oldStorage !== newStorage || hasWebhook(live)) && !isConverted;
     const targets = new Set([...(isKept ? [version] : []), ...(isMoved ? [newStorage] : [])]);
@@ -112,9 +115,10 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
 }
 
 /**
- * If the change removes the conversion webhook, returns the pairs of API versions in which to compare the objects. `from`
- * is a version that stays in the CRD and may have stored objects; `to` is the new storage version. Without the webhook,
- * objects stored in `from` are no longer converted, so they can lose values even if the schemas prune nothing.
+ * Handles a CRD change that removes the conversion webhook. Without the webhook, objects in an older version are no longer
+ * converted, so they can lose values even if the schemas prune nothing. To detect that loss, the caller reads each object in
+ * two API versions and compares the results. Returns these pairs of versions: `from` stays in the CRD and may have stored
+ * objects, and `to` is the new storage version.
  */
 function lostConversions(live: KubeObject, wanted: KubeObject): readonly (readonly [from: string, to: string])[] {
   const [storage, kept] = [storageOf(wanted), schemasOf(wanted)];

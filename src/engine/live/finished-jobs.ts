@@ -92,10 +92,12 @@ function contentIfFrom(applied: Digest, { digest, manifest }: DesiredObject): Pi
 }
 
 /**
- * Remembers finished Jobs until their manifests change, to decide whether a missing Job runs again. A successful Job that
- * its TTL removed does not run again. A Job that disappears before its TTL expires runs again, because a user presumably
- * deleted it for that purpose. A failed Job runs again after a back-off. A chart's successful Job runs again only with the
- * next upgrade. Deleting such a Job early does not rerun it, because the chart's own hooks may have deleted it.
+ * Remembers finished Jobs until their manifests change, to decide whether a Job that is missing from the cluster runs again:
+ * - A successful Job that its TTL removed does not run again.
+ * - A Job that disappears before its TTL expires runs again, because a user presumably deleted it to rerun it.
+ * - A failed Job runs again after a back-off.
+ * - A Helm chart's successful Job runs again only with the next upgrade. This applies even if the Job disappears before its
+ *   TTL expires, because one of the chart's own hooks may have deleted it.
  */
 export class FinishedJobs {
   readonly #clock: Pick<Clock, "now" | "monotonic">;
@@ -106,8 +108,8 @@ export class FinishedJobs {
    */
   readonly #running: Map<string, FinishedJob> = new Map();
   /**
-   * Another Keelson process's Job records, for Jobs that we recorded with a different manifest digest. Such a record
-   * replaces ours if it matches the desired manifest.
+   * Job records from another Keelson process that disagree with ours about the Job's manifest digest. If the other record's
+   * digest turns out to match the desired manifest, that record replaces ours.
    */
   readonly #others: Map<string, FinishedJob> = new Map();
 
@@ -171,8 +173,8 @@ export class FinishedJobs {
       this.#jobs.delete(key);
       return false;
     }
-    // If the Job already ran in this chart release, it is done even if its digest changed: labels and Secret masking can
-    // change a manifest without an upgrade.
+    // A Job runs only once per chart installation or upgrade, so ignore a changed digest here. The digest can change without
+    // an upgrade, because of labels or Secret masking.
     if (job.release !== undefined && job.release === release?.id) return true;
     const isSame = job.digest === digest || (job.content !== undefined && job.content === contentOf(manifest));
     if (!isSame || job.failures !== undefined) return false;
@@ -190,8 +192,8 @@ export class FinishedJobs {
   remember(jobs: readonly FinishedJob[]): void {
     for (const job of jobs) {
       const own = this.#jobs.get(job.key);
-      // For a chart's Job, prefer the record that the leader stored. It names the right chart release, whereas this process
-      // may have had an outdated render as a follower.
+      // For a chart's Job, prefer the record that the previous leader stored. While this process was a follower, it may have
+      // had outdated chart manifests, so its own record may name the wrong chart installation or upgrade.
       if (own === undefined || (own.digest === job.digest && own.release !== undefined)) this.#jobs.set(job.key, job);
       else if (own.digest !== job.digest) this.#others.set(job.key, job);
     }

@@ -105,16 +105,15 @@ export class LiveRecords {
     read: { readonly servedVersions: readonly string[]; readonly metadataOnly: boolean; readonly sentAt: number },
   ): void {
     const { servedVersions, metadataOnly, sentAt } = read;
-    // If the object has the set's labels, the label selectors match it. Record that, so that the object is treated as
-    // deleted if a later list omits it.
+    // An object with the set's labels matches the set's label selectors, so every list should include it. Set `isSelected`,
+    // so that the object is treated as deleted if a later list omits it.
     const isSelected = this.#cluster.identity.classLabels(object.metadata.labels ?? {}).length > 0;
     this.put(this.observe(object, { scoped: { resource, metadataOnly }, servedVersions, isSelected }), { sentAt });
   }
 
   /**
-   * Whether a response is outdated: a list of its kind finished after the request was sent, and has a newer
-   * resourceVersion. If that list omitted the object, then the object was deleted, and no watch event will report the
-   * deletion.
+   * Whether a response is older than the latest list of its kind. Such a response must not be stored. The object may have
+   * been deleted between the response and the list, and no watch event would report that deletion.
    */
   #isOlderThanList({ ref, resourceVersion, isSelected }: LiveRecord, sentAt: number): boolean {
     const list = this.#lists.get(groupKindKey(ref));
@@ -147,8 +146,8 @@ export class LiveRecords {
   }
 
   /**
-   * Stores a record from a watch event, or from the watch's list if `isInitial` is set. `isSettled` is false for a record
-   * from a list while any watch is still listing.
+   * Stores a record from a watch. `isInitial` is true if the record comes from the watch's list rather than from an event.
+   * `isSettled` is false if it comes from a list and some watch has not finished listing yet.
    */
   onUpsert(
     watch: EventSource,
@@ -197,9 +196,12 @@ export class LiveRecords {
   }
 
   /**
-   * After a relist, drops the records of objects that were applied and then deleted while the watch was broken. A record
-   * that is newer than the list gets a short grace period. If the watch has not reported the object by then, the object was
-   * lost in an etcd restore, and its record is dropped too.
+   * After a relist, drops the records of objects that we applied but that the list does not contain. Those objects were
+   * deleted while the watch was broken.
+   *
+   * If a record's resourceVersion is newer than the list's, the object may simply have been created after the list. The
+   * watch then gets a few seconds to report the object. If it does not, the object was lost in an etcd restore, and the
+   * record is dropped too.
    */
   dropUnlisted(kind: string, listedAt: string, signal: () => AbortSignal | undefined): void {
     this.#lists.set(kind, { resourceVersion: listedAt, endedAt: this.#cluster.clock.monotonic() });

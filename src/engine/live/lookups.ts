@@ -24,9 +24,9 @@ export interface LookupsOptions {
 }
 
 /**
- * Reads the desired objects that the set's label selectors did not find. Such an object may exist without our labels, and
- * is then adopted (Reconcile) or left alone (EnsureExists). An object that the lookup does not find counts as absent. So
- * does an object whose lookup fails: the engine then attempts the write, which reports the error.
+ * Reads the desired objects that the set's label selectors did not find. Such an object may exist without our labels, and is
+ * then adopted (Reconcile) or left alone (EnsureExists). If the read finds nothing, the object counts as absent. If the read
+ * fails, the object counts as absent too, so that the engine attempts the write and reports that request's error.
  */
 export class Lookups {
   readonly #cluster: Cluster;
@@ -77,9 +77,9 @@ export class Lookups {
   }
 
   /**
-   * Reads objects from the cluster, and marks them all as looked up at the same time. This keeps the apply order, which
-   * would otherwise depend on which response arrives first. Requests for one kind may hang, so after a timeout each object
-   * is marked as soon as its response arrives.
+   * Reads objects from the cluster, and then marks them all as looked up, which allows the engine to apply them. Marking
+   * them together preserves the apply order. Otherwise the object whose response arrives first would be applied first.
+   * Requests for one kind may hang, so after a timeout each object is marked as soon as its response arrives.
    */
   async #lookUp(rows: readonly ObjectRow[], signal: AbortSignal): Promise<void> {
     if (rows.length === 0) return;
@@ -166,8 +166,8 @@ async function getEach(cluster: Cluster, group: ServedGroup): Promise<void> {
 async function list(cluster: Cluster, group: ServedGroup): Promise<boolean> {
   const { watches, objects, unknown, resource, servedVersions, signal } = group;
   const wanted = new Map(unknown.map((desired) => [desired.ref.name, objects.get(desired.key)?.live]));
-  // List only metadata if none of the objects has a record yet; metadata is enough for an adoption. Objects that have a
-  // record are being polled for drift, so their values are needed.
+  // An object without a cached record is read only to decide whether to adopt it, and metadata is enough for that. An object
+  // with a record is read to detect drift, which needs the whole object.
   const metadataOnly = ![...wanted.values()].some((known) => known !== undefined);
   const selection = { namespace: unknown[0]?.ref.namespace, metadataOnly, signal };
   const sentAt = cluster.clock.monotonic();

@@ -79,8 +79,9 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   }
   const { emptyLeaves } = baseline;
   Object.assign(record, { emptyLeaves }, entry === undefined ? undefined : ownedRecord(object, entry, emptyLeaves));
-  // Detect whether a field that Keelson left to another manager has changed owner, for example because a user took
-  // `spec.replicas` from an autoscaler. Keelson must then apply that field again, even though its own fields are unchanged.
+  // Keelson leaves ("yields") some fields to other managers, such as `spec.replicas` to an autoscaler. `hasEnded` means that
+  // this no longer applies, for example because a user has since set the replicas. Keelson must then apply the field again,
+  // even though none of the fields that it owns has changed.
   const hasEnded = yieldsFields(desired, baseline) && record.mayYield !== true;
   if (hasEnded || (yieldsFields(desired, record) && !(baseline.mayYield && equalsBaseline(record, baseline)))) {
     const compared = compareWithText(record, { object, entry, tree: expected(), desired, identity });
@@ -93,8 +94,8 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
     const { uid, setHash, valueHash } = baseline;
     return Object.assign(record, { uid, setHash, valueHash });
   }
-  // Compute the drift details lazily, so that they do not delay the repair. Computing them now would double this function's
-  // run time.
+  // Compute the details of the drift lazily. Computing them now would double this function's run time, and delay the apply
+  // that reverts the drift.
   fillSoon(record, "drift", () => explainDrift(object, expected(), identity.manager));
   fillSoon(record, "driftPatch", () => driftPatch(object, record.drift, { manifest: desired.manifest, identity }));
   return record;
@@ -218,8 +219,8 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
 }
 
 /**
- * Whether the object's managedFields contain an Apply entry from any Keelson set. Only add-on sets define `isOtherSet`; for
- * other sets, the result is always true.
+ * Whether the object's managedFields contain an Apply entry from any Keelson set. The check needs `isOtherSet`, which only
+ * sets of add-ons define. Without `isOtherSet`, the result is always true.
  */
 function isAppliedByAnySet({ metadata }: KubeObject, { isOtherSet }: SetIdentity): boolean {
   const entries = metadata.managedFields ?? [];

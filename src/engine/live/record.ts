@@ -43,8 +43,8 @@ export interface LiveRecord {
   /** Keelson applied the object, but managedFields no longer show that, for example after a restore from a backup. */
   readonly isRestored?: boolean;
   /**
-   * The object has a field that Keelson may leave to other managers. Only matters for objects of packages: see
-   * `withoutYieldedFields`.
+   * The object is a webhook configuration or is autoscaled, so Keelson may leave its `failurePolicy` or `spec.replicas` to
+   * another manager. Only matters for objects of packages: see `withoutYieldedFields`.
    */
   readonly mayYield?: boolean;
   /**
@@ -53,9 +53,10 @@ export interface LiveRecord {
    */
   readonly hasYielded?: boolean;
   /**
-   * A hash over both the live object and its manifest. Set only if their values differ literally, as they do when the API
-   * server drops empty values, adds defaults or normalises quantities. Only an apply can show that such an object is in
-   * sync. Keelson stores the hash so that it need not repeat that apply after a restart.
+   * A hash of the live object together with its manifest. Set only if the live values differ from the manifest's text, for
+   * example because the API server dropped empty values, added defaults or normalised a quantity. A comparison cannot show
+   * that such an object is in sync, so Keelson applies it once and then stores this hash. After a restart, an unchanged hash
+   * makes that apply unnecessary.
    */
   readonly fingerprint?: string | undefined;
   /** The object is a Job that failed. */
@@ -101,8 +102,8 @@ export interface LiveRecord {
   /** Hash of the live values of the fields that our Apply entry owns; "" if there is no such entry. */
   readonly valueHash: string;
   /**
-   * The fields that the manifest sets to an empty value, and how the API server stored them. Later states of the object
-   * must be hashed with this same data, or their hashes cannot be compared with this record's.
+   * The fields that the manifest sets to `{}`, `[]` or null, and how the API server stored them. `valueHash` depends on this
+   * data. So a later state of the object must be hashed with the same data, or the two hashes cannot be compared.
    */
   readonly emptyLeaves: EmptyLeaves | undefined;
   /** The live values literally equal the desired ones. Computed if there is no earlier apply result to compare with. */

@@ -16,7 +16,8 @@ export interface PruneScope {
   /** Kinds that are no longer desired, but may still have objects. */
   readonly alsoKinds: readonly GroupKind[];
   /**
-   * Watch full objects of every kind, so that no new list is needed when a kind first gets a desired object. Default false.
+   * Watch full objects of every kind, not only metadata. This avoids a relist when the first object of a kind is declared.
+   * Default false.
    */
   readonly isWarm?: boolean;
   /** Kinds that are only read by name, never listed or watched. */

@@ -10,8 +10,9 @@ import { observe } from "./observe.ts";
 import { type Baseline, equalsBaseline, type LiveRecord } from "./record.ts";
 
 /**
- * Guards against missed watch events: compares one random in-sync object with the result of a dry-run apply. If they
- * differ, invalidates the object's baseline so that the object is applied again, and returns the object's key.
+ * Guards against missed watch events: compares one random in-sync object with the result of a dry-run apply. If they differ,
+ * returns the object's key and forces a real apply, by invalidating the object's baseline (the recorded result of its last
+ * apply).
  */
 async function checkOne(cluster: Cluster, objects: Objects, signal: AbortSignal): Promise<string | undefined> {
   const all = [...objects.desired.objects.keys()];

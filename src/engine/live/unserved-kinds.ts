@@ -71,7 +71,10 @@ export class UnservedKinds {
     }
   }
 
-  /** Rebuilds the desired set if a kind is no longer served. A paused object sends no request that would reveal that. */
+  /**
+   * Rebuilds the desired set if a kind is no longer served. Normally a failed apply reveals the removal of a kind, but a
+   * paused object is never applied.
+   */
   async #checkRemoved(): Promise<void> {
     for (const { desired } of [...this.#port.objects.open]) {
       if (desired?.resource === undefined) continue;

@@ -147,7 +147,8 @@ export class Watches {
     };
     const watch: Watch = { id, scoped, stop: new AbortController(), key, refresh, state: "listing" };
     this.#watches.set(id, watch);
-    // Pruning stops while any watch is listing. Reset the flag, so that `onSynced` is called again when this list ends.
+    // Pruning stops while any watch is listing, and resumes on `onSynced`. Reset the flag, so that `onSynced` is called
+    // again when this new watch has finished its list.
     this.#wasSynced = false;
     const run = async (): Promise<void> => {
       heartbeat?.expect("discovering API versions", VERSIONS_WITHIN_MS);
@@ -250,7 +251,9 @@ function isUnselected(row: ObjectRow | undefined): boolean {
 }
 
 const NAMED = "name:";
-/** How long discovery may take before the watchdog treats it as stuck. Far longer than it needs, even with retries. */
+/**
+ * The watchdog treats discovery as stuck after this time. The limit is far longer than discovery needs, even with retries.
+ */
 const VERSIONS_WITHIN_MS = 15 * 60_000;
 
 function watchId({ resource, metadataOnly }: ScopedKind, selector: string): string {

@@ -6,14 +6,15 @@ import type { Inventory } from "./inventory.ts";
 /** The deletions and applies that are still pending from earlier source changes. Stored as JSON. */
 export interface ChangesState {
   /**
-   * The keys of removed objects, grouped by the id of the source change that removed them, newest first. A key may appear
-   * in several groups.
+   * The keys of removed objects, grouped by the id of the source change that removed them. The newest change comes first. A
+   * key may appear in several groups.
    */
   readonly removed: readonly (readonly [change: number, keys: readonly string[]])[];
   readonly unapplied: readonly (readonly [key: string, digest: Digest, change: number])[];
   /**
-   * For each entry of `unapplied`: its add-on, and the ids of the source changes whose prunes wait until that entry is
-   * applied. The ids include every change to the add-on since it was last fully applied.
+   * One item for each entry of `unapplied`: the entry's add-on, and a list of source change ids. Objects that those changes
+   * removed are not pruned until the entry is applied. The list includes every change to the add-on since the add-on was
+   * last fully applied.
    */
   readonly joined?: readonly (readonly [addon: string, changes: readonly number[]])[];
 }
@@ -41,9 +42,12 @@ const MAX_JOINED = 20;
 const NOTHING: ChangesState = { removed: [], unapplied: [] };
 
 /**
- * Gives each change of the source a sequential id, so that a prune waits only for the objects that were edited in the same
- * change. For earlier changes, only the pending deletions and applies are remembered. Any other deletion or apply is
- * treated as part of the current change.
+ * Numbers the source changes. A source change is one edit of the files, or several edits in quick succession. A removed
+ * object is pruned only after the other objects of the same change are applied, because one of them may replace it. The
+ * numbers keep the prune from waiting for unrelated changes too.
+ *
+ * For earlier changes, only the pending deletions and applies are remembered. Any other deletion or apply is treated as part
+ * of the current change.
  */
 export class Changes {
   readonly #inventory: Inventory;
@@ -58,7 +62,7 @@ export class Changes {
    */
   #restored: Map<string, readonly number[]> = new Map();
   #inputs: Inputs | undefined;
-  /** The ids of earlier source changes whose prunes waited for a version that the current change has replaced. */
+  /** The ids of earlier source changes whose prunes must also wait for the current change. See {@link takeInputs}. */
   #replaced: readonly number[] = [];
   /** See {@link includeHidden}. */
   #hidden: readonly number[] = [];
@@ -94,12 +98,12 @@ export class Changes {
   }
 
   /**
-   * An error, such as an unreadable file, can make an object look removed. The change that fixes the error may then really
-   * remove the object. This method makes the prunes of such objects also wait until the current change is applied. Call it
-   * when the source's errors may have changed.
+   * Makes the prunes of objects that a source error may have hidden wait for the current change too. For example, an
+   * unreadable file makes its objects look removed. The edit that fixes the file may really remove one of them, and that
+   * prune must wait until the rest of the edit is applied. Call this method when the source's errors may have changed.
    *
-   * `live` has the keys of the undesired objects in the cluster. It is needed because the inventory lacks objects that
-   * disappeared from the source while Keelson was not running.
+   * `live` has the keys of the undesired objects in the cluster. The inventory alone is not enough, because it lacks objects
+   * that disappeared from the source while Keelson was not running.
    */
   includeHidden(live: readonly string[] = []): void {
     const hidden = [...this.#inventory.keys(), ...live].filter((key) => this.#inventory.of(key).isRemoved !== true);
@@ -110,10 +114,11 @@ export class Changes {
   }
 
   /**
-   * Finds the earlier versions that the source replaced before they were applied: a package that was edited again, or an
-   * object that is no longer declared. The prunes that waited for such a version then also wait for everything in the
-   * current change. For example, one change moves an object into a package, and the next moves it on to another add-on. The
-   * object must not be pruned before that add-on is applied.
+   * Finds pending versions that will never be applied: the package was edited again, or the object is no longer declared. A
+   * prune that waited for such a version must wait for the whole current change instead.
+   *
+   * For example, one change moves an object into package A. Before A is applied, the next change moves the object on to
+   * add-on B. The object must not be pruned before B is applied.
    */
   takeInputs(desired: Inputs | undefined): void {
     this.#inputs = desired;
@@ -125,9 +130,9 @@ export class Changes {
   }
 
   /**
-   * The source change ids to record for an object that is being removed now. The ids include earlier changes to its add-on
-   * that were waiting for a render or for a pin to end. One of those changes may have removed the object, because the object
-   * stays in the desired set until they take effect.
+   * The ids of the source changes that may have removed an object that has just left the desired set. Besides the current
+   * change, these are earlier changes to the object's add-on that were waiting for a render or for a pin to end. Such a
+   * change takes effect late, so an object that it removed leaves the desired set late too.
    */
   ofRemoval(addon?: string, key = ""): readonly number[] {
     return union([this.#current, ...this.#waitingIn(addon)], this.#restored.get(key) ?? []);
@@ -162,8 +167,9 @@ export class Changes {
   }
 
   /**
-   * The id of the source change that introduced this unapplied version. If a package is edited in one change and rendered
-   * during a later change, its objects get the later id. So do the objects that the render removes.
+   * The id of the source change that introduced this unapplied version. A package may be edited in one change, but rendered
+   * only during a later change. The later change then counts as having introduced the rendered objects, and as having
+   * removed the objects that the render lacks.
    */
   thatBrought({ key, digest }: Version): number {
     const known = this.#earlier.get(key);
@@ -171,9 +177,9 @@ export class Changes {
   }
 
   /**
-   * The ids of the source changes whose prunes must wait until this version is applied. The ids include earlier changes to
-   * the same add-on that were never applied. So if a user edits a failing add-on and it still fails, the earlier prunes
-   * keep waiting.
+   * Returns source change ids. Objects that those changes removed are not pruned until `version` is applied. The ids include
+   * earlier changes to the same add-on that were never applied. For example, if a user edits a failing add-on and it still
+   * fails, the prunes from before the edit keep waiting.
    */
   joinedBy(version: Version): readonly number[] {
     const earlier = this.#earlierOf(version);
@@ -202,8 +208,8 @@ export class Changes {
 
   /**
    * The state to store; undefined if nothing is pending. The result is deterministic. `isOpen` means that the source is
-   * still being edited, so more edits may join the current change. The objects that this change removes are then not stored
-   * yet, so that after a restart their prunes still wait for the remaining edits.
+   * still being edited, so the current change may grow. If an open change has removed objects, this method returns the state
+   * from before the change. After a restart, the removals and the remaining edits then still count as one change.
    */
   state(removed: readonly string[], unapplied: readonly Version[], isOpen = false): ChangesState | undefined {
     if (removed.length + unapplied.length === 0) return undefined;
@@ -221,7 +227,7 @@ export class Changes {
   }
 }
 
-/** The key under which a package or a pinned add-on is stored as a whole. */
+/** The key for an entry that stands for a whole package or pinned add-on, rather than for one object. */
 export function packageKey(name: string): string {
   return `package ${name}`;
 }

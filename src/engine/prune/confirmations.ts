@@ -69,8 +69,8 @@ export class Confirmations implements Confirmed {
     for (const each of listed) this.#add(each.live.uid, shown.get(each.live.uid) ?? reasonsOf(each, keys));
     const others = held.filter(({ live }) => !this.has(live.uid));
     const packages = new Set(listed.flatMap(({ live }) => live.package ?? []));
-    // If a package's deletion is confirmed, mark its unconfirmed data objects (such as volumes) as removed. They stay in
-    // the cluster and are listed in the status, but they do not delay the package's delete hooks.
+    // A user may confirm deleting a package but not its data objects, such as volumes. Mark those objects as removed, so
+    // that they do not delay the package's delete hooks. They stay in the cluster and are listed in the status.
     for (const { live } of others.filter(isData))
       if (packages.has(live.package ?? "")) this.#inventory.note(live.key, { isRemoved: true });
     const after = judge();

@@ -59,9 +59,9 @@ export function declaredWithin({ kind, name }: ObjectRef, desired: DesiredSet): 
 }
 
 /**
- * Finds objects that no Keelson set created, but that would be deleted with a Namespace or CRD. Returns a summary such as
- * `3 Deployment, 1 Secret`, or undefined if there are none. An object counts as created by Keelson if its owner does. If a
- * kind cannot be listed, it is assumed to have objects that Keelson did not create.
+ * Finds foreign objects that would be deleted with a Namespace or CRD. An object is foreign unless a Keelson set created it,
+ * or created an object in its `ownerReferences`. Returns a summary such as `3 Deployment, 1 Secret`, or undefined if there
+ * are none. If a kind cannot be listed, it is assumed to have foreign objects.
  */
 export async function foreignContents(
   cluster: Cluster,
@@ -144,15 +144,15 @@ function isNothing({ code }: KeelsonError): boolean {
 }
 
 /**
- * Selects the objects that no Keelson set created. `listed` contains the kinds that were listed completely. If an object's
- * owner has one of these kinds but is not in `found`, the owner has been deleted.
+ * Selects the objects that no Keelson set created. `listed` contains the kinds that were listed completely, and is used to
+ * detect deleted owners: an owner of such a kind that is missing from `found` no longer exists.
  */
 function foreignAmong(found: readonly Found[], { identity }: Cluster, listed: ReadonlySet<string>): readonly Found[] {
   const byUid = new Map(found.map((each) => [each.object.metadata.uid, each]));
   const isOurs = ({ object }: Found, depth = 0): boolean => {
     const { managedFields = [], labels = {} } = object.metadata;
-    // An object that we applied counts as ours only if it has the labels that allow pruning. An EnsureExists object lacks
-    // them, and a user may also have removed them.
+    // An object that we applied counts as ours only if it has the labels that allow pruning. EnsureExists objects never have
+    // those labels, and a user can remove them from any other object.
     const isPruned = identity.classLabels(labels).length > 0;
     if (isPruned && isAppliedBy(object, identity)) return true;
     const others = managedFields.filter(

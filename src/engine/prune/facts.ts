@@ -48,8 +48,9 @@ export interface PruneFacts {
   readonly policies?: Pick<RemovalPolicies, "of">;
   readonly order?: RemovalOrder | undefined;
   /**
-   * Returns the unapplied objects that were edited in the same source change that removed `object`. Also returns another
-   * add-on's pending version if its files mention `object`, because the object may be moving there. Default: none.
+   * Returns the unapplied manifests that may have to be applied before `object` is pruned. These are the manifests that were
+   * edited in the source change that removed `object`. The result also includes a pending version of another add-on if that
+   * version's files mention `object`, because the object may be moving there. Default: none.
    */
   readonly unappliedWith?: (object: Removed) => readonly Unapplied[];
   /** Returns the sequence number of the source change that removed an object. */
@@ -99,8 +100,8 @@ export interface Removed {
   readonly addon: string | undefined;
   readonly policy: RemovalPolicy;
   /**
-   * Set if objects of this kind are not pruned, but this one is deleted anyway together with the object `ref`. That object
-   * is a webhook backend, a Namespace or a CRD.
+   * Set if the object's kind is not pruned, but the object must be deleted anyway because `ref` is deleted. `ref` is the
+   * object's Namespace, its CRD or, for a webhook, its backend.
    */
   readonly takenBy?: { readonly ref: ObjectRef; readonly isDue: boolean } | undefined;
 }
@@ -121,8 +122,8 @@ export interface Batch {
    */
   mayGo(key: string): boolean;
   /**
-   * Whether a user confirmed this object's deletion. Even then, a rule must report any reason not to delete it that the
-   * user was not shown.
+   * Whether a user confirmed this object's deletion. A rule must still report its findings for such an object, because the
+   * confirmation overrides only the findings that the user was shown.
    */
   isRequested(live: LiveRecord): boolean;
 }

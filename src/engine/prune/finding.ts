@@ -45,8 +45,9 @@ export interface Finding {
    */
   readonly isData?: boolean | undefined;
   /**
-   * Set if it is uncertain whether the object was really removed from the source. `first`: the source has had errors ever
-   * since the object went missing. `late`: the object already counted as removed before the doubt arose.
+   * Set if the object may be missing from the source by accident, for example because a file is unreadable.
+   * - `first`: the source has had errors ever since the object went missing, so the object may never have been removed.
+   * - `late`: the object already counted as removed before the source's problem appeared.
    */
   readonly doubt?: "first" | "late" | undefined;
   /**
@@ -73,9 +74,9 @@ export interface Outcome {
 }
 
 /**
- * The id under which a confirmation stores a {@link Finding}. A finding with `isLeftOver` always gets the effect `confirm`
- * in its id. Otherwise the id would change when the effect becomes `wait`, which happens while the object waits to be
- * deleted with its Namespace.
+ * The id under which a confirmation stores a {@link Finding}. The id starts with the finding's effect, but always with
+ * `confirm` if `isLeftOver` is set. Such a finding's effect changes to `wait` while the object waits to be deleted with its
+ * Namespace. If the id changed too, the user's confirmation would no longer match.
  */
 export function idOf({ rule, effect, message, isLeftOver, isExact, subject }: Finding): string {
   return [isLeftOver === true ? "confirm" : effect, rule, (isExact === true ? message : subject) ?? []]
@@ -89,9 +90,9 @@ export function isOverridable({ effect, isFirm }: Finding): boolean {
 }
 
 /**
- * The id that a confirmation must list to override a {@link Finding}. Undefined for a wait that ends without user action,
- * so that users cannot skip such a wait. Also undefined for the rules `prune-limit` and `not-confirmed`, which any
- * confirmation overrides.
+ * The id that a confirmation must list to override a {@link Finding}. Undefined if no id is needed or accepted:
+ * - Users cannot skip a wait that ends by itself.
+ * - Any confirmation overrides the rules `prune-limit` and `not-confirmed`.
  */
 export function reasonIdOf(finding: Finding): string | undefined {
   const isReason = isOverridable(finding) && isHolding(finding);

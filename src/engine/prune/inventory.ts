@@ -22,7 +22,10 @@ export interface InventoryEntry {
   readonly knownBroken: ReadonlySet<string>;
   /** The source has been missing or empty at some point since it last declared the object. */
   readonly sinceEmpty: boolean;
-  /** The object was removed before the first scan of the cluster, or while its kind was not pruned. */
+  /**
+   * The object is a leftover: it was removed from the source before Keelson first scanned the cluster, or at a time when its
+   * kind was not pruned.
+   */
   readonly isLeftOver: boolean;
   /**
    * The object was missing while the source was stable and had no errors. From then on it counts as removed, even if an
@@ -30,8 +33,9 @@ export interface InventoryEntry {
    */
   readonly isRemoved?: boolean;
   /**
-   * The object is deleted only if a user confirms it explicitly. Set once the user has been told that a confirmation is
-   * needed. Also set if a confirmation of other objects would have unblocked this object's deletion as a side effect.
+   * The object is deleted only if a user confirms its deletion explicitly. Set once the status has reported that a
+   * confirmation is needed. Also set if a user confirmed only other deletions, and that would have unblocked this object's
+   * deletion as a side effect.
    */
   readonly needsConfirmation?: boolean;
 }
@@ -44,8 +48,8 @@ export interface MissingState {
   /** The keys of the source's problems, such as unreadable files, in the last snapshot. */
   readonly broken: readonly string[];
   /**
-   * The source directory was empty before the cluster was scanned. Used as `sinceEmpty` for objects that are not in
-   * `missing`.
+   * The source directory was empty at some point before Keelson had listed the cluster's objects. For an object that is not
+   * in `missing`, this is the default of `InventoryEntry.sinceEmpty`.
    */
   readonly wasEmpty: boolean;
   readonly missing: readonly {
@@ -63,8 +67,8 @@ export interface InventoryOptions {
   /** Whether a removed object's kind is pruned. Default: every kind is pruned. */
   readonly isPruned?: (key: string) => boolean;
   /**
-   * The cluster has never been scanned. If the first scan finds an undesired object, its entry gets `isLeftOver`. Default:
-   * false.
+   * True if Keelson has never scanned this cluster. Undesired objects that the first scan finds are then marked as leftovers
+   * (`InventoryEntry.isLeftOver`). Default: false.
    */
   readonly isInitialSearch?: boolean;
 }
@@ -97,12 +101,12 @@ const NO_PROBLEMS: ReadonlySet<string> = new Set();
 export class Inventory {
   readonly #entries: Map<string, Partial<InventoryEntry>> = new Map();
   /**
-   * The uids of objects that need a confirmation according to the stored state, but have not been seen in the cluster yet.
-   * When an object is seen, its entry gets `needsConfirmation` instead.
+   * The uids of objects that need a confirmation according to the stored state, but that this process has not seen in the
+   * cluster yet. Once an object is seen, its uid is removed here and `needsConfirmation` is set on its entry.
    */
   readonly #unseen: Set<string> = new Set();
   #broken: ReadonlySet<string> = NO_PROBLEMS;
-  /** The source's problems from before this process started. Used as `knownBroken` for objects that have no entry. */
+  /** The source's problems from before this process started. The default of `InventoryEntry.knownBroken`. */
   #initialBroken: ReadonlySet<string> = NO_PROBLEMS;
   #wasEmpty = false;
   #startedMs = 0;
@@ -236,8 +240,8 @@ export class Inventory {
   }
 
   /**
-   * Call with removed objects that exist in the cluster. Sets `needsConfirmation` on those passed to {@link
-   * requireConfirmation}.
+   * Takes the removed objects that exist in the cluster. Sets `needsConfirmation` on each object whose uid was passed to
+   * {@link requireConfirmation}.
    */
   see(live: readonly LiveRecord[]): void {
     for (const { key, uid } of this.#unseen.size > 0 ? live : [])
@@ -270,8 +274,8 @@ export class Inventory {
   }
 
   /**
-   * Forgets the objects that are not in `live`. If the source has recorded where an object was declared, that origin is
-   * kept, because an etcd restore can bring the object back.
+   * Forgets the objects that are not in `live`, except for where they were declared, if the source has recorded that. The
+   * location is needed again if an etcd restore brings the object back.
    */
   retain(live: ReadonlySet<string>): void {
     this.#unseen.clear();
@@ -283,8 +287,9 @@ export class Inventory {
   }
 
   /**
-   * The state that must survive a restart. `live` has the keys of the undesired objects in the cluster. If that list is not
-   * complete yet (`isComplete` is false), all other entries are stored too, so that their prunes stay held.
+   * The state that must survive a restart. `live` has the keys of the undesired objects in the cluster. `isComplete` is
+   * false while some kinds are not listed yet. An object that is not in `live` may then still exist, so all entries are
+   * stored. Otherwise a held prune could be forgotten.
    */
   state(live: Iterable<string>, isComplete: boolean): MissingState {
     const keys = isComplete ? live : [...live, ...this.keys()];
@@ -308,7 +313,7 @@ export class Inventory {
     return [...this.#entries].flatMap(([key, { sinceMs }]) => (sinceMs === undefined ? [] : key));
   }
 
-  /** The keys of the objects whose last files are known. */
+  /** The keys of the objects for which it is known which files last declared them. */
   withOrigin(): readonly string[] {
     return [...this.#entries].flatMap(([key, { files }]) => (files?.length ? key : []));
   }

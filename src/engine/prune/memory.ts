@@ -33,7 +33,9 @@ export class PruneMemory {
   readonly #situation: Situation;
   /** See `RemovalEvidence.changeBegan`; undefined before the first desired set. */
   #changeBegan: number | undefined;
-  /** The keys of the source's errors in the last desired set; undefined before the first. */
+  /**
+   * The keys of the source's errors in the last desired set, one per line. Undefined until the first desired set arrives.
+   */
   #errors: string | undefined;
   /** The keys of the objects that may be missing by accident, for example because their file is empty. */
   readonly #doubted: Set<string> = new Set();
@@ -60,7 +62,8 @@ export class PruneMemory {
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired);
     const errors = [...desired.broken].sort().join("\n");
-    // Objects can also look removed because their file is empty, which is not an error. Find those for which that has ended.
+    // An empty file is not an error, but it also makes objects look removed. `unhidden` lists the objects for which such an
+    // explanation applied before, but no longer does.
     const unhidden = [...this.#doubted].filter((key) => !this.#isDoubted(key));
     for (const key of unhidden) this.#doubted.delete(key);
     if (errors !== this.#errors || unhidden.length > 0) changes.includeHidden(removed);
@@ -114,10 +117,11 @@ export class PruneMemory {
     const missing = inventory.state(keys, isComplete);
     const removed = missing.missing.map(({ key }) => key);
     const isOpen = removed[0] !== undefined && (source?.settlesAt(parseRefKey(removed[0])) ?? 0) > clock.monotonic();
-    // Omit manifests that are about to be applied, so that a normal change causes no write of the state. Two exceptions:
+    // Do not store manifests that are about to be applied, so that a normal change causes no write of the state. There are
+    // two exceptions:
     // - If a deletion is waiting, store all unapplied manifests.
-    // - If any manifest is waiting or has failed, also store all unapplied packages. Their renders may remove objects, and
-    //   those prunes must wait for this change.
+    // - If any manifest is waiting or has failed, also store all unapplied packages. A package's new render may remove
+    //   objects, and their prunes must then wait for the waiting or failed manifest.
     const isAwaited = removals.some(({ kind }) => kind === "waiting");
     const hasOthers = unapplied.some(({ state }) => state !== "soon");
     const stored = unapplied.filter(
@@ -135,9 +139,9 @@ export class PruneMemory {
   }
 
   /**
-   * Whether a desired set starts a new source change. An edit starts one, but edits in quick succession share one change.
-   * Pinning or resuming an add-on starts one too. Otherwise the resulting deletions would wait for the latest edit, which
-   * may be unrelated.
+   * Whether a desired set starts a new source change (see `Changes`). An edit starts a new change, unless it follows the
+   * previous edit quickly. Pinning or resuming an add-on also starts a new change. Otherwise the deletions that the pin or
+   * resume causes would count as part of the latest edit, and would wait for that unrelated edit to be applied.
    */
   #beginsChange({ policies, isHeld }: DesiredSet): boolean {
     const { source, objects, clock } = this.#situation;
@@ -153,8 +157,8 @@ export class PruneMemory {
   }
 
   /**
-   * The manifests that are not applied yet. While Keelson ignores the source (see {@link isIgnored}), this
-   * includes those that were not applied when it began to ignore the source.
+   * The manifests that are not applied yet. While Keelson ignores the source (see {@link isIgnored}), the desired objects do
+   * not show which those are. The result then includes the manifests that were unapplied just before.
    */
   #unapplied(): readonly Pending[] {
     const { objects, changes } = this.#situation;
@@ -176,8 +180,9 @@ function isIgnored({ policies, isEmpty }: DesiredSet): boolean {
 }
 
 /**
- * The source's version of each pinned add-on, unless it is already in `known`. These versions delay no prune. They are
- * stored for the time when the add-on is resumed: its deletions are then attributed to the edits made while it was pinned.
+ * Returns an "unapplied" entry for each pinned add-on, for the version that is in the source. Skips add-ons that are already
+ * in `known`. These entries delay no prune while the pin lasts. They record which source changes edited the add-on in the
+ * meantime. When the add-on is resumed, its deletions count as part of those changes.
  */
 function behindPins({ policies }: DesiredSet, known: readonly Pending[]): readonly Pending[] {
   return (policies?.pinned ?? []).flatMap((addon): readonly Pending[] => {
@@ -196,8 +201,9 @@ function isFromRevision({ objects, policies }: DesiredSet, key: string): boolean
 }
 
 /**
- * Returns the object's uid if it belongs in the stored list `passedOver`. That list is for the previous Keelson release,
- * which does not know `needsConfirmation` and would otherwise delete the object without a confirmation.
+ * Returns the object's uid if it belongs in `EngineState.passedOver`, the stored list of objects that need a confirmation.
+ * The list is written in case the previous Keelson release reads the state. That release does not know `needsConfirmation`,
+ * and would otherwise delete the object without a confirmation.
  */
 function passedOverUid(removal: Removal): readonly string[] {
   if (removal.kind !== "kept") return [];
@@ -205,9 +211,9 @@ function passedOverUid(removal: Removal): readonly string[] {
 }
 
 /**
- * Whether a finding tells the user that the object is deleted only after a confirmation. A finding with `isLeftOver` makes
- * no such promise, because different prune settings could delete the object without one. The exception is an object that
- * contains data, which always needs a confirmation.
+ * Whether a finding promises the user that the object is deleted only after a confirmation. A finding with `isLeftOver`
+ * normally makes no such promise, because a change of the prune settings could delete the object unconfirmed. It does make
+ * the promise if the object contains data, because deleting data always needs a confirmation.
  */
 function promisesConfirmation(finding: Finding): boolean {
   const { effect, rule, isLeftOver } = finding;

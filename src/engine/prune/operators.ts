@@ -9,9 +9,9 @@ import { isWorkload } from "./needs.ts";
 export type MayOperate = (object: Removed, resource: Removed) => boolean;
 
 /**
- * Guesses which add-ons may run a custom resource's operator. The first candidates are the resource's own add-on and the
- * add-on of its CRD. If neither has a removed workload and the resource comes from a plain file, the operator may be in a
- * third add-on. In that case, every plain-file add-on with a removed workload is a candidate too.
+ * Guesses which add-ons may run a custom resource's operator. The resource's own add-on and the add-on of its CRD always
+ * count. If no workload was removed from either of them, the operator may be in a third add-on. For a resource from a plain
+ * file (not from a package), every other plain-file add-on with a removed workload then counts too.
  */
 export function operatorsAmong(objects: readonly Removed[]): MayOperate {
   const withWorkload = new Set<string | undefined>();

@@ -110,8 +110,8 @@ export class ClusterReads {
   }
 
   /**
-   * Expires the cached dependencies. `by` is the cause: a new desired set (`set`) or a write (`step`). If an object's prune
-   * is blocked, only a new desired set causes its dependents to be read again.
+   * Expires the cached dependencies. `by` is the cause: a new desired set (`set`) or a write (`step`). Only a new desired
+   * set also resets {@link covers}, which causes the dependents of blocked prunes to be read again.
    */
   invalidate(by: "set" | "step"): void {
     this.#until = Number.NEGATIVE_INFINITY;

@@ -33,8 +33,8 @@ export class Recall {
   }
 
   /**
-   * Whether to ask the source about an object. For a package's object, the add-on is already known from a label, so the
-   * file is needed only if a source error could explain why the object is missing.
+   * Whether to ask the source which file used to declare an object. The file identifies the object's add-on. An object of a
+   * package names its add-on in a label, so ask about it only if a source error could explain why it is missing.
    */
   readonly #isDue = ({ key, ref, hasApplyEntry, package: of }: LiveRecord): boolean => {
     const { source, inventory } = this.#situation;

@@ -256,7 +256,10 @@ export class RemovalJudge {
     return this.#memory.state({ isComplete, isUnavailable }, [...this.#current().values()]);
   }
 
-  /** Whether the source is still changing. Until it settles, even objects that are never pruned are reported as waiting. */
+  /**
+   * Whether the source's files are still changing. During that time, a removed object is reported as waiting even if a rule
+   * would keep it.
+   */
   #isSettling({ ref }: LiveRecord): boolean {
     const { source, clock, objects } = this.#ports;
     return !objects.desired.isHeld && source !== undefined && source.settlesAt(ref) > clock.monotonic();

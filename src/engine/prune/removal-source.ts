@@ -17,8 +17,8 @@ export interface RemovalEvidence {
    */
   doubtOf(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
   /**
-   * Like `doubtOf`, but considers only reasons that still apply after the source has recovered ({@link LastingDoubt}).
-   * `doubtOf` returns just one reason, so it may hide these.
+   * Like `doubtOf`, but returns only a {@link LastingDoubt}: a reason that still applies after the source has recovered.
+   * This method is needed because `doubtOf` returns just one reason, which may be a temporary one.
    */
   lastingDoubtOf?(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
   /** The file that last declared the object, if known. */
@@ -47,8 +47,9 @@ export interface RemovalSource extends RemovalEvidence {
 }
 
 /**
- * A reason to suspect that a removal was unintended, and that still applies after the source has recovered. The affected
- * objects are deleted only after a user confirms.
+ * A reason to suspect that a removal was unintended: the source directory was empty, or Keelson was switched to another
+ * source. The suspicion remains after the source has recovered, so the affected objects are deleted only after a user
+ * confirms.
  */
 export type LastingDoubt = "was empty" | "other source";
 

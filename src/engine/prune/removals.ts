@@ -16,8 +16,9 @@ export interface Confirmed {
 }
 
 /**
- * Brief waits before a deletion are normally not reported. They are reported if the object was removed at least this long
- * ago. Such an object is already listed as a blocked prune, and must stay in the report until it is deleted.
+ * A brief wait before a deletion is normally not reported. The exception is an object that was removed at least this long
+ * ago. The status has already listed that object as a blocked prune. If the brief wait were not reported, the object would
+ * disappear from the status before it is deleted.
  */
 const REPORTED_AFTER_MS = 10_000;
 
@@ -31,8 +32,8 @@ export function judgeRemovals(
 ): ReadonlyMap<string, Removal> {
   const objects = [...candidates].map((live) => removedOf(live, facts));
   const first = new Judgement(objects, facts, confirmed);
-  // An object that the rules would keep may have to be deleted together with another object, such as its Namespace. If
-  // there are any such objects, run the rules again from scratch, because a run cannot undo its decision to keep an object.
+  // The first run may keep an object that has to be deleted together with another object, such as its Namespace. A run
+  // cannot undo its decision to keep an object. So mark those objects with `takenBy`, and run the rules a second time.
   const taken = takenAlong(first, facts);
   const withTaken = (each: Removed): Removed => ({ ...each, takenBy: taken.get(each.live.key) });
   const judged = taken.size === 0 ? first : new Judgement(objects.map(withTaken), facts, confirmed);
@@ -144,9 +145,9 @@ function findingsOf(object: Removed, facts: PruneFacts): Row["findings"] {
 }
 
 /**
- * Finds the objects whose kind is not pruned, but that must be deleted together with another object. These are the contents
- * of a deleted Namespace or CRD, and webhooks whose backend is deleted. A webhook without its backend would reject every
- * request.
+ * Finds the objects that must be deleted although their kind is not pruned:
+ * - the contents of a Namespace or CRD that is being deleted;
+ * - webhooks whose backend is being deleted, because a webhook without its backend would reject every request.
  */
 function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): ReadonlyMap<string, Removed["takenBy"]> {
   const taken = new Map<string, Removed["takenBy"]>();
@@ -203,8 +204,8 @@ function removalOf({ live, addon, entry }: Removed, batch: Batch, now: number): 
 function keptOf(live: LiveRecord, primary: Finding, findings: readonly Finding[], batch: Batch): Kept {
   const isConfirmable = isOffered(primary, batch);
   const isForeign = isConfirmable && !live.hasApplyEntry;
-  // If the deletion is blocked by another object that also awaits confirmation, omit that from `reason`. Confirming the
-  // whole list deletes the other object too.
+  // `reason` lists the other findings as warnings. Omit a finding that is about another object if that object awaits
+  // confirmation too. Confirming the whole list deletes both objects, so the warning would not apply.
   const isWarned = (each: Finding): boolean =>
     isHolding(each) &&
     each.doubt === undefined &&
@@ -229,8 +230,8 @@ function keptOf(live: LiveRecord, primary: Finding, findings: readonly Finding[]
 }
 
 /**
- * Whether an object is in the list of deletions that a user can confirm. A Namespace or CRD that only waits for its
- * contents to be deleted is in the list if its contents are.
+ * Whether an object is in the list of deletions that a user can confirm. A Namespace or CRD may be blocked only by an object
+ * that it contains. In that case, it is in the list if that object is in the list.
  */
 function isOffered(primary: Finding | undefined, batch: Batch): boolean {
   if (primary === undefined || !isHolding(primary) || (primary.effect !== "confirm" && primary.effect !== "wait"))

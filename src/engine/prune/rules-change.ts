@@ -59,12 +59,12 @@ export const CHANGE_RULES: readonly ObjectRule[] = [
 ];
 
 /**
- * The objects that may have to be applied before this one is deleted.
+ * The unapplied manifests that may have to be applied before `object` is deleted.
  *
- * If a rollback removed the object, its deletion waits only for its own add-on, and for other add-ons that a user has rolled
- * back. Even in those add-ons, it does not wait for:
- * - objects that are blocked on a dependency, because that dependency may be the upgrade that is being rolled back;
- * - the files of a package that a user has pinned, because they are applied only after the package is resumed.
+ * Fewer manifests count if a rollback removed the object: only those of its own add-on, and of other add-ons that a user has
+ * rolled back. Two more groups are then left out:
+ * - Objects that wait for a dependency. The dependency may be the very upgrade that is being rolled back.
+ * - The files of a package that a user has pinned. They are applied only after the package is resumed.
  */
 export function unappliedFor(object: Removed, { unappliedWith, policies }: PruneFacts): readonly Unapplied[] {
   const all = unappliedWith?.(object) ?? [];
@@ -85,7 +85,8 @@ export function awaiting(
 ): Found {
   if (state === "soon") return { effect: "wait", message: "", untilMs: now + SOON_MS };
   const message = `it may be replaced by a change that is not complete: ${reason}`;
-  // An object that a waiting version names has probably moved there, so do not offer to confirm its deletion.
+  // If the files of the pending package version mention the object, the object has probably moved into that package. Do not
+  // let a user confirm its deletion.
   if (state === "waiting" && mayDeclare?.(live.ref) === true) {
     const until = `package ${addon} is applied and does not declare the object`;
     return { effect: "wait", isFirm: true, message, until, untilMs: now + LATER_MS, after: addon };
@@ -109,8 +110,9 @@ function mayReplace(unapplied: Unapplied, object: Removed): boolean {
 }
 
 /**
- * Whether a new object cannot be the replacement of an object that a package upgrade removes. True if the new object is in
- * another add-on and has a different kind. All workload kinds count as one, because they can replace each other.
+ * Whether a new object is unrelated to an object that a package upgrade removes, and so is not its replacement. True if the
+ * two objects are in different add-ons and have different kinds. All workload kinds count as the same kind here, because a
+ * DaemonSet can replace a Deployment, for example.
  */
 function isUnrelated({ key, file, package: of }: Unapplied, { live, policy }: Removed): boolean {
   if (file === undefined || live.package === undefined || live.package === of || policy.isPresent !== true)

@@ -127,8 +127,8 @@ function* backends(batch: Batch, facts: PruneFacts): Findings {
 
 function* configuration(batch: Batch, facts: PruneFacts): Findings {
   const staying = (facts.needs ?? []).filter(({ by }) => !batch.isDeleting(by));
-  // Put the workloads that stay in the set first, because this rule reports only one dependent workload for each object.
-  // Such a workload matters most: confirming other deletions cannot remove its dependency.
+  // This rule reports only one dependent workload for each object, so sort the workloads that are still declared first. They
+  // matter most: a removed workload stops blocking once a user confirms its deletion, but a declared one does not.
   const isRemoved = ({ by }: Need): number => Number(batch.mayGo(by));
   for (const need of staying.sort((a, b) => isRemoved(a) - isRemoved(b))) {
     if (need.kind !== "template") continue;
@@ -139,8 +139,8 @@ function* configuration(batch: Batch, facts: PruneFacts): Findings {
 }
 
 /**
- * Blocks the deletion of an operator, and of the objects that were removed with it, while remaining custom resources have
- * finalizers.
+ * Blocks the deletion of an operator while custom resources with finalizers remain, because the operator may still have to
+ * remove those finalizers. Also blocks the deletion of the objects that were removed together with the operator.
  */
 function* operators(batch: Batch, facts: PruneFacts): Findings {
   if (!facts.needs?.some(({ kind }) => kind === "finalizers")) return;

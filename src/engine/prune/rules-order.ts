@@ -67,8 +67,9 @@ function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
   if (order === undefined || order.isEmpty || desired.isHeld || isExecuting !== true) return;
   const objects = toRemove(batch).map(({ live }) => live);
   const awaited = [...new Set([...objects, ...leaving].flatMap((live) => order.addonOf(live) ?? []))];
-  // Dependent add-ons are normally deleted first, but a webhook must be deleted before its backend. If the backend's add-on
-  // depends on the webhook's add-on, these rules deadlock. In that case, delete the webhook first.
+  // Two ordering rules can contradict each other: an add-on is deleted before the add-ons that it depends on, and a webhook
+  // is deleted before its backend. If the backend's add-on depends on the webhook's add-on, each would wait for the other.
+  // In that case, delete the webhook first.
   const early = new Set<string>();
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);
@@ -93,9 +94,10 @@ function isDeletedBefore(live: LiveRecord, other: LiveRecord, { order }: PruneFa
 }
 
 /**
- * Deletes custom resources before their operator and their CRD, because deleting a resource needs both. A CRD waits for
- * every custom resource in its API group. All objects of an add-on that may run the operator wait too, but only for
- * resources that were removed at about the same time, or confirmed for deletion along with them.
+ * Deletes custom resources before their CRD and their operator, because deleting a resource needs both.
+ * - A CRD waits for every custom resource in its API group.
+ * - The objects of an add-on that may run the operator wait only for related resources. A resource is related if it was
+ *   removed at about the same time as the object, or if a user confirmed both deletions.
  */
 function* resourcesFirst(batch: Batch, facts: PruneFacts): Findings {
   const objects = toRemove(batch);
@@ -122,13 +124,13 @@ function* webhooksFirst(batch: Batch, facts: PruneFacts): Findings {
   if (facts.isExecuting !== true) return;
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);
-    // Skip a webhook or APIService that cannot be deleted. The rule `backend` then blocks the deletion of its backend, and
-    // a user can override that rule.
+    // If the webhook or APIService cannot be deleted, do not make its backend wait here. The rule `backend` blocks the
+    // backend's deletion instead, and a user can override that rule.
     if (caller === undefined || !batch.isDeleting(key) || facts.errorOf?.(key) !== undefined) continue;
     const { message = "", until, untilMs = facts.now + WEBHOOK_MS } = batch.outcomeOf(key)?.primary ?? {};
-    // Make each backend wait for the webhook's deletion, unless that would deadlock. A deadlock occurs if the webhook's
-    // package has delete hooks and the backend's add-on depends on that package. The hooks then wait for the backend's
-    // add-on to be deleted.
+    // Make each backend wait until the webhook is deleted, unless that would deadlock. The deadlock occurs if the backend's
+    // add-on depends on the webhook's package, and that package has delete hooks. The webhook then waits for the hooks, and
+    // the hooks wait until the backend's add-on is deleted.
     for (const { live } of backends)
       if (
         batch.isBeingRemoved(live.key) &&
@@ -145,8 +147,9 @@ export function isWithin(container: LiveRecord, { ref }: LiveRecord, only?: "CRD
 }
 
 /**
- * Deletes a Namespace or CRD only after its contents. Contents that Keelson never prunes automatically (`isLeftOver`) block
- * the deletion in only one case: a user confirmed deleting the Namespace or CRD, but not those contents.
+ * Deletes a Namespace or CRD only after its contents. Leftovers (`isLeftOver`), which Keelson never prunes automatically,
+ * normally do not block the deletion. They do block it if a user confirmed deleting the Namespace or CRD without confirming
+ * the leftovers too.
  */
 function* contentsFirst(batch: Batch, { now }: PruneFacts): Findings {
   const containers = batch.objects.filter(({ live }) => isContainer(live.ref));

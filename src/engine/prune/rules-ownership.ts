@@ -30,8 +30,8 @@ export const FOREIGN_RULES: readonly ObjectRule[] = [
     // they were removed.
     name: "never-ours",
     find: ({ live: { hasApplyEntry, hasLastApplied, isRestored, keeper, hasController } }, { legacyPrune }) => {
-      // Also ignore objects with a controller: controllers copy labels and annotations to the objects that they create,
-      // such as ControllerRevisions.
+      // Also ignore an object that has a controller owner reference, such as a ControllerRevision. Such an object may have
+      // our labels and annotations only because its controller copied them.
       const isListed = isRestored === true || (hasLastApplied && legacyPrune !== "ignore");
       const isOthers = keeper?.isOtherSet === true || hasController || !isListed;
       return !hasApplyEntry && isOthers ? IGNORE : undefined;
@@ -255,9 +255,8 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
 }
 
 /**
- * Returns a lookup function for the package that a removed object may have moved to. A package matches if it declares an
- * object of the same kind and name in its own namespace. Returns undefined instead of a function if no package has objects
- * in its own namespace.
+ * Returns a function that finds the package that a removed object may have moved to. A package matches if it declares an
+ * object with the same kind and name in the package's own namespace. Returns undefined if no package could ever match.
  */
 function successorsIn({ desired }: PruneFacts): ((live: LiveRecord) => PackageRef | undefined) | undefined {
   const found = new Map<string, PackageRef>();

@@ -28,9 +28,9 @@ function isReviewed({ policy, live }: Removed, { desired }: PruneFacts): boolean
 }
 
 /**
- * Wraps a rule that checks whether an object was really removed from the source. Skips the rule if a user has reviewed the
- * removal (see `isReviewed`). `entry.isRemoved` alone does not skip the rule, because a user may be restoring the file of an
- * object that already counts as removed.
+ * Wraps a rule that checks whether an object was really removed from the source, and sets `Finding.doubt` on its result. The
+ * rule is skipped if a user has reviewed the removal (see `isReviewed`). It still runs for an object that already counts as
+ * removed (`entry.isRemoved`), because a user may be in the middle of restoring the object's file.
  */
 function doubt(find: ObjectRule["find"]): ObjectRule["find"] {
   return (object, facts) => {
@@ -131,13 +131,14 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
 ];
 
 function lastingDoubt({ live, entry }: Removed, { source, desired }: PruneFacts): Found | undefined {
-  // Ignore a switch to another source if the set never applied the object: it cannot have come from the previous source.
+  // If Keelson was switched to another source, the previous source's objects look removed. That doubt does not apply to an
+  // object that this set never applied, because such an object cannot have come from the previous source.
   const ignored: readonly LastingDoubt[] = live.hasApplyEntry ? [] : ["other source"];
   const message = source?.lastingDoubtOf?.(live.ref, ignored) ?? source?.doubtOf(live.ref, ignored);
   if (message === undefined || message === source?.doubtOf(live.ref, LASTING)) return undefined;
   const found: Found = { effect: "confirm", message, remedy: CHECK_FIRST };
-  // An object with `isLeftOver` was already removed before the directory became empty or was replaced. Use `late` to record
-  // that (see `Finding.doubt`).
+  // A leftover was already removed before the directory became empty or was replaced, so its removal is not in question.
+  // `doubt: "late"` records that.
   return entry.isLeftOver && !desired.isEmpty ? { ...found, doubt: "late" } : found;
 }
 
@@ -151,8 +152,8 @@ function untilSettled(
 }
 
 /**
- * Blocks the deletion of an object that may belong to an add-on whose objects are not known yet. This can be the add-on
- * that last declared the object, or an add-on that the object has just moved to.
+ * Blocks the deletion of an object that may belong to a package that is not rendered yet, so that the package's objects are
+ * unknown. That package may be the object's previous add-on, or an add-on that the object has just moved to.
  */
 function ofUnknownAddon(object: Removed, facts: PruneFacts): Found | undefined {
   const growing = unappliedFor(object, facts).filter(({ file, isNew }) => file === undefined && isNew);

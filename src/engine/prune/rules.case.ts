@@ -26,7 +26,7 @@ export function evidenceWith(changes: Partial<RemovalEvidence>): RemovalEvidence
 
 /**
  * A test case for one prune rule: the conditions that make the rule match. Cases are listed in rule order. To test that
- * order, a case's test object also matches the cases below it.
+ * order, the conditions of a case are also combined with those of later cases, so that two rules match one object.
  */
 export interface Row {
   readonly row: string;

@@ -76,8 +76,8 @@ export function leavingIn({ open }: Objects): readonly LiveRecord[] {
 }
 
 /**
- * The objects and packages that are not applied yet. Empty if the set has no manifest source, because all desired objects
- * of such a set are computed at once.
+ * The objects and packages that are not applied yet. Empty if the set has no manifest source, as for the objects that the
+ * SR-IOV operator deploys. The desired objects of such a set are all computed at once.
  */
 export function unappliedIn(situation: Situation): readonly Unapplied[] {
   const { objects, source, changes } = situation;

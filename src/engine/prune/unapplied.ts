@@ -63,9 +63,11 @@ export function unappliedOf(
 }
 
 /**
- * Returns a filter that selects the unapplied manifests that a removed object's prune must wait for. A manifest in another
- * add-on matches only if it was edited in the source change that removed the object. A manifest in the object's own add-on
- * also matches if it was edited later. If either add-on is unknown, both are assumed to be the same.
+ * Returns a filter that selects the unapplied manifests that must be applied before a removed object is pruned:
+ * - In other add-ons: the manifests that were edited in the source change that removed the object.
+ * - In the object's own add-on: the manifests that were edited in that change or later.
+ *
+ * If the add-on of the object or of the manifest is unknown, the two are treated as being in the same add-on.
  */
 export function sameChangeAs(
   { key, addon }: Pick<Version, "key" | "addon">,
@@ -75,8 +77,8 @@ export function sameChangeAs(
   return (version) => {
     const isOwn = addon === undefined || (version.addon ?? addon) === addon;
     if (isOwn && changes.thatBrought(version) >= (removing[0] ?? 0)) return true;
-    // A whole package can match even if it was edited before the removal. Its upgrade may take effect and remove objects
-    // only during a later change, for example after `keelson resume`.
+    // An entry for a whole package can match even if the package was edited before the object was removed. The edit may have
+    // taken effect late, for example after `keelson resume`, and removed the object only then.
     const mayBeEarlier = !isOwn || isWholePackage(version);
     return mayBeEarlier && changes.joinedBy(version).some((change) => removing.includes(change));
   };
@@ -101,8 +103,8 @@ function progressOf(
 }
 
 /**
- * The unapplied objects whose file is now empty or unreadable. Keelson still waits for them before it prunes objects that
- * were removed in the same source change.
+ * The objects that were still unapplied when their file became empty or unreadable. They are missing from the desired set,
+ * but probably by accident. So they still delay the prunes of objects that were removed in the same source change.
  */
 function hiddenOf({ objects, delayed }: DesiredSet, changes: Changes, source: RemovalEvidence): Unapplied[] {
   return [...changes.earlier].flatMap(([key, { digest, addon: known }]): Unapplied[] => {
