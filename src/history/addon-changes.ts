@@ -52,8 +52,8 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
     // add-on's first version.
     const was = known.has(addonOfEntry(entry)) ? before.get(key) : undefined;
     if (entry.isLeaving || (was?.digest === entry.digest && was.mode === entry.mode)) continue;
-    // Ignore a change to a Namespace that several packages share. The Namespace's entry comes from the first package that
-    // declares it, so the entry changes whenever a different package comes first.
+    // Ignore a change to a Namespace that several packages may share. A revision records the Namespace as the first of those
+    // packages declares it. So the Namespace can look changed only because another package now comes first.
     if (was?.package && entry.package && entry.mode === "EnsureExists" && key.startsWith("Namespace/")) continue;
     const change = changeOf(addonOfEntry(entry));
     change[was === undefined ? "added" : "changed"] += 1;
@@ -68,8 +68,10 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
 
 /**
  * Selects the keys in `unpruned` to mark as `isLeaving`. These objects were removed from the source but are not pruned yet,
- * so they are still in `after`. The mark makes one edit count as one version of the add-on, although the prune happens
- * later. If the removal is the add-on's only change, the object is not marked, and the prune counts as the new version.
+ * so they are still in `after`.
+ *
+ * Without the mark, an edit that changes one object and removes another would create two versions of the add-on: one now,
+ * and one after the prune. If the edit only removes objects, they are not marked, and the prune creates the new version.
  */
 export function leavingIn(
   before: Members,
@@ -139,8 +141,8 @@ export function isNewVersion(change: AddonChange | undefined): change is AddonCh
 export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "unapplied"> {
   readonly changes: AddonChanges;
   /**
-   * For each changed add-on, a digest of its objects in this revision. Removed add-ons have no entry. Packages in
-   * EnsureExists mode have none either, because such a version is never the target of a rollback.
+   * For each changed add-on, a digest of its objects in this revision. There is no entry for a removed add-on. There is also
+   * no entry for a package in EnsureExists mode, because a rollback never returns to such a version.
    */
   readonly contents: ReadonlyMap<string, Digest>;
 }
@@ -156,16 +158,16 @@ export function compareVersions(before: Members, after: Members): Pick<RevisionC
   return { changes, contents: new Map(present.map(([addon, own]) => [addon, digestOf(own.sort())])) };
 }
 
-/** A version of an add-on. `since` is the revision in which it was applied, if it was. */
+/** A version of an add-on. `since` is the revision in which the version was applied; undefined if it never was. */
 interface AddonVersion {
   readonly content: Digest | undefined;
   since?: number;
 }
 
 /**
- * The numbers of the revisions in which the last `VERSIONS_PER_ADDON` versions of each add-on became active. Removing an
- * add-on does not count as a version. If the same version becomes active twice in a row, only the later time counts. Add-ons
- * that never changed are skipped.
+ * Finds the last `VERSIONS_PER_ADDON` versions of each add-on, and returns the numbers of the revisions in which they became
+ * active. Removing an add-on does not count as a version. If two consecutive versions have the same content, only the later
+ * one counts. Add-ons that never changed are skipped.
  */
 export function revisionsOfVersions(
   history: readonly RevisionChanges[],
@@ -219,7 +221,10 @@ export function describeChange(
 /** The reason shown for a revision that has the same objects as the previous revision. */
 export const NO_CHANGE = "files changed, objects did not";
 
-/** Why a user cannot roll `addon`, or the whole set, back to a revision; undefined if the revision has all of its objects. */
+/**
+ * Explains why a user cannot roll `addon` (or the whole set, if undefined) back to this revision: the revision lacks some
+ * objects. Returns undefined if the rollback is allowed.
+ */
 export function whyIncomplete(
   { revision, incomplete }: RevisionSummary,
   addon: string | undefined,

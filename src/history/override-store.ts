@@ -18,7 +18,10 @@ export interface StoredOverrides {
   readonly generation?: string | undefined;
   /** The names of the environments that were selected, such as `staging`. */
   readonly environment?: readonly string[] | undefined;
-  /** Digests of earlier versions of the overrides that target objects, oldest first. */
+  /**
+   * Digests of earlier versions of the overrides, oldest first. They cover only the overrides that target objects, not those
+   * of kind `Addon`.
+   */
   readonly earlier?: readonly Digest[] | undefined;
 }
 

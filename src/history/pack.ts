@@ -132,8 +132,9 @@ export function readBodies(lines: readonly string[], isWanted: (digest: Digest) 
 }
 
 /**
- * Returns the key under which a second copy of an object's JSON is stored. That copy includes the fields listed in
- * `keelson.dev/ignore-fields`, and is used to create the object. Older Keelson releases skip it.
+ * Returns the key under which a second copy of an object's JSON is stored. Unlike the first copy, it includes the fields
+ * listed in `keelson.dev/ignore-fields`, which are set only when the object is created. Older Keelson releases ignore the
+ * second copy.
  */
 export function initialOf(digest: Digest): Digest {
   return `${digest}+initial`;

@@ -30,26 +30,33 @@ export interface PackageRecord<R = Render> {
    */
   readonly isUninstalled?: boolean | undefined;
   /**
-   * The keys of generated Secrets, such as passwords, to keep although the chart no longer renders them. An upgrade removed
-   * them together with a volume, whose data may still need them. See `RenderDetails.generatedSecrets`.
+   * The keys of Secrets with generated values, such as passwords, that must be kept although the chart no longer renders
+   * them. An upgrade removed both these Secrets and a volume from the chart. The passwords may still be needed to access the
+   * data in that volume. See `RenderDetails.generatedSecrets`.
    */
   readonly leftPasswords?: readonly string[] | undefined;
   /** The record's Secret was restored from a backup, and may be older than the objects. This flag is never stored. */
   readonly isRestored?: boolean | undefined;
-  /** The time at which a restored record was verified against the live objects, in milliseconds since the epoch. */
+  /**
+   * For a record that was restored from a backup: when Keelson checked it against the live objects, in milliseconds since
+   * the epoch.
+   */
   readonly verifiedAt?: number | undefined;
   /** The package's objects have been applied, so the next change is an upgrade. */
   readonly isInstalled: boolean;
   /** Some post-install or post-upgrade hooks of the active render have not run yet. */
   readonly owesHooks?: boolean | undefined;
-  /** The active render was taken over from a Helm release, which Helm still lists. Keelson has not applied anything yet. */
+  /**
+   * Keelson is taking over a Helm release: the active render was copied from that release. Helm still lists the release, and
+   * Keelson has not applied anything yet.
+   */
   readonly isMigrating?: boolean | undefined;
   /** The time of the last `keelson refresh` that was carried out. */
   readonly refreshed?: number | undefined;
   /**
-   * Maps the digest of a package's files to an earlier digest (an alias) to use instead. Two versions of the files can be
-   * equivalent once their chart values are merged. Keelson then keeps using the digest of the earlier version, because
-   * pins, revisions and other nodes already refer to it.
+   * Maps the digest of a package's files to an earlier digest (an alias) to use instead. An edit can change the files
+   * without changing the merged chart values, so that both versions are equivalent. Keelson then keeps using the earlier
+   * version's digest, because pins, revisions and other nodes already refer to that digest.
    */
   readonly aliases?: Readonly<Record<Digest, Digest>> | undefined;
   /** The uid of the package's Namespace when its hooks last ran. */
@@ -58,7 +65,10 @@ export interface PackageRecord<R = Render> {
   readonly hookObjects?: readonly HookRef[] | undefined;
 }
 
-/** A previously active render of the package. Its objects stay in the Secrets that `pack` refers to until they are needed. */
+/**
+ * A previously active render of the package, without its objects. They are loaded on demand from the Secrets that `pack`
+ * refers to.
+ */
 export interface EarlierRender extends RenderDetails {
   readonly pack: PackRef;
 }
@@ -120,7 +130,10 @@ export interface RenderDetails {
   readonly namespace: string;
   readonly warnings?: readonly string[] | undefined;
   readonly chart?: ChartVersion | undefined;
-  /** The paths of the empty files of a chart or of a kustomization's generators, in the same form as the file paths in `ManifestObject.origin`. */
+  /**
+   * The paths of the empty files in a chart, or among the inputs of a kustomization's generators. The paths have the same
+   * form as in `ManifestObject.origin`.
+   */
   readonly blank?: readonly string[] | undefined;
   /** The chart's rollback hooks, which Keelson never runs. Example entry: `pre-rollback Job undo`. */
   readonly rollbackHooks?: readonly string[] | undefined;
@@ -145,13 +158,14 @@ export interface RenderDetails {
    */
   readonly holdsRemovals?: boolean | undefined;
   /**
-   * Keelson re-rendered the chart without a user's edit, but did not apply the result, because that would have replaced
-   * generated values.
+   * Keelson re-rendered the chart on its own, although the package was not edited. It did not apply the result, because that
+   * would have replaced generated values, such as passwords.
    */
   readonly needsRefresh?: boolean | undefined;
   /**
-   * Set if the render describes what ran before `keelson adopt` upgraded it, so that its input is unknown. The value is the
-   * name of the Secret with the backup of the Helm release, or `none` if there was no release.
+   * Set if the render is a copy of the objects that ran before `keelson adopt` upgraded them. Keelson did not render those
+   * objects, so the files and values behind them are unknown. The value names the Secret with the backup of the Helm
+   * release, or is `none` if there was no Helm release.
    */
   readonly adopted?: string | undefined;
   /**
@@ -159,7 +173,10 @@ export interface RenderDetails {
    * changed. Absent if an earlier Keelson release rendered the chart.
    */
   readonly parts?: InputParts | undefined;
-  /** The contents of the optional `valuesFrom` entries. They stay in use if the referenced objects disappear. */
+  /**
+   * The last known contents of the optional `valuesFrom` entries. Keelson keeps using these values if the Secret or
+   * ConfigMap that provided them is deleted.
+   */
   readonly optionalValues?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -169,7 +186,10 @@ export interface Capabilities {
   readonly version: string;
   /** A space-separated list of short hashes, one for each group/version/kind that the API server serves. */
   readonly apis: string;
-  /** The entries of `apis` that the chart's own CRDs add, and that were not served yet at the time of the render. */
+  /**
+   * The entries of `apis` that did not exist yet at the time of the render. The chart's own CRDs add them, so Keelson
+   * reported them to Helm as already served.
+   */
   readonly promised?: string | undefined;
   /** Groups that discovery could not list. */
   readonly unavailable: readonly string[];

@@ -7,9 +7,9 @@ import type { EarlierRender, PackageRecord, Render } from "./package-record.ts";
 import { CHART } from "./revision-secrets.ts";
 
 /**
- * A package's render, in the form that is stored in a Secret. Here `input` is the digest of the package's files in the old
- * format, because earlier Keelson releases compare that field. `digest` is the digest in the current format, and is missing
- * if an earlier release has rewritten the Secret.
+ * A package's render, in the form that is stored in a Secret. The digest of the package's files is stored twice:
+ * - `input` has the old format, because earlier Keelson releases read this field.
+ * - `digest` has the current format. It is missing if an earlier release has rewritten the Secret.
  */
 export interface PackedRender extends Omit<EarlierRender, "legacyInput"> {
   readonly digest?: string | undefined;

@@ -88,8 +88,9 @@ export class RenderStore {
   }
 
   /**
-   * Converts a stored render to an entry of `PackageRecord.earlier`. Returns undefined if the render is not stored. Details
-   * about the input are dropped, because they can be recomputed from the files if the source returns to this version.
+   * Converts a render to an entry of `PackageRecord.earlier`. Returns undefined if the render's objects have not been stored
+   * yet. The entry omits details about the package's files and values. If the source returns to this version, those details
+   * can be recomputed from the files.
    */
   asEarlier({
     objects,

@@ -107,7 +107,7 @@ function readEntries(lines: readonly string[]): ReadonlyMap<string, IndexEntry> 
   return new Map(
     rows.map(([key, letter, digest, pack, file, line, stored]) => {
       const mode = letter === "E" ? "EnsureExists" : "Reconcile";
-      // Do not mark the Helm release's Namespace as part of the chart, because Keelson adds it.
+      // Keelson itself adds the package's Namespace, with `keelson.yaml` as its file. Do not mark it as part of the chart.
       const isAdded = key.startsWith("Namespace/") && file.endsWith("/keelson.yaml");
       const of = stored && markedAs(stored, stored.isChart ?? (templated.has(stored.name) && !isAdded));
       return [key, { mode, digest, file, line, pack, package: of }];

@@ -47,8 +47,8 @@ const PACKAGE_INDEX_ANNOTATION = "keelson.dev/package-index";
 const SUMMARY_ANNOTATION = "keelson.dev/revision";
 
 /**
- * The annotation that lists the packs (compressed texts, stored in Secrets) with a revision's objects. The pack with the
- * revision's index is listed too, if it needs more than one Secret.
+ * The annotation that lists the packs (compressed texts, stored in Secrets) that contain a revision's objects. If the
+ * revision's index is too large for one Secret, the pack with the index is listed too.
  */
 const PACKS_ANNOTATION = "keelson.dev/packs";
 /**

@@ -339,11 +339,11 @@ export class RevisionStore {
 }
 
 /**
- * The add-ons whose new version was not applied at all:
- * - A changed add-on, if all its changed objects are paused or failed.
- * - An unchanged add-on that was unapplied before, if any of its objects is still paused or failed.
- * - In the first revision, an add-on with any paused change. The first rule is not enough there, because objects that were
- *   already in the cluster count as changed too.
+ * The add-ons whose new version was not applied at all. An add-on is included in any of these cases:
+ * - It changed, and all its changed objects are paused or failed.
+ * - It is unchanged and was unapplied in the previous revision, and one of its objects is still paused or failed.
+ * - This is the first revision, and one of its changes is paused. The first case would miss such an add-on, because a first
+ *   revision counts every object as changed, even objects that were already in the cluster.
  */
 function unappliedAddons(
   { stuck = new Map(), paused = [] }: RevisionDraft,

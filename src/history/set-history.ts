@@ -31,9 +31,9 @@ export function oldestListed(all: readonly RevisionSummary[], limit: number): nu
 }
 
 /**
- * The revisions to list: one for each of the last `--revisions` source changes, plus the pinned revisions. If the newest
- * revision has no `limit`, all revisions are listed. Such a revision comes from an earlier Keelson release, which listed
- * every revision that it stored.
+ * The revisions to list: one for each of the last `--revisions` source changes, plus the pinned revisions. The value of
+ * `--revisions` is read from the newest revision's `limit`. Earlier Keelson releases stored no `limit` and listed every
+ * revision, so all revisions are listed if `limit` is missing.
  */
 export function listedRevisions(
   all: readonly RevisionSummary[],
