@@ -29,8 +29,9 @@ export function looksEqual(desired: unknown, live: unknown): boolean {
 }
 
 /**
- * Whether the manifest omits `protocol` (which means TCP), but the live item has another protocol. Only `protocol` needs
- * this check: of the fields that identify list items, it is the only one that manifests leave to its default.
+ * Whether the manifest omits `protocol` (which means TCP), but the live item has another protocol. Such a value identifies a
+ * different list item, and must not be mistaken for a default that the server added. No other key field needs this check,
+ * because `protocol` is the only key field that manifests omit.
  */
 function isProtocolChanged(desired: JsonObject, live: JsonObject): boolean {
   return fieldOf(desired, "protocol") === undefined && ["UDP", "SCTP"].includes(String(fieldOf(live, "protocol")));

@@ -68,9 +68,8 @@ function narrowest(root: Place, field: string | undefined): readonly Place[] {
 }
 
 /**
- * Follows the rejected field's path, and returns the deepest parents that exist in both the live and the desired object.
- * Never returns a whole top-level field such as `spec`. In that case it returns the next field on the path, such as
- * `spec.selector`.
+ * Follows the rejected field's path, and returns the deepest parents that exist in both the live and the desired object. If
+ * that would be a whole top-level field such as `spec`, returns the next field on the path instead, such as `spec.selector`.
  */
 function descend(place: Place, [step, ...rest]: Steps): readonly Place[] {
   if (step === undefined) return [place];
@@ -107,15 +106,16 @@ function hasField({ live, desired }: Place, step: string | number | undefined): 
 }
 
 /**
- * Whether the patch may replace the parent of `place` instead. That parent must be inside a top-level field such as `spec`.
+ * Whether a wider patch may replace the parent of `place`. False if the parent is the root, or a whole top-level field such
+ * as `spec`.
  */
 function isWidenable(place: Place): place is Place & { readonly parent: Place } {
   return place.parent !== undefined && place.parent.pointer.length > 1;
 }
 
 /**
- * The patch operations that set the field at `pointer` to its desired value. If the desired object lacks the field, it is
- * removed only if it is a direct child of a top-level field such as `spec`.
+ * The patch operations that set the field at `pointer` to its desired value. A field that the desired object lacks is
+ * removed only if it is on the second level, such as `spec.selector`. A deeper field yields no operation.
  */
 function replacement({ live, desired, pointer }: Place): readonly JsonPatchOperation[] {
   const path = jsonPointer(pointer);

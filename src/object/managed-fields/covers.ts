@@ -24,8 +24,9 @@ function covers(fields: FieldSet | undefined, value: unknown, level: Level): boo
 
 function coversObject(fields: FieldSet, value: object, level: Level): boolean {
   const names = appliedNames(value, level);
-  // A managedFields node without children means that the whole map is owned, so it matches any desired map. If the desired
-  // map is empty, the node must have no children. Neither rule applies to the object's root or to `metadata`.
+  // Two cases need no comparison of field names. A managedFields node without children owns the whole map, so it matches any
+  // desired map. An empty desired map matches only a node without children. The object's root and `metadata` are always
+  // compared field by field.
   if (level === "content" && (names.length === 0 || isLeaf(fields))) return isLeaf(fields);
   let covered = 0;
   for (const name of names) {

@@ -118,9 +118,9 @@ function childPlace({ desired, live, fields, ours, path }: Place<object>, name: 
 }
 
 /**
- * Returns `all` if we own the whole value at this position because it is atomic. Otherwise returns `ours` unchanged. A leaf
- * in our managedFields entry normally means an atomic value. But if any manager owns a field below that leaf, then we
- * applied only an empty map or list, and do not own its content.
+ * Returns `all` if the value at this position is atomic and we own it, including all its content. Otherwise returns `ours`
+ * unchanged. If our managedFields entry lists no fields inside a value, the value is normally atomic. The exception is a
+ * value in which another manager owns a field. In that case we applied only `{}` or `[]`, and do not own the content.
  */
 function oursAt(ours: FieldSet | undefined, fields: FieldSet | undefined): Place["ours"] {
   return ours !== undefined && isLeaf(ours) && (fields === undefined || isLeaf(fields)) ? "all" : ours;
@@ -230,8 +230,9 @@ function compare(search: Search, { desired, live, fields, ours, path }: Place): 
 }
 
 /**
- * Whether the API server itself causes the difference. The server drops null values, and empty lists of `listType: map`. If
- * we applied null or `{}` and still own the field, the server may also have filled it with defaults.
+ * Whether the live value differs from the desired value only because of how the API server stores it:
+ * - The server drops null values, and empty lists of `listType: map`.
+ * - The server may fill null or `{}` with defaults. This is assumed only if we still own the field (`isOurs`).
  */
 function isServerForm(desired: unknown, live: unknown, isOurs: boolean): boolean {
   if (desired === null) return isOurs || live === undefined;

@@ -200,8 +200,8 @@ export function shapeOf(object: KubeObject): FieldSet {
 }
 
 /**
- * Like {@link unionOf}, but for nodes below the root. An empty node there means that the field itself is owned, which the
- * union records as `.`.
+ * Like {@link unionOf}, but for nodes below the root. Below the root, an empty node means that the field itself is owned. If
+ * such a node is merged with a node that has children, the result gets the key `.` to preserve that ownership.
  */
 function unionOfNodes(nodes: readonly FieldSet[]): FieldSet {
   const union = unionOf(nodes);

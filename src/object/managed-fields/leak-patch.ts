@@ -36,9 +36,9 @@ export function withoutLeaks(live: KubeObject, ownedBefore: FieldSet, desired: K
 
 function leaks(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): readonly OwnedExtra[] {
   const entries = (live.metadata.managedFields ?? []).filter((entry) => entry.manager !== BEFORE_FIRST_APPLY);
-  // Add `ownedBefore` to `shape`, because a field without children in `shape` counts as atomic. Otherwise, if the manifest
-  // changed a list to `[]`, that list would look atomic. Its old items would then seem to be ours, and would not count as
-  // leaked.
+  // `ownershipOf` treats a field without children in `shape` as atomic, so that its owner owns all its content. If the
+  // manifest changed a list to `[]`, the list's old items would then seem to be ours, and would not count as leaked. Add
+  // `ownedBefore` to `shape`: it still lists those items, and so shows that the list is not atomic.
   const shape = unionFields(shapeOf(live), ownedBefore);
   const isOwned = (path: FieldPath): boolean =>
     entries.some((entry) => ownershipOf(entry.fieldsV1, path, shape) !== "none");

@@ -37,8 +37,9 @@ function matches(place: Place<unknown>, level: Level): boolean {
   if (live === undefined && desired === zeros) return true;
   if (isEmptyContainer(desired)) return level !== "content" || matchesEmpty(place);
   const isAtomic = fields === undefined || isLeaf(fields);
-  // Our entry lists no fields inside this value, so compare the value as a whole. If another manager owns a field inside
-  // it, report a mismatch: the value is then not atomic, and our entry owns only an empty map or list.
+  // Our entry lists no fields inside this value. Normally the value is then atomic, so compare it as a whole. If another
+  // manager owns a field inside the value, it is not atomic, and we own only an empty map or list. Report a mismatch then,
+  // because the manifest's value is not empty.
   if (isAtomic && level === "content")
     return (shape === undefined || isLeaf(shape)) && equalsAtomic(live, desired, defaults);
   if (Array.isArray(desired)) return matchesList({ ...place, desired });
@@ -46,9 +47,9 @@ function matches(place: Place<unknown>, level: Level): boolean {
 }
 
 /**
- * Whether the live value matches a map or list that the manifest sets to `{}` or `[]`. The live value may contain fields
- * that other managers own. Content without any owner is a mismatch: the value may then be atomic, and an apply would empty
- * it.
+ * Whether the live value matches a map or list that the manifest sets to `{}` or `[]`. Content that other managers own is
+ * allowed, because an apply leaves it alone. Content that no manager lists is a mismatch: the map or list may be atomic, and
+ * an apply would then empty it.
  */
 function matchesEmpty({ live, desired, shape }: Place<unknown>): boolean {
   if (equalJson(live, desired)) return true;

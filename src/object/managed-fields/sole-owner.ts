@@ -9,8 +9,9 @@ import { type ManagersMigration, migration } from "./migrate.ts";
 export interface SoleOwnerOptions extends KeeperOptions {
   readonly takesFrom: (manager: string) => boolean;
   /**
-   * Whether another manager that uses server-side apply may still be running. If so, that manager remains a co-owner of
-   * `classLabels`, which blocks pruning of the object.
+   * Whether another manager that uses server-side apply may still be running. If so, that manager keeps its share in the
+   * ownership of `classLabels`. This shared ownership later prevents Keelson from pruning an object that the manager may
+   * still use.
    */
   readonly mayBeActive: (manager: string) => boolean;
 }
@@ -39,9 +40,10 @@ export function becomeSoleOwner(live: KubeObject, options: SoleOwnerOptions): Ma
 /**
  * Returns another manager's field set (`theirs`) without the fields in `ours`.
  *
- * `within` is `created-item` inside a list item that the other manager created with an Update, such as a container. That
- * manager also owns the server's defaults in the item, such as a probe's `timeoutSeconds`. If we own the item too, those
- * defaults are removed from `theirs`. Otherwise they would stay in the object after the probe is removed from the manifest.
+ * `within` is `created-item` while the recursion is inside a list item, such as a container, that the other manager created
+ * with an Update. A manager that creates an item also owns the server's defaults in it, such as a probe's `timeoutSeconds`.
+ * If we own the item too, this function also removes those defaults from `theirs`. Otherwise they would stay in the object
+ * after the probe is removed from the manifest.
  */
 function unshared(theirs: FieldSet, ours: FieldSet, within: "apply" | "update" | "created-item"): FieldSet {
   const rest: Record<string, FieldSet> = {};

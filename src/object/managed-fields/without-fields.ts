@@ -7,7 +7,10 @@ import type { FieldSet } from "./fields.ts";
 /** The server's placeholder manager for fields that existed before tracking began or managedFields were reset. */
 const BEFORE_FIRST_APPLY = "before-first-apply";
 
-/** Returns `fields` without the fields in `taken`. A node keeps its `.` marker as long as it keeps any children. */
+/**
+ * Returns `fields` without the fields in `taken`. A node's `.` marker, which means that the field itself is owned, stays as
+ * long as any of the node's children stay.
+ */
 export function withoutFields(fields: FieldSet, taken: FieldSet): FieldSet {
   const rest: Record<string, unknown> = {};
   for (const [step, child] of Object.entries(fields)) {
