@@ -34,7 +34,10 @@ function lackOf(object: KubeObject, rule: ReadyWhen & { readonly kind: "conditio
   return stale ?? (equals(status, rule.status) ? undefined : `it is ${status}${why && `: ${why}`}`);
 }
 
-/** The first `observedGeneration` found in `parts`, or else `status.observedGeneration`. */
+/**
+ * The `observedGeneration` closest to the tested field. `parts` are the objects around that field, such as its condition,
+ * innermost first. Falls back to `status.observedGeneration`.
+ */
 function observedNear(object: KubeObject, parts: readonly unknown[]): unknown {
   return [...parts, object.status]
     .map((part) => fieldOf(part, "observedGeneration"))
