@@ -44,8 +44,8 @@ export class ChartOutput {
   }
 
   /**
-   * The objects in `crds/` of a chart and all its subcharts. Parse errors are ignored here; they fail the render only if
-   * the file is also in Helm's output.
+   * The objects in `crds/` of a chart and all its subcharts. Parse errors are ignored here, because the file may belong to a
+   * disabled subchart. If Helm does copy the file to its output, the error fails the render when that output is parsed.
    */
   async parseCrds(files: ReadonlyMap<string, Uint8Array>): Promise<readonly ManifestObject[]> {
     const objects = new Map<string, readonly ManifestObject[]>();

@@ -43,8 +43,9 @@ export function withGenerated(
 }
 
 /**
- * Updates `objects` from a newer render, but takes only new objects and changed `apiVersion`s. These two changes are safe
- * to apply automatically, because they cannot replace a value that the chart generated, such as a password.
+ * Updates `objects` from a newer render of the same package, but takes only two kinds of change: added objects, and changed
+ * `apiVersion`s. Both are safe to apply automatically, because they cannot replace a value that the chart generated, such as
+ * a password.
  */
 export function withAdditions(
   objects: readonly ManifestObject[],

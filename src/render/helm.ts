@@ -124,9 +124,9 @@ export async function renderChart(
   const seesCrds = client !== undefined && readsCluster && found.descriptor.spec.crds !== "Skip";
   let crds = new PromisedCrds(seesCrds ? await output.parseCrds(files) : []);
   let objects = await run(crds);
-  // The first render reported the CRDs of all subcharts to Helm as installed. That includes disabled subcharts, because
-  // only Helm's output shows which ones are disabled. If a disabled subchart's CRD may have affected the result, render
-  // again, and report only the CRDs that the first render produced.
+  // For the first render, Keelson told Helm that the CRDs of all subcharts are installed. That is wrong for disabled
+  // subcharts, but only Helm's output shows which subcharts are disabled. If a disabled subchart's CRD may have affected the
+  // result, render again. This time, report as installed only the CRDs in the first render's output.
   const own = crds.shown.size === 0 ? [] : objects.filter(isFromCrds);
   const applied = customApisOf(own);
   const isApplied = (api: CustomApi): boolean => applied.some((each) => equalJson(each, api));

@@ -35,9 +35,9 @@ export function withMaskedFields(
 ): readonly ManifestObject[] {
   const reveals = searchFor(values);
   const twinOf = pairsOf(objects, twins ?? []);
-  // A name that ends in a content hash, such as a generated Secret's, differs between the two renders. Map each name in the
-  // second render to the real name, so that a field that refers to the object does not count as secret. Masking that field
-  // would be pointless, because object names are never masked.
+  // A name that ends in a content hash, such as a generated Secret's, differs between the two renders. Every field that
+  // refers to that name differs too, and would count as secret. Masking such a field is pointless, because object names are
+  // never masked. So map each name in the second render to the real name before comparing.
   const renamed = new Map([...twinOf].map(([{ name }, twin]) => [twin.name, name]));
   return objects.map((manifest) => {
     const [object, twin] = [manifest, twinOf.get(manifest)].map((each) => each && parseJson(each.initial ?? each.body));

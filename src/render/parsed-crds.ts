@@ -41,8 +41,9 @@ export class ParsedCrds {
     if (known !== undefined) return [known];
     const objects = await parse(document);
     const [only] = objects;
-    // Cache the result only if the text has a single document. A second document could be an invalid Helm hook. Whether
-    // such a hook fails the parse depends on `hooks` in keelson.yaml, and that setting is not part of the cache key.
+    // Cache the result only if the text has a single document. A second document could be an invalid Helm hook, which is
+    // either skipped or an error, depending on `hooks` in keelson.yaml. The cache key does not include that setting, so a
+    // cached result could hide the error.
     const isSingle = objects.length === 1 && !document.includes("\n---");
     if (!isSingle || only?.kind !== "CustomResourceDefinition" || only.hooks !== undefined) return objects;
     const crd = { ...only, parsedFrom: { text, digest: only.digest } };
@@ -52,8 +53,8 @@ export class ParsedCrds {
 }
 
 /**
- * Undoes `inPackage` by restoring the labels and digest that the object had right after parsing. Returns undefined if the
- * object was also changed in another way, such as by a patch.
+ * Returns the object as it was right after parsing, before `inPackage` changed its labels and digest to make it part of a
+ * package. Returns undefined if the object was also changed in another way, such as by a patch.
  */
 function asParsed({ package: ref, ...object }: ManifestObject): ManifestObject | undefined {
   if (ref === undefined || object.parsedFrom === undefined) return undefined;
