@@ -69,8 +69,8 @@ export class ConditionWriter {
       await client.apply(resource, { namespace, name }, body, { fieldManager, subresource: "status", signal });
     } catch (error) {
       if (isKeelsonError(error, "NotFound")) return;
-      // If the CRD has no conditions or the permission is missing, skip the condition for a while instead of failing.
-      // Events carry the same information.
+      // If the CRD has no conditions or the RBAC permission is missing, pause condition writes for `RETRY_MS` instead of
+      // failing. Users still get the same information from Kubernetes Events.
       if (!isKeelsonError(error, "SchemaError", "BadRequest", "Forbidden")) throw error;
       this.#retryAt = this.#options.clock.monotonic() + RETRY_MS;
     }

@@ -33,8 +33,8 @@ export interface OperatorConfig {
   /** A value that changes whenever any part of the config except its status changes. A new value triggers a reconcile. */
   readonly trigger: string;
   /**
-   * Tokens that identify the changes to operands (the objects that the operator deploys) that a user has approved with
-   * `keelson sriov confirm`.
+   * One token for each change that a user has approved with `keelson sriov confirm`. These are changes to operands, the
+   * objects that the operator deploys.
    */
   readonly confirmed?: readonly string[];
   /** The config's field managers. They include the upstream operator if it has ever reconciled this config. */

@@ -36,9 +36,11 @@ export interface GateSides extends Pick<ConfigSpec, "featureGates"> {
 }
 
 /**
- * Returns a message if only one of the config daemon and the device plugin uses {@link BLOCK_GATE}. If only the plugin uses
- * it, the plugin's init container cannot run. If only the daemon uses it, the daemon waits for that init container at every
- * sync. `isCertain` is false if the result is a guess, because the image tag does not show the daemon's version. Pure.
+ * Returns a message if the config daemon and the device plugin disagree on {@link BLOCK_GATE}. Pure.
+ * - The plugin has the gate's init container, but the daemon's image is too old to run it. The plugin cannot start.
+ * - The daemon uses the gate, but the plugin has no init container. The daemon waits for that container at every sync.
+ *
+ * `isCertain` is false if the result is a guess, because the image tag does not show the daemon's version.
  */
 export function gateMismatch(sides: GateSides): { readonly message: string; readonly isCertain: boolean } | undefined {
   const { daemonImage, hasInitContainer, featureGates } = sides;

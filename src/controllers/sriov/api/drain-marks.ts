@@ -15,14 +15,16 @@ export const CURRENT_ANNOTATION: string = `${SRIOV_GROUP}/current-state`;
 export const EXTERNAL_DRAINER_ANNOTATION: string = `${SRIOV_GROUP}/use-external-drainer`;
 /**
  * On a SriovNetworkNodeState: the requested drain can be skipped, because the node already matches the latest spec. For
- * example, a policy edit was reverted. The annotation is needed because the config daemon never withdraws a drain request.
- * Together with the drain state `DrainComplete`, it means that the drain was skipped. It is removed when the daemon
- * finishes its current sync.
+ * example, a policy edit was reverted. The config daemon never withdraws a drain request, so the request alone cannot show
+ * this.
+ *
+ * If the annotation is present and the drain state is `DrainComplete`, the drain was skipped. The annotation is removed
+ * when the daemon finishes its current sync.
  */
 export const RESTORED_ANNOTATION = "keelson.dev/spec-restored";
 /**
- * On a SriovNetworkNodeState: an earlier spec may still require a reboot, so the next drain must not be skipped. Removed
- * when that drain ends.
+ * On a SriovNetworkNodeState: the config daemon may still reboot the node because of a spec that has since been replaced.
+ * The next drain must therefore not be skipped. The annotation is removed when that drain ends.
  */
 export const MAY_REBOOT_ANNOTATION = "keelson.dev/may-reboot";
 

@@ -69,7 +69,10 @@ function differenceOfNic(asked: JsonObject, nic: JsonObject): string | undefined
   return undefined;
 }
 
-/** Describes how a VF differs from its VF group. A VF that the status does not list is treated as a `netdevice`. */
+/**
+ * Describes how a VF differs from the settings of its VF group. `vf` is undefined if the status does not list the VF. Such
+ * a VF is assumed to have the device type `netdevice`.
+ */
 function differenceOfVf(group: JsonObject, vf: JsonObject | undefined): string | undefined {
   const type = textOf(group, "deviceType") || "netdevice";
   const driver = textOf(vf, "driver");

@@ -13,8 +13,8 @@ export interface NodePool {
   /** `shared`, `exclusive`, or "" if it is not set. */
   readonly rdmaMode: string;
   /**
-   * Set if the pool config has both `rdmaMode` and `ovsHardwareOffloadConfig.name`. Such a pool has no members. If its
-   * selector matches a node that is in no other pool, that node keeps its current RDMA mode.
+   * Set if the pool config has both `rdmaMode` and `ovsHardwareOffloadConfig.name`, which is an invalid combination. Such a
+   * pool has no members, and its `rdmaMode` is not applied. A node that only this pool selects keeps its current RDMA mode.
    */
   readonly isOffload?: true;
 }
@@ -56,8 +56,8 @@ export function parseNodePool({ metadata, spec }: KubeObject): NodePool | undefi
 /** Finds the pool of a node with these labels. Pools that are being deleted are included. Pure. */
 export function poolOf(labels: Labels, pools: readonly NodePool[]): PoolMembership {
   const possible = pools.filter((pool) => selects(pool, labels) !== false);
-  // Prefer pools that definitely select the node, so that a pool with an invalid selector cannot affect the members of
-  // valid pools.
+  // A pool with an invalid selector might select any node. Consider such a pool only if no pool definitely selects this
+  // node. Otherwise one invalid selector would make the members of valid pools "unclear" too.
   const certain = possible.filter((pool) => selects(pool, labels) === true);
   const selecting = certain.length > 0 ? certain : possible;
   const [pool = UNSELECTED, ...others] = selecting;

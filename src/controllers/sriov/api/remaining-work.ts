@@ -1,6 +1,6 @@
-// Predicts whether a config daemon has pending work. When in doubt, it assumes that there is some. Overlooking work is
-// dangerous: if the drain is skipped and reported as DrainComplete, the daemon may do that work, including a reboot, while
-// Pods are still running.
+// Predicts whether a config daemon still has changes to make on its node. If it has none, the node's drain can be skipped.
+// When in doubt, the prediction is that changes remain. After a wrongly skipped drain, the daemon could reconfigure or
+// reboot the node while Pods are still running.
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import { itemsOf, numberOf, textOf } from "./fields.ts";
 import { nicDifferences, nicNameOf, type SpecAndStatus } from "./nic-differences.ts";
@@ -29,15 +29,16 @@ export function reportsVfio(status: unknown): boolean {
 }
 
 /**
- * Whether the node may still need a reboot after `spec` is replaced with `next`, even if the node's status shows no such
- * need. Pure.
+ * Whether the config daemon may still reboot the node after `spec` is replaced with `next`. Covers the reboots that a
+ * comparison of `next` with the node's status would not reveal. Pure.
  */
 export function mayLeaveReboot(
   { spec, hasVfio }: { readonly spec: JsonObject; readonly hasVfio: boolean },
   next: JsonObject,
 ): boolean {
   // Assume a reboot if the RDMA mode changes, because the mode is a kernel argument. The status cannot show whether the
-  // argument is already right: it reports `shared` both if that mode is set and if the argument is missing.
+  // running kernel already has the argument for the new mode. It reports `shared` in two cases: if the argument sets that
+  // mode, and if there is no argument.
   if (rdmaModeOf(spec) !== rdmaModeOf(next)) return true;
   // Assume a reboot if the old spec uses vfio-pci and no VF is bound to that driver yet. A config daemon that has read such
   // a spec keeps requiring the IOMMU kernel arguments, even if later specs do not need them.

@@ -44,8 +44,8 @@ export function judgeSlot(name: string, group: SlotGroup, currentOf: (name: stri
   const { pool, members } = group;
   const limit = limitOf(pool, members.length);
   if (typeof limit === "string") return { kind: "refused", reason: `${titleOf(pool)}: ${limit}` };
-  // Count the other unavailable nodes. Stop at the limit to save time: whenever a node becomes available again, this
-  // function runs for every node that is waiting to be drained.
+  // Count the other unavailable nodes, and stop counting at the limit. Speed matters here: whenever a node becomes
+  // available again, this function runs once for every node that is waiting to be drained.
   let unavailable = 0;
   for (const member of members) {
     if (member !== name && isUnavailable(currentOf(member))) unavailable += 1;

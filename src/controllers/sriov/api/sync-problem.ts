@@ -7,8 +7,8 @@ import { interfacesOf } from "./nic-selector.ts";
 export const SYNC_PROBLEMS = ["failed", "in_progress", "out_of_sync", "unrequested_vfs", "no_nics"] as const;
 
 /**
- * Why a node does not match its spec. With `configurationMode: daemon` (as opposed to `systemd`), a failed sync is not
- * reported as `failed`: the node stays `in_progress` forever.
+ * Why a node does not match its spec. In `configurationMode: daemon`, unlike in `systemd`, the config daemon does not
+ * report that it has failed to apply a spec. The node then stays `in_progress` forever instead of becoming `failed`.
  */
 export type SyncProblem = (typeof SYNC_PROBLEMS)[number];
 
