@@ -62,8 +62,8 @@ function metricsSelector(context: RenderContext): Readonly<Record<string, string
 }
 
 /**
- * The template variables of the injector or the operator webhook. `name` is the name of the component's webhook
- * configuration. The templates of both components read it from `SRIOVMutatingWebhookName`.
+ * The template variables of a webhook component: the network resources injector or the operator webhook. `name` is the name
+ * of the component's webhook configuration. Both components' templates read that name from `SRIOVMutatingWebhookName`.
  */
 function webhookData(name: string, { environment, platform, gates }: RenderContext): Variables {
   const { text } = environment;

@@ -34,9 +34,9 @@ export interface DesiredOperands {
 export type Templates = Pick<TemplateFolder, "render" | "root">;
 
 /**
- * Renders every component. Disabled components are rendered too, to get the names of their objects. The names allow those
- * objects to be deleted even if another operator created them. If a component fails to render, the others are not blocked,
- * and its existing objects are not pruned.
+ * Renders every component. Disabled components are rendered too, to get the names of their objects. Keelson can then delete
+ * those objects by name, even if another operator created them. A component that fails to render keeps its existing
+ * objects, and does not block the other components.
  */
 export function desiredOperands(templates: Templates, context: RenderContext): DesiredOperands {
   const declared: Declared[] = [];

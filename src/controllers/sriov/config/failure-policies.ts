@@ -5,9 +5,10 @@ import { guardedPatch, isJsonObject, type JsonPatch, type KubeObject, stringifyJ
 import { MANAGER, WEBHOOK_CONFIGURATIONS } from "./identity.ts";
 
 /**
- * Sets `failurePolicy: Ignore` on all of the operator's webhooks before a shutdown. Otherwise the API server would reject
- * writes to Pods and SR-IOV policies while the nodes that run the webhooks are drained. The next start restores the failure
- * policies. Skips a webhook configuration that is missing, is empty or cannot be patched.
+ * Sets `failurePolicy: Ignore` on all of the operator's webhooks before a shutdown. The webhooks' Pods may become
+ * unavailable, for example while their nodes are drained. With `Fail`, the API server would then reject writes to Pods and
+ * SR-IOV policies. The next start restores the failure policies. Skips a webhook configuration that is missing, is empty or
+ * cannot be patched.
  */
 export async function ignoreFailures(client: KubeClient, log: Logger, signal: AbortSignal): Promise<void> {
   await Promise.all(

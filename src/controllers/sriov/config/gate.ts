@@ -29,8 +29,8 @@ export class OperandGate {
     isSafe: (manifest: ManifestObject) => boolean,
   ): Promise<ReadonlyMap<string, Hold>> {
     const open = declared.filter(({ manifest }) => this.#passed.get(keyOf(manifest)) !== inputsOf(manifest));
-    // If a MachineConfig needs checking, inspect all operands. Whether the MachineConfig needs confirmation depends on the
-    // config daemon's DaemonSet.
+    // If the MachineConfig needs checking, inspect all operands, so that the config daemon's DaemonSet is among them. That
+    // DaemonSet shows whether a migration is unfinished, in which case creating the MachineConfig needs confirmation.
     const hasMachineConfig = open.some(({ manifest }) => manifest.kind === "MachineConfig");
     const unknown = hasMachineConfig ? declared : open.filter(({ manifest }) => !isSafe(manifest));
     const holds = new Map<string, Hold>();
@@ -54,9 +54,9 @@ function inputsOf({ kind, digest, annotations }: ManifestObject): string {
 }
 
 /**
- * Preserves the live caBundles of a webhook configuration by applying them under a second field manager. Keelson's main
- * apply omits the bundles, and would otherwise remove them. The bundles are not copied into the desired object, because
- * that would revert every certificate rotation by cert-manager. Returns an error message on failure.
+ * Preserves the live caBundles of a webhook configuration. Keelson's main apply omits the bundles, and would remove them.
+ * So this function first applies them under a second field manager. Copying the bundles into the desired object would not
+ * work: Keelson would then revert every certificate rotation by cert-manager. Returns an error message on failure.
  */
 async function keepBundles(
   { desired, live, resource, change }: Inspection,

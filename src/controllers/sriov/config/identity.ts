@@ -102,8 +102,8 @@ export function sriovIdentity(namespace: string): SetIdentity {
     releasedLabels: OF_THE_SET,
     namespace,
     controller: CONFIGS,
-    // Take over the upstream operator's fields. Otherwise a field that only the upstream operator owns would never be
-    // removed.
+    // Take over the fields that the upstream operator's field manager owns. Server-side apply does not remove another
+    // manager's fields, so a field that is not in Keelson's templates would otherwise stay forever.
     predecessors: [UPSTREAM_MANAGER],
     modeLabel: undefined,
   };

@@ -22,8 +22,8 @@ const GATES: ReadonlyMap<string, ComponentName | undefined> = new Map([
   ["resourceInjectorMatchCondition", "injector"],
   ["metricsExporter", "metrics-exporter"],
   ["mellanoxFirmwareReset", undefined],
-  // This feature gate has no component, so `mistypedSwitch` does not look for misspellings of it. A misspelling cannot
-  // disable anything, because the gate is on by default.
+  // Map this feature gate to no component, so that `mistypedSwitch` does not look for misspellings of its name. The gate is
+  // on by default, so a misspelled name cannot disable anything.
   [BLOCK_GATE, undefined],
 ]);
 
@@ -73,8 +73,8 @@ export function unsupportedInputs(config: OperatorConfig, { text, isPost16 }: Op
 }
 
 /**
- * Returns a warning if the config daemon and the device plugin are certain to wait for each other, because they disagree on
- * the feature gate `blockDevicePluginUntilConfigured` (see {@link gateMismatch}).
+ * Returns a warning if the config daemon and the device plugin disagree on the feature gate
+ * `blockDevicePluginUntilConfigured` (see {@link gateMismatch}). Returns nothing if the disagreement is only a guess.
  */
 export function gateWarnings(context: RenderContext): readonly string[] {
   const mismatch = gateMismatch({

@@ -57,8 +57,10 @@ export interface InspectOptions {
 const AT_ONCE = 4;
 
 /**
- * Computes what applying the operands would change. Writes nothing. A change needs confirmation if another operator wrote
- * the object, or if new templates or variables alter a Pod template or MachineConfig.
+ * Computes what applying the operands would change. Writes nothing. A change to an existing object needs
+ * `keelson sriov confirm` in two cases:
+ * - Another operator wrote the object.
+ * - New templates or variables alter a Pod template or a MachineConfig.
  */
 export async function inspectOperands(
   declared: readonly Declared[],
@@ -71,8 +73,9 @@ export async function inspectOperands(
 }
 
 /**
- * Whether Keelson has yet to adopt the object: either Keelson has never applied it, or the upstream operator has updated it
- * after a rollback to that operator.
+ * Whether Keelson still has to adopt the object. True in two cases:
+ * - Keelson has never applied the object.
+ * - The cluster was switched back to the upstream operator, which has then updated the object.
  */
 export function isForeign(live: KubeObject): boolean {
   return entryOf(live, MANAGER, "Apply") === undefined || entryOf(live, UPSTREAM_MANAGER, "Update") !== undefined;
@@ -150,16 +153,17 @@ async function dryRun({ desired, resource, live }: Pair, { client, signal }: Ins
   const object = withLiveBundles(desired, live);
   const options = { fieldManager: MANAGER, dryRun: true, signal };
   if (!isForeign(live)) return (await client.apply(resource, refOf(live), stringifyJson(object), options)).object;
-  // Send the resourceVersion, because updates of custom resources require it. Omit it for a DaemonSet, whose
-  // resourceVersion changes whenever one of its Pods changes.
+  // Send the resourceVersion, because updates of custom resources require it. Omit it for a DaemonSet: its resourceVersion
+  // changes whenever one of its Pods changes, so the dry run would often fail with a conflict.
   const version = live.kind === "DaemonSet" ? {} : { resourceVersion: live.metadata.resourceVersion };
   const body = stringifyJson({ ...object, metadata: { ...object.metadata, ...version } });
   return (await client.update(resource, refOf(live), body, options)).object;
 }
 
 /**
- * Whether the change only removes the annotation that `kubectl rollout restart` sets. Such a change is an artefact of the
- * dry-run replace: the real apply keeps the annotation, because kubectl owns it.
+ * Whether the change only removes the annotation that `kubectl rollout restart` sets. Such a change will not really happen.
+ * It appears only because {@link dryRun} replaces the whole object. The real write is a server-side apply, which keeps the
+ * annotation because kubectl owns it.
  */
 function dropsRestartMark({ path, before, after }: FieldChange): boolean {
   const mark = "kubectl.kubernetes.io/restartedAt";
@@ -200,8 +204,11 @@ function held(change: OperandChange, live: KubeObject | undefined, config: Opera
 
 /**
  * Handles a migration in which the upstream operator failed to create the MachineConfig. Creating it reboots the pool's
- * nodes, so the user must confirm first. The adoption of the config daemon's DaemonSet waits for the same confirmation. If
- * Keelson restarts meanwhile, the unadopted DaemonSet shows that the migration is unfinished.
+ * nodes, so the user must confirm first.
+ *
+ * Keelson recognizes a migration from the config daemon's DaemonSet, which it has not adopted yet. So the adoption of that
+ * DaemonSet waits for the same confirmation. Otherwise, after a restart, Keelson would see no migration and would create
+ * the MachineConfig without confirmation.
  */
 function holdFirstMachineConfig(found: readonly Inspection[], config: OperatorConfig): readonly Inspection[] {
   const daemon = found.find(({ desired }) => desired.kind === "DaemonSet" && desired.metadata.name === CONFIG_DAEMON);

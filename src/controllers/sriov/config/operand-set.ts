@@ -60,7 +60,10 @@ export class OperandSet {
   readonly engine: Engine;
   readonly #templates: Templates;
   #gate: OperandGate = new OperandGate();
-  /** Whether the ConfigMap `keelson-sriov-plan` may exist. If false, an empty plan needs no API request. */
+  /**
+   * Whether the ConfigMap `keelson-sriov-plan` may exist. If false, {@link publish} need not delete that ConfigMap when
+   * there is nothing to report, which saves an API request.
+   */
   #mayHavePlan = true;
   #isPaused = false;
   #active: ActiveOperands | undefined;
@@ -94,8 +97,8 @@ export class OperandSet {
   }
 
   /**
-   * Starts the reconciliation engine with pruning off. The engine watches nothing until it receives the desired operands,
-   * and deletes nothing until {@link OperandGate} has allowed them.
+   * Starts the reconciliation engine with pruning off. The engine watches nothing until it receives the desired operands.
+   * Pruning is enabled later, once {@link OperandGate} has allowed all of those operands to be written.
    */
   start(signal: AbortSignal): void {
     this.engine.setPrune(false);
@@ -103,9 +106,10 @@ export class OperandSet {
   }
 
   /**
-   * Passes the desired operands to the engine, with writes paused. Call this before the engine's first list request, and
-   * before {@link OperandGate} makes its requests. The engine compares each object with its desired state while listing it.
-   * Without the desired state, it would have to apply unchanged objects again.
+   * Passes the desired operands to the engine, with writes paused. Call this before the engine first lists the live
+   * objects, and before {@link OperandGate} makes its requests. The engine compares each live object with its desired state
+   * during that list, and does not keep the object. If the desired state arrived later, the engine could not tell which
+   * objects are unchanged, and would apply them again.
    */
   async preload(context: RenderContext): Promise<void> {
     await this.#declarePaused(desiredOperands(this.#templates, context).input);
@@ -118,8 +122,8 @@ export class OperandSet {
   }
 
   /**
-   * Renders the operands and reconciles those that {@link OperandGate} allows. Pass `isFresh` for a new installation, which
-   * has no existing operands to protect.
+   * Renders the operands, and reconciles those that {@link OperandGate} allows to be written. Set `isFresh` for a new
+   * installation. It has no running operands that a write could disrupt, so nothing needs confirmation.
    */
   async declare(context: RenderContext, { client, signal }: Term, isFresh: boolean): Promise<void> {
     const { config } = context;

@@ -144,8 +144,8 @@ function withoutEmptyValue(variable: unknown): unknown {
 }
 
 /**
- * Sets the default `scope` on each rule, as the API server does. `rules` is an atomic list, so without the default the live
- * value would always differ from the manifest.
+ * Sets the default `scope` on each rule, as the API server does. Server-side apply treats `rules` as a single value (an
+ * atomic list). Without the default, the live list would therefore always differ from the list in the manifest.
  */
 function withScopes(webhook: unknown): unknown {
   if (!isJsonObject(webhook)) return webhook;

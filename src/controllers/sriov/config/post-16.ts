@@ -1,5 +1,6 @@
 // The template variables that the upstream operator introduced after version 1.6. They are set only if SRIOV_COMPATIBILITY
-// is `post-1.6`. Otherwise they are omitted, because even empty values would change the digest of a component's inputs.
+// is `post-1.6`. Otherwise they are omitted instead of being empty. Even an empty variable would change the digest in the
+// `keelson.dev/inputs` annotation, which Keelson uses to detect an upgrade.
 import { BLOCK_GATE, lacksBlockGate, type OperatorEnvironment, parseTlsSettings } from "../api/index.ts";
 import type { ComponentName, RenderContext, Variables } from "./components.ts";
 
@@ -33,8 +34,8 @@ function upstreamData(component: ComponentName, context: RenderContext): Variabl
       BlockDevicePluginUntilConfigured: blocksDevicePlugin(context),
       SRIOVNetworkConfigDaemonImage: text(DAEMON_IMAGE),
     };
-  // Leave ConfigDaemonEnvVars empty. Keelson appends those environment variables after rendering, so they also work with
-  // templates that do not use this variable.
+  // Leave the template variable ConfigDaemonEnvVars empty. Keelson adds the config's `configDaemonEnvVars` to the
+  // containers after rendering instead. That also works with templates that do not use ConfigDaemonEnvVars.
   if (component === "config-daemon")
     return { UseExternalDrainer: text("USE_EXTERNAL_DRAINER").toLowerCase() === "true", ConfigDaemonEnvVars: {} };
   if (!SERVES_TLS.includes(component)) return {};

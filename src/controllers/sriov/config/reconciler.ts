@@ -110,8 +110,8 @@ export class SriovOperatorConfigController implements Runnable {
     this.#rollouts = new Informer({ resource: DAEMON_SETS, namespace: this.#namespace, project: rolloutOf });
     this.#rollouts.follow(({ before, after }) => {
       this.#writer.burst.changed();
-      // If a DaemonSet's spec changes while any operand is blocked by `OperandGate`, trigger a reconcile. The engine does
-      // not watch blocked DaemonSets, so it would miss the change.
+      // While `OperandGate` blocks any operand, reconcile whenever a DaemonSet's spec changes. A blocked DaemonSet is not
+      // passed to the reconciliation engine, so the engine would not react to the change.
       if (before?.generation !== after?.generation && (this.#operands.active?.holds.size ?? 0) > 0) this.rescan();
     });
     const changeLog = new ChangeLog(log);
@@ -140,8 +140,8 @@ export class SriovOperatorConfigController implements Runnable {
       onFailure: (_, { message }) => this.#reporter.event("Warning", "ReconcileFailed", `reconcile failed: ${message}`),
       resyncMs,
     });
-    // These three informers are not among the reconciler's watches, so a reconcile does not wait for their initial lists.
-    // Policies and ServiceAccounts are needed only for reporting.
+    // Add the last three informers here instead of to the reconciler's watches, so that a reconcile does not wait for their
+    // initial lists. Policies and ServiceAccounts are needed only for reporting.
     this.informers = [...this.#reconciler.informers, this.#policies, this.#accounts, this.#rollouts];
   }
 
@@ -158,8 +158,8 @@ export class SriovOperatorConfigController implements Runnable {
   }
 
   /**
-   * Preloads the operands while this instance is a follower, so that it does not reapply unchanged operands when it becomes
-   * the leader.
+   * Passes the desired operands to the engine while this instance is a follower. The engine then already knows which
+   * operands are in sync, and does not reapply them when this instance becomes the leader.
    */
   #follow(): void {
     if (!this.#configs.isSynced || this.#operands.active !== undefined) return;
@@ -184,8 +184,8 @@ export class SriovOperatorConfigController implements Runnable {
   }
 
   /**
-   * Writes the status, and sets the webhooks' failure policy to Ignore, because no controller maintains the webhooks after
-   * the shutdown.
+   * Writes the status, and sets the webhooks' failure policy to Ignore. No controller repairs the webhooks after the
+   * shutdown, so a broken webhook would otherwise keep blocking writes.
    */
   async onStop(term: Term): Promise<void> {
     await Promise.all([this.#writer.write(term), ignoreFailures(term.client, this.#ports.log, term.signal)]);

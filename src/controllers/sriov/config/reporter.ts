@@ -133,8 +133,8 @@ export class OperandReporter implements EngineListener {
   }
 
   /**
-   * Call after a status write. Records an Event when the Ready condition changes, because upstream's CRD cannot store
-   * conditions.
+   * Call after a status write. Records an Event when the Ready condition changes. Upstream's CRD cannot store conditions,
+   * so with that CRD users see the change only in the Event.
    */
   status(status: ConfigStatus): void {
     const ready = status.conditions.find(({ type }) => type === "Ready");

@@ -51,7 +51,7 @@ export class ConfigStatusWriter {
    * milliseconds.
    */
   #waiting: { readonly isSynced: boolean; readonly since: number } | undefined;
-  /** Index in {@link SCHEMAS} of the first field list that the API server has not rejected. */
+  /** The index in {@link SCHEMAS} of the fields to write. Advances each time the API server rejects the current fields. */
   #schema = 0;
   #reported: ConfigStatus | undefined;
 

@@ -14,9 +14,9 @@ export function caBundleOf(webhook: JsonObject | undefined): string {
 }
 
 /**
- * Moves the rule for SriovOperatorConfigs into a separate webhook entry with `failurePolicy: Ignore`. Otherwise a user
- * could not disable a broken webhook: if it had no Pods or a bad certificate, the API server would reject the edit to the
- * config. The rules for policies and pools still fail closed. Idempotent.
+ * Moves the rule for SriovOperatorConfigs into a separate webhook entry with `failurePolicy: Ignore`. Users disable the
+ * webhook by editing the SriovOperatorConfig. Without this entry, the API server would reject that edit while the webhook
+ * is broken, for example by a bad certificate. The rules for policies and pools keep `failurePolicy: Fail`. Idempotent.
  */
 export function withConfigFailingOpen<T extends JsonObject>(object: T): T {
   if (!Array.isArray(object.webhooks)) return object;
