@@ -45,8 +45,8 @@ export interface DrainControllerOptions {
 /** How many nodes are reconciled at once. */
 const CONCURRENCY = 8;
 /**
- * A special queue key that cannot be a Node's name. Processing it reconciles every node that waits for a drain. It is
- * queued whenever a pool's `maxUnavailable` may allow one more drain.
+ * A special queue key that cannot be a Node's name. Processing this key reconciles every node that waits for a drain. The
+ * key is queued after any change that may leave room for one more drain within a pool's `maxUnavailable`.
  */
 const SLOTS = "";
 

@@ -44,7 +44,8 @@ export class DrainStates {
   /** Lists all node states from the API server, unless the result of an earlier list request is still valid. */
   async load({ client, signal, namespace, view }: LoadOptions): Promise<void> {
     if (this.#isListed && !this.#isLate(view)) return;
-    // Set the flag before listing, so that a write that fails during the list can clear it and cause another list.
+    // Set `#isListed` before the list request, not after it. If a write fails during the request, `doubt` clears the flag
+    // to force another list. Setting the flag afterwards would undo that.
     this.#isListed = true;
     this.#ahead.clear();
     try {

@@ -86,7 +86,8 @@ class Play {
       case "sync":
         return this.#leader.sync();
       case "ask":
-        // Skip the request if the operator has already responded: a config daemon does not change its request after that.
+        // Do not write the drain request if the operator has already responded to an earlier request. A real config daemon
+        // does not change its request after the response.
         return this.#mayAsk(move.name, move.request) ? cluster.ask(move.name, move.request) : undefined;
       case "finish":
         return this.#last.get(move.name)?.current === "DrainComplete" ? cluster.ask(move.name, "Idle") : undefined;
@@ -131,8 +132,8 @@ class Play {
       const before = this.#last.get(each)?.current ?? "Idle";
       if (each !== recreated) expect(STEPS[before], `${each}: ${before} to ${current}`).toContain(current);
       if (current === "Idle") expect(isCordoned, `${each} is cordoned as before`).toBe(each === CORDONED);
-      // Skip the remaining checks unless the node's config daemon is configuring the node. A daemon that requests Idle has
-      // finished, so its node may already be uncordoned.
+      // Run the remaining checks only while the config daemon is configuring the node. Once the daemon requests Idle, it
+      // has finished, and the node may already be uncordoned.
       if (current !== "DrainComplete" || request === "Idle") continue;
       expect(isCordoned, `${each} is cordoned while its daemon works`).toBe(true);
       expect(await cluster.countPods(each), `Pods on ${each}`).toBe(0);

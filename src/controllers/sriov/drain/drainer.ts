@@ -36,7 +36,7 @@ export interface DrainerOptions extends Term {
   readonly resourcePrefix: string;
   /** True on OpenShift with a Machine Config Operator, which also drains and reboots nodes. */
   readonly hasMachineConfigs: boolean;
-  /** Whether a node state is about to get a spec that needs no drain. */
+  /** Whether the policy controller is about to replace this node state's spec with a spec that needs no drain. */
   readonly isRestoreDue?: ((state: KubeObject) => boolean) | undefined;
 }
 
@@ -54,8 +54,8 @@ interface Running {
 }
 
 /**
- * The result to use when the `maxUnavailable` check is skipped, as for a node that we have already cordoned. That node
- * already counts toward its pool's `maxUnavailable`, even if its node state was recreated.
+ * A result that allows the drain without checking the pool's `maxUnavailable`. Used, for example, for a node that we have
+ * already cordoned. Such a node already counts toward `maxUnavailable`, even if its node state was recreated.
  */
 const FREE: Slot = { kind: "free" };
 const UNMARKED = { [RESTORED_ANNOTATION]: null };
@@ -68,8 +68,8 @@ const BUSY: Requeue = { requeueAfterMs: 5_000 };
 export class Drainer {
   readonly #options: DrainerOptions;
   /**
-   * Locked while a node claims a drain slot, from the `maxUnavailable` check to the write. Also locked during a call
-   * that pauses or resumes MachineConfigPools.
+   * Locked from the check of a pool's `maxUnavailable` until the node's drain state is written, so that two nodes cannot
+   * both pass the check. Also locked during each call that pauses or resumes MachineConfigPools.
    */
   readonly #lock: Limiter = new Limiter(1);
   readonly #running: Map<string, Running> = new Map();
@@ -151,8 +151,8 @@ export class Drainer {
   async #take(step: DrainStep, subject: Subject): Promise<Requeue | undefined> {
     switch (step.kind) {
       case "rest":
-        // If the node has a drain slot but its drain state is Idle again, free the slot. This happens if the node state was
-        // recreated after the slot was taken, but before the node was cordoned.
+        // If the node's drain state is Idle, stop counting the node toward its pool's `maxUnavailable`. An Idle node can
+        // still be counted if its node state was recreated after we had set Draining, but before we had cordoned the node.
         if (marksOf(subject).current === IDLE && this.#slots.holders.delete(subject.name)) await this.#resumePools();
         return undefined;
       case "initialise":
@@ -204,8 +204,8 @@ export class Drainer {
     if (subject === undefined) return undefined;
     const step = this.#stepOf(subject);
     if (step.kind === "claim" && !isRaised(subject.node, CORDON)) this.#slots.holders.delete(name);
-    // The step was just recomputed from the live objects. If it is no longer `claim`, take no drain slot: either the drain
-    // request has changed, or the node already has a slot.
+    // The caller chose `claim` earlier, and the step was just recomputed from the live objects. If it is no longer `claim`,
+    // take no drain slot: either the drain request has changed, or the node already has a slot.
     if (step.kind !== "claim") return { subject, slot: FREE };
     const slot = isRaised(subject.node, CORDON) ? FREE : this.#slots.judge(name);
     if (slot.kind !== "free") return { subject, slot };
@@ -248,11 +248,12 @@ export class Drainer {
   }
 
   async #complete({ name, state }: Subject): Promise<undefined> {
-    // Keep the annotation's current field manager. That manager began the drain, and may be a previous operator. When the
-    // drain ends, Keelson reads it from managedFields to know whose cordon to remove.
+    // Write the drain state under the field manager that already owns that annotation. This manager began the drain, and
+    // may be a previous operator. When the drain ends, Keelson looks this manager up in managedFields, and removes the
+    // cordon that it has set.
     const manager = writerOf(state, CURRENT_ANNOTATION);
-    // Make the write fail if the node state has changed. The daemon may have requested a reboot since the Pods to evict
-    // were chosen.
+    // Make the write fail if the node state has changed since it was read. The config daemon may have requested a reboot
+    // meanwhile, which requires evicting all Pods and not only those that use VFs.
     await this.#slots.answer(state, DRAIN_COMPLETE, { manager, along: UNMARKED, isGuarded: true });
     this.#running.delete(name);
     await this.#options.reporter.drained(stateRefOf(state));
@@ -261,7 +262,7 @@ export class Drainer {
   async #skip(subject: Subject): Promise<undefined> {
     const { name, state } = subject;
     const manager = marksOf(subject).current === IDLE ? DRAIN_MANAGER : writerOf(state, CURRENT_ANNOTATION);
-    // Make the write fail if the node state has changed. Skipping the drain is valid only for the spec that was read.
+    // Make the write fail if the node state has changed since it was read, because a newer spec may need the drain.
     await this.#slots.answer(state, DRAIN_COMPLETE, { manager, isGuarded: true });
     this.#running.delete(name);
     await this.#options.reporter.skipped(stateRefOf(state));
@@ -294,8 +295,8 @@ export class Drainer {
   }
 
   /**
-   * Cleans up after a Node or its node state is deleted. The node's drain continues only if a config daemon still requests
-   * it.
+   * Cleans up after a Node or its node state is deleted. If only the node state was deleted, a drain that is in progress
+   * continues as long as the node's config daemon requests it.
    */
   async #forget(name: string): Promise<undefined> {
     const { view } = this.#options;
@@ -312,8 +313,8 @@ export class Drainer {
   }
 
   /**
-   * Ends the drain of a node that has no node state. Uncordons last: the cordon is the only record of the drain, so it must
-   * remain if an earlier step fails.
+   * Ends the drain of a node that has no node state. The node is uncordoned last, because the cordon is the only record of
+   * the drain. If an earlier step fails, the retry needs the cordon to see that the drain is unfinished.
    */
   async #abandon(name: string, request: string | undefined): Promise<void> {
     const node = await findObject(this.#options.client, NODES, { namespace: "", name });

@@ -19,8 +19,9 @@ export interface RemainingPod {
 }
 
 /**
- * Drains one node over several reconciles. Evicts only the Pods that are on the node at the time it is cordoned. A Pod that
- * arrives later evidently tolerates the cordon, so it would come back to the node after an eviction.
+ * Drains one node over several reconciles. Evicts only the Pods that are on the node at the time of the cordon. A Pod that
+ * is scheduled later must tolerate the cordon. Evicting it would be pointless, because its replacement could be scheduled
+ * on the same node.
  */
 export class Eviction {
   readonly #options: EvictionOptions;
@@ -108,8 +109,8 @@ export function pollDelayOf(elapsedMs: number, remaining: readonly RemainingPod[
 }
 
 /**
- * Returns the result of `answer`, but only after `write` has settled too. Otherwise `write` could still be running after
- * this reconcile ends, and could undo the next reconcile's work.
+ * Returns the result of `answer`, but only after `write` has settled too, even if `answer` fails first. Otherwise `write`
+ * could outlast this reconcile, and undo a write of the next reconcile.
  */
 async function during<T>(write: Promise<unknown> | undefined, answer: Promise<T>): Promise<T> {
   const [written] = await Promise.allSettled([write, answer]);

@@ -1,7 +1,7 @@
 // Works around a bug in the 1.6 config daemon. The daemon remembers the last `metadata.generation` that it applied, and
-// ignores a node state with that generation. A recreated node state starts again at generation 1, and may reach the
-// remembered generation while the daemon waits for a drain. The daemon then never sees DrainComplete. The workaround
-// increments the generation, which makes the daemon process the node state again.
+// ignores a node state with that generation. A recreated node state starts again at generation 1, so it may reach the
+// remembered generation a second time. If that happens while the daemon waits for a drain, the daemon ignores the update
+// that sets DrainComplete. The workaround increments the generation, which makes the daemon process the node state again.
 import type { Clock } from "../../../async/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, stringifyJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";

@@ -42,8 +42,8 @@ export async function pausePoolOf(node: KubeObject, term: Term): Promise<boolean
 }
 
 /**
- * Unpauses each MachineConfigPool that was paused for a drain, unless one of its nodes still requests a drain. Ignores the
- * request of a node for which `isAbandoned` is true, because that node will never be drained.
+ * Unpauses the MachineConfigPools that were paused for a drain. A pool stays paused while any of its nodes requests a
+ * drain. `isAbandoned` returns true for a node that will never be drained, and that node's request is ignored.
  */
 export async function resumePools(term: Term, isAbandoned: (node: string) => boolean = () => false): Promise<void> {
   const pools = await listObjects(term.client, MACHINE_CONFIG_POOLS, { signal: term.signal });

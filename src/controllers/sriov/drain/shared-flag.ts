@@ -29,8 +29,9 @@ export async function raiseFlag(object: KubeObject, flag: SharedFlag, term: Term
 }
 
 /**
- * Gives up our ownership of a flag, which clears the flag unless another client owns it too. `raisedBy` is the field
- * manager that set the flag for this drain. If that was a previous operator, the flag is cleared on its behalf.
+ * Gives up our ownership of a flag. The API server then clears the flag, unless another client owns it too. `raisedBy` is
+ * the field manager that set the flag for this drain. If that manager is a previous operator, this function clears the flag
+ * explicitly, on that operator's behalf.
  */
 export async function lowerFlag(
   object: KubeObject,

@@ -18,9 +18,9 @@ interface Options extends Term {
  */
 export class SlotLedger {
   /**
-   * The nodes that this leader gave a drain slot to, and that have not freed it yet. They count toward `maxUnavailable`
-   * even if the informer caches do not show their drain. For example, a node state may be deleted before our cordon appears
-   * in the Node cache.
+   * The nodes that got a drain slot from this leader and still occupy it. They count toward `maxUnavailable` even if the
+   * informer caches do not show their drain. For example, if a node state is deleted before our cordon reaches the Node
+   * cache, neither cache shows the drain.
    */
   readonly holders: Set<string> = new Set();
   readonly #options: Options;
@@ -49,7 +49,10 @@ export class SlotLedger {
     this.#answers.forget(name);
   }
 
-  /** Like {@link judge}, but uses only the informer caches. Use it to decide that a node must wait, never to allow a drain. */
+  /**
+   * Like {@link judge}, but uses only the informer caches, which may be stale. Use it to decide that a node must wait.
+   * Never use it to allow a drain, because that could exceed `maxUnavailable`.
+   */
   estimate(name: string): Slot {
     const { view } = this.#options;
     return judgeSlot(name, view.groupOf(name), (other) =>

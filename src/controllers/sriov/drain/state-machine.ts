@@ -19,9 +19,9 @@ export interface DrainMarks {
   /**
    * Set if the requested drain may be unnecessary, because a newer spec requires no change on the node.
    * - `due`: the newer spec is about to be written.
-   * - `done`: it has been written, together with the `spec-restored` annotation.
-   * - `outdated`: that annotation is no longer valid. The config daemon has finished its sync, or still has changes to
-   *   make.
+   * - `done`: the newer spec has been written, together with the `spec-restored` annotation.
+   * - `outdated`: that annotation is present but no longer justifies skipping a drain. Either the config daemon has
+   *   finished its sync, or it has changes to make after all.
    */
   readonly restoration?: "due" | "done" | "outdated" | undefined;
 }
@@ -48,7 +48,7 @@ export type DrainStep =
   | { readonly kind: "complete" }
   /** Skip the drain: set DrainComplete without taking a drain slot, because the config daemon will find nothing to do. */
   | { readonly kind: "skip" }
-  /** Reset a skipped drain to Idle, because the config daemon may have work after all. */
+  /** Revoke a skipped drain: change DrainComplete back to Idle, because the config daemon may change the node after all. */
   | { readonly kind: "withdraw" }
   /** Wait, because the spec is about to change. */
   | { readonly kind: "wait" }
@@ -77,7 +77,10 @@ export function nextStep(marks: DrainMarks, settings: DrainSettings): DrainStep 
   return answerTo(request, marks, settings);
 }
 
-/** Whether the node may be rebooting. If so, it keeps its drain slot even though it has no config daemon. */
+/**
+ * Whether the node may be rebooting. A rebooting node is unavailable, so it must keep counting toward its pool's
+ * `maxUnavailable`, even after it has lost its config daemon.
+ */
 function mayBeRebooting({ current, restoration, isDown = false }: DrainMarks): boolean {
   return isDown || (current === DRAIN_COMPLETE && restoration === undefined);
 }
@@ -99,8 +102,8 @@ function answerTo(request: string, marks: DrainMarks, settings: DrainSettings): 
   if (canSkip) return { kind: "skip" };
   if (isRestorable && restoration === "due" && !isDisabled) return { kind: "wait" };
   if (current === IDLE) return { kind: isDisabled ? "rest" : "claim" };
-  // At this point the drain state is Draining or an unknown value. If `disableDrain` is set, end the drain with
-  // DrainComplete, because the config daemon is still waiting for the state to change.
+  // At this point the drain state is Draining or an unknown value. If `disableDrain` was set during the drain, still write
+  // DrainComplete. A config daemon that sees Draining keeps waiting, even with `disableDrain`.
   if (isDisabled) return { kind: "complete" };
   return { kind: "drain", scope: isOnlyNode && scope === "node" ? "nothing" : scope };
 }

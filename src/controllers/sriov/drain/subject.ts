@@ -55,8 +55,9 @@ export async function initialise(subject: Subject, term: Term): Promise<void> {
   if (request === undefined) await annotate(node, { key: REQUEST_ANNOTATION, value: IDLE }, onNode);
   if (desired === undefined) {
     const inherited = current === undefined ? await inheritedRequest(subject, term) : IDLE;
-    // If a drain request is copied from the Node, also add the `may-reboot` annotation, so that the drain is not skipped.
-    // The specs that caused the request were lost with the old node state, and may have required a reboot.
+    // An inherited drain request means that the node state was recreated while the request was pending. The specs that
+    // caused the request were lost with the old node state, and may have required a reboot. So add the `may-reboot`
+    // annotation, which prevents the drain from being skipped.
     const along = inherited === IDLE ? {} : { [MAY_REBOOT_ANNOTATION]: "true" };
     await annotate(state, { key: DESIRED_ANNOTATION, value: inherited, along, isGuarded: true }, onState);
   }
@@ -64,12 +65,12 @@ export async function initialise(subject: Subject, term: Term): Promise<void> {
 }
 
 /**
- * The drain request to copy from a Node to its recreated node state. Config daemons after 1.6 read their own request from
- * the node state. Without the copy, they would wait forever for the drain to end.
+ * The drain request to copy from a Node to its recreated node state. Config daemons after 1.6 read the node state to see
+ * whether they have requested a drain. Without the copy, such a daemon would wait forever for the drain to end.
  */
 async function inheritedRequest({ name, node, state }: Subject, { client, signal }: Term): Promise<string> {
   if (!projectNodeState(state).isOwned || (projectNode(node).request ?? IDLE) === IDLE) return IDLE;
-  // Read the Node again, to get any request that the daemon made before the node state existed. The daemon itself writes
-  // later requests to the node state.
+  // Read the Node again, because `node` may have been read before the node state was created. The daemon may have changed
+  // its request in between, and could then write it only to the Node. The daemon writes later requests to both objects.
   return projectNode(await client.get(NODES, { namespace: "", name }, { signal })).request ?? IDLE;
 }

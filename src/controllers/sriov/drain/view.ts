@@ -44,8 +44,9 @@ export interface DrainNodeState
   /** A SriovOperatorConfig owns the node state, which means that the config selects the node or once did. */
   readonly isOwned: boolean;
   /**
-   * The node state's generation. Set only if the drain state is DrainComplete and the config daemon has nothing to
-   * configure: every NIC that is in both the spec and the status already matches the spec.
+   * The node state's generation. Set only if both of these are true:
+   * - The drain state is DrainComplete.
+   * - The config daemon has nothing to configure. NICs that appear only in the spec or only in the status are ignored.
    */
   readonly settledGeneration: number | undefined;
 }
