@@ -30,7 +30,8 @@ export const NAMESPACES: ApiResource = defineResource("v1", "Namespace", "namesp
 
 /**
  * Creates the controller that generates a NetworkAttachmentDefinition for each SriovNetwork, SriovIBNetwork and OVSNetwork.
- * Networks with the same name are reconciled together, because they may compete for one NetworkAttachmentDefinition.
+ * A NetworkAttachmentDefinition gets the name of its network, so networks with the same name may compete for one such
+ * object. They are therefore reconciled together.
  */
 export function createNetworkController(options: NetworkControllerOptions): Controller {
   const caches = networkCaches(options);
@@ -145,8 +146,8 @@ class NetworkKeeper {
   }
 
   /**
-   * Watches networks outside the operator's namespace and reports them as unsupported. These watches need cluster-wide
-   * permissions, so reconciling and readiness do not wait for them.
+   * Watches networks outside the operator's namespace and reports them as unsupported. These watches need cluster-wide RBAC
+   * permissions, which the operator may lack. So neither reconciling nor readiness waits for the watches to sync.
    */
   reportOtherNamespaces(term: Term): void {
     if (this.#reportingTerm === term) return;

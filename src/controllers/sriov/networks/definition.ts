@@ -38,8 +38,10 @@ export interface Definition {
   /** True if Keelson has created or adopted the object. False if Keelson has only overwritten its content. */
   readonly isAdopted: boolean;
   /**
-   * When another program, such as the upstream operator, wrote the current `config` (RFC 3339). Undefined if Keelson wrote
-   * it. Also undefined if the other program overwrote an object that Keelson manages, because that is ordinary drift.
+   * The time (RFC 3339) at which another program, such as the upstream operator, wrote the current `config`. Undefined in
+   * two cases:
+   * - Keelson wrote `config`.
+   * - Keelson already managed the object, so the other program's write is ordinary drift.
    */
   readonly inheritedAt: string | undefined;
 }

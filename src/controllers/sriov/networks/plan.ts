@@ -87,8 +87,9 @@ function isHeld({ finalizers }: Network): boolean {
 }
 
 /**
- * Whether the NetworkAttachmentDefinition's owner is a network that this controller cannot see, such as one in a namespace
- * that it does not reconcile. The controller must assume that this network still exists.
+ * Whether the NetworkAttachmentDefinition's owner annotation names a network that this controller cannot see. For example,
+ * the network may be in a namespace that the controller does not reconcile. The controller must assume that such a network
+ * still exists.
  */
 function isOfUnknownNetwork({ owner, claim }: Definition, same: Namesakes, { onlyNamespace }: PlanOptions): boolean {
   if (owner === "" || same.networks.some((network) => ownerRefOf(network) === owner)) return false;
@@ -102,11 +103,11 @@ interface Leaving {
 }
 
 /**
- * Returns the NetworkAttachmentDefinitions to delete. One is deleted in any of these cases:
+ * Returns the NetworkAttachmentDefinitions to delete. A NetworkAttachmentDefinition is deleted in any of these cases:
  * - Its network is terminating.
  * - Its network has a new target namespace.
- * - Keelson wrote it, and its network is gone. This can happen while the operator is stopped, because SriovNetworks have no
- *   finalizer then.
+ * - Keelson wrote it, and its network is gone. Keelson removes its finalizer from SriovNetworks at shutdown, so a network
+ *   can disappear while the operator is stopped.
  */
 function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): readonly Definition[] {
   const wanted = new Set<string>();
@@ -115,8 +116,9 @@ function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): 
     (network.isDeleting ? left : wanted).add(network.target);
     (isBlocked ? wanted : left).add(network.lastNamespace);
   }
-  // Delete NetworkAttachmentDefinitions without a known network only if every network's spec can be applied. A blocked
-  // network may lack its last-namespace annotation, so such an object could still belong to it.
+  // A NetworkAttachmentDefinition that matches no network is normally deleted. Do not delete it while any network is
+  // blocked (`isBlocked`). A blocked network may lack its last-namespace annotation, so the object could still belong to
+  // that network.
   const isCertain = all.every(({ isBlocked }) => !isBlocked);
   return definitions.filter(
     ({ namespace, claim }) => !wanted.has(namespace) && (left.has(namespace) || (claim === "ours" && isCertain)),
@@ -220,8 +222,9 @@ function correction({ network, definition, content }: Comparison): readonly Netw
 }
 
 /**
- * Whether the live CNI config differs from the rendered one only in whitespace, which the upstream operator strips from
- * `ipam`. Keelson does not correct that difference until the network is edited.
+ * Whether the live CNI config differs from the rendered config only in whitespace. This happens after a migration, because
+ * the upstream operator strips whitespace from `ipam` and Keelson does not. Keelson leaves such a config unchanged until
+ * the network is edited.
  */
 function isOnlyRespaced({ network, definition, content }: Comparison): boolean {
   const withoutBlanks = (text: string): string => text.replace(/\s/g, "");
