@@ -19,8 +19,8 @@ export class Changes {
   }
 
   /**
-   * Watches `informer`, and enqueues `key` when the result of `relevant` changes for an object. This filters out the status
-   * writes that config daemons make twice a minute.
+   * Watches `informer`, and enqueues `key` when an object's relevant fields change. `relevant` extracts those fields. Other
+   * changes cause no reconcile, such as the status writes that config daemons make twice a minute.
    */
   of<R>(informer: Informer<R>, key: string, relevant: (record: R) => unknown = (record) => record): Watch {
     return watch(informer, ({ before, after }) => {

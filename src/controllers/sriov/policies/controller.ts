@@ -49,8 +49,8 @@ export interface PolicyControllerOptions {
 }
 
 /**
- * The single work queue key under which all nodes are reconciled together. One key is enough, because the nodes share a
- * ConfigMap and planning needs no API requests.
+ * The work queue key under which all nodes are reconciled together. There is no key per node, because all nodes share the
+ * device plugin's ConfigMap. Planning all nodes at once is cheap, because it needs no API requests.
  */
 const NODES = "nodes";
 const PLUGINS = "plugins";

@@ -60,8 +60,8 @@ export class DaemonNotes {
   }
 
   #ofPlugin({ metadata, spec }: KubeObject): string | undefined {
-    // Report a blocked device plugin only if the spec lists no NIC. If it lists any, the daemon unblocks the plugin after
-    // its sync.
+    // Report a blocked device plugin only if the spec lists no NIC. If the spec lists a NIC, the block is temporary: the
+    // config daemon unblocks the plugin after applying the spec.
     if (!this.#blockedPlugins.has(metadata.name) || itemsOf(spec, "interfaces").length > 0) return undefined;
     return `its device plugin waits for the config daemon, which never unblocks it on a node without VFs to configure: exclude the node from the policies' nodeSelector, or set the feature gate ${BLOCK_GATE} to false`;
   }
@@ -133,9 +133,9 @@ export class DaemonNotes {
   }
 
   /**
-   * Reports the entries of `supported-nic-ids` that a config daemon may have missed, because it reads them only at startup.
-   * managedFields has one timestamp per field manager, not per entry. So if a field manager wrote after a daemon started,
-   * all of that manager's entries are reported.
+   * Reports the entries of `supported-nic-ids` that a config daemon may have missed, because the daemon reads that
+   * ConfigMap only at startup. The time of an edit comes from managedFields, which has one timestamp per field manager, not
+   * per entry. So if a field manager wrote after a daemon started, all of that manager's entries are reported.
    */
   #unreadEntries(): readonly string[] {
     const edits = (this.#survey.nicList?.metadata.managedFields ?? []).flatMap(({ time = "", fieldsV1 }) => {

@@ -34,7 +34,7 @@ export function deviceRemarks(
   nics: SupportedNics,
 ): (policy: NodePolicy, nodes: readonly NodePlan[]) => ConditionText | undefined {
   // For each node state spec, cache the VFs and the resource names under which they are advertised. Nodes with the same
-  // policies and NICs share one spec object.
+  // policies and NICs share one spec object, so they also share one cache entry.
   const offers = new Map<JsonObject, readonly OfferedVf[]>();
   return (policy, nodes) => {
     // Skip policies that create no VFs. That includes policies for virtual machines (`netFilter`), where the plugin

@@ -24,7 +24,7 @@ interface PlannedInterface {
   readonly partitions: readonly Partition[];
 }
 
-/** The previous priority to use for the first policy. It is outside the valid range, so it equals no real priority. */
+/** The initial value of `previous` in {@link computeInterfaces}. It is out of range, so no policy has this priority. */
 const NO_PRIORITY = 100;
 
 /**
@@ -40,8 +40,9 @@ export function computeInterfaces(
   const planned = new Map<string, PlannedInterface>();
   let previous = NO_PRIORITY;
   for (const policy of policies) {
-    // Compare this policy's priority with that of the previous policy in the list, even if that policy selects other NICs.
-    // Upstream does the same, and any other rule would reconfigure nodes during a migration.
+    // Policies of equal priority are merged differently: the highest `numVfs` and `mtu` win. To detect equal priority,
+    // compare with the previous policy in the list, even if that policy selects other NICs. Upstream does the same. Any
+    // other rule would produce different specs, and so reconfigure nodes during a migration.
     const isEqual = policy.priority === previous;
     previous = policy.priority;
     if (policy.numVfs === 0) continue;
@@ -81,7 +82,10 @@ function mergeInterface(
   return { ...strong, partitions, numVfs, mtu };
 }
 
-/** Whether two partitions can share a NIC: their ranges do not overlap, and their resource names differ. */
+/**
+ * Whether two policies can both configure VFs on one NIC. Their VF ranges must not overlap, and their resource names must
+ * differ.
+ */
 function isBeside(one: Partition, other: Partition): boolean {
   if (one.policy.resourceName === other.policy.resourceName) return false;
   return !holdsEndOf(one.range, other.range) && !holdsEndOf(other.range, one.range);

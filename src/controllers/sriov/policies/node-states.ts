@@ -33,8 +33,9 @@ export function nodeStatePatch(plan: NodePlan, config: OperatorConfig, isHeld: b
   const metadata = { ...owner, ...(Object.keys(annotations).length > 0 && { annotations }) };
   if (Object.keys(metadata).length === 0 && !isSpecDue) return undefined;
   const parts = Object.fromEntries(PARTS.map((part) => [part, spec[part] ?? null]));
-  // If the spec changes, add the resourceVersion as a precondition, so that the patch fails if the cache was stale. The
-  // spec and its annotations were computed from the cached node state, which may not yet show that a drain was skipped.
+  // If the spec changes, add the resourceVersion as a precondition, so that the patch fails if the cache was stale. For
+  // example, the cached node state may not yet show that a drain was skipped. The patch would then lack the annotations
+  // that make the config daemon wait for a real drain.
   const guard = isSpecDue ? { resourceVersion: state.resourceVersion } : {};
   return { metadata: { uid: state.uid, ...guard, ...metadata }, ...(isSpecDue ? { spec: parts } : {}) };
 }

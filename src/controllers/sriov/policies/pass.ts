@@ -69,8 +69,8 @@ export class PolicyPass {
     const waits = await Promise.all(
       tasks.map((task) => this.#limiter.run(task).catch((error: unknown) => void failures.push(error))),
     );
-    // If several writes failed, prefer to throw a transient error. The thrown error determines the retry delay, which is
-    // longer for a permanent error.
+    // Only one error can be thrown, and it determines the retry delay. Prefer a transient error, so that a write that may
+    // succeed soon does not wait for the longer delay of a permanent error.
     if (failures.length > 0) throw failures.find(isTransient) ?? failures[0];
     const next = Math.min(...waits.filter((ms) => ms !== undefined));
     return Number.isFinite(next) ? { requeueAfterMs: next } : undefined;

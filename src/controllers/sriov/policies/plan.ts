@@ -51,7 +51,7 @@ export interface NodePlan {
   readonly problem: string | undefined;
   /** Whether the SriovOperatorConfig selects the node. If not, the device plugin is removed from the node. */
   readonly isSelected: boolean;
-  /** The node's entry in the device plugin's ConfigMap, and who manages it. */
+  /** The node's current entry in the device plugin's ConfigMap. `pluginClaim` says who manages that entry. */
   readonly livePlugin: string | undefined;
   readonly pluginClaim: Claim | undefined;
 }
@@ -203,9 +203,9 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
     plugin = retainResources(plugin, { live: live.livePlugin, groups: groupsOf(live.spec), invalid, unresolved });
   }
   if (plugin?.hasResources === false) {
-    // The node has no valid resources. If a policy's resource name is invalid, the upstream operator still writes that
-    // resource to the node's ConfigMap entry. Do the same, so that the entries match. This is harmless, because the device
-    // plugin does not run on such a node.
+    // The node has no valid device plugin resources. The upstream operator would still write resources with invalid names
+    // to the node's ConfigMap entry. Do the same, so that a migration does not change the entry. The invalid names do no
+    // harm, because the device plugin does not run on a node without valid resources.
     const misnamed = inputs.invalid.filter(
       (each) => selects(each) && errorOfResourceName(each.resourceName) !== undefined,
     );
@@ -217,9 +217,9 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
 }
 
 /**
- * Whether an invalid policy may have configured the node while it was still valid. True in two cases:
+ * Whether a policy that is now invalid may have configured the node before it became invalid. True in two cases:
  * - The policy has been edited, and it selects the node.
- * - One of the node's VF groups names the policy. This covers an edit that also changed the nodeSelector.
+ * - One of the node's VF groups names the policy. This case finds the node even if the edit also changed the nodeSelector.
  */
 function mayHaveConfigured({ name, isEdited, nodeSelector }: NodePolicy, { node, spec }: NodePlan): boolean {
   if (isEdited && matchLabelSelector({ matchLabels: nodeSelector }, node.labels) !== false) return true;

@@ -127,8 +127,9 @@ export async function writePluginMap(
   const { uid, resourceVersion } = map;
   const restarts = restartsOf(map);
   for (const node of restarting) restarts.set(node, resourceVersion);
-  // Add the resourceVersion as a precondition, so that the patch fails if the cache was stale. Otherwise the patch could
-  // write back outdated data, because the resources of invalid policies are copied from the cached ConfigMap.
+  // Add the resourceVersion as a precondition, so that the patch fails if the cache was stale. An invalid policy keeps its
+  // device plugin resources, which are copied from the cached ConfigMap. With a stale cache, the patch could write outdated
+  // resources back.
   const guard = restarting.length === 0 ? { resourceVersion } : restartsPatch(map, restarts);
   const metadata = { uid, ...guard, ...(isOwned ? {} : { ownerReferences }) };
   const body = stringifyJson({ metadata, ...(changes.size === 0 ? {} : { data }) });

@@ -9,8 +9,8 @@ import { PLUGIN_MAP, type PluginMap, restartsOf, restartsPatch } from "./plugin-
 /** The label of the device plugin's Pods. */
 const PLUGIN_PODS = "app=sriov-device-plugin";
 /**
- * At most 1/SHARE of the device plugins restart at a time (but at least one). The limit is needed because a node advertises
- * no VFs during the restart.
+ * Limits concurrent restarts to one in every SHARE device plugins, because a node advertises no VFs during a restart. At
+ * least one restart is always allowed.
  */
 const SHARE = 3;
 const POLL_MS = 1_000;

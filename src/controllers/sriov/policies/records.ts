@@ -55,8 +55,9 @@ export interface PolicyNodeState {
   /** The node reports a VF that is bound to vfio-pci. */
   readonly hasVfio?: boolean;
   /**
-   * The config daemon's sync that is in progress. It includes the node state's full status, which has large lists of VFs.
-   * To save memory, it is set only during a sync, and never if an external drainer is used.
+   * The state of the config daemon's current sync (its work on applying the spec). It includes the node state's full
+   * status, which has large lists of VFs. To save memory, this field is set only until the sync and its drain have ended.
+   * It is never set if another controller drains the node.
    */
   readonly sync?: RunningSync;
 }

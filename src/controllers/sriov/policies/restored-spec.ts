@@ -15,8 +15,9 @@ import {
 import type { NodePlan } from "./plan.ts";
 
 /**
- * Whether the planned spec cancels pending work: the live spec requires changes on the node, but the node already matches
- * the planned spec. The config daemon then needs no drain, even if it has requested one or is about to. Pure.
+ * Whether writing the planned spec makes a drain unnecessary. This is the case if the live spec requires changes on the
+ * node, but the node already matches the planned spec. For example, a policy edit was reverted before the config daemon
+ * applied it. It does not matter whether the daemon has requested the drain yet. Pure.
  */
 export function restoresSpec(plan: NodePlan): boolean {
   const { state } = plan;
@@ -24,15 +25,19 @@ export function restoresSpec(plan: NodePlan): boolean {
   return remainingWork({ spec: state.spec, status: state.sync.status }) !== undefined && leavesNoWork(plan);
 }
 
-/** The annotations to write in the same patch as the planned spec, so that the daemon sees both changes together. Pure. */
+/**
+ * The drain annotations to write in the same patch as the planned spec, so that the config daemon never sees the new spec
+ * without them. Pure.
+ */
 export function restorationPatch(plan: NodePlan): JsonObject {
   if (restoresSpec(plan)) return { [RESTORED_ANNOTATION]: "true" };
   return { ...(leavesReboot(plan) && { [MAY_REBOOT_ANNOTATION]: "true" }), ...withdrawal(plan) };
 }
 
 /**
- * The annotation changes that revoke DrainComplete. DrainComplete was set for the previous spec, possibly without an actual
- * drain. If the planned spec needs a drain of its own, the config daemon must wait again.
+ * The annotation changes that revoke DrainComplete. That state was set for the previous spec, possibly without evicting any
+ * Pods. If the planned spec needs a drain, the config daemon must not treat the old DrainComplete as permission to apply
+ * it.
  */
 function withdrawal(plan: NodePlan): JsonObject {
   const sync = plan.state?.sync;
@@ -41,8 +46,9 @@ function withdrawal(plan: NodePlan): JsonObject {
       ? {}
       : { [RESTORED_ANNOTATION]: null, ...(sync.isDrained && { [CURRENT_ANNOTATION]: IDLE }) };
   }
-  // If the config daemon has finished and the node is about to be uncordoned, change the drain state from DrainComplete to
-  // Draining. This makes the daemon wait for the uncordon before it applies the new spec.
+  // If the config daemon has finished with the previous spec, the node is about to be uncordoned. The daemon must not apply
+  // the new spec while Pods return to the node. So change the drain state from DrainComplete to Draining, which makes the
+  // daemon wait until the node is uncordoned.
   return sync?.isDrained === true && !sync.isRequesting ? { [CURRENT_ANNOTATION]: DRAINING } : {};
 }
 

@@ -31,8 +31,9 @@ export function retainResources(desired: PluginConfig, retention: ResourceRetent
   const kept = invalid.flatMap(({ name, resourceName }) => {
     const own = groups.filter(({ policyName }) => policyName === name).map(nameOf);
     if (own.length > 0) return own;
-    // No VF group names this policy, so find its resource by `resourceName`. If no live resource has that name, the invalid
-    // edit may have changed the name. In that case keep every live resource that belongs to no valid policy or VF group.
+    // No VF group names this policy, so find its device plugin resource by `resourceName`. If no live resource has that
+    // name, the edit that made the policy invalid may also have changed the name. The old name is unknown, so keep every
+    // live resource that belongs to no valid policy or VF group.
     return live.has(resourceName) ? [resourceName] : unattributed;
   });
   for (const { resourceName } of unresolved) {
@@ -61,8 +62,9 @@ export function resourcesOf(text: string | undefined): ReadonlyMap<string, JsonO
 }
 
 /**
- * Adds the selector entries of `desired` to the resource `kept`. `desired` is the resource of the same name that the valid
- * policies produce. Only existing selector lists are extended, because a new list would narrow the selection.
+ * Adds the selector entries of `desired` to the resource `kept`. `desired` is the resource of the same name, computed from
+ * the valid policies. A selector list that `kept` lacks is not added. A VF must match every list, so a new list would
+ * exclude VFs that `kept` selects.
  */
 function widen(kept: JsonObject, desired: JsonObject | undefined): JsonObject {
   if (desired === undefined || !isJsonObject(kept.selectors)) return kept;

@@ -50,8 +50,8 @@ function retainInterface(
 ): JsonObject | undefined {
   const kept = keptGroups(live, invalid);
   if (kept.length === 0) {
-    // If the VF groups are unchanged, do not lower numVfs or mtu. Among policies of equal priority the highest values win,
-    // so the invalid policy may have raised them even though it has no VF group on this NIC.
+    // No invalid policy has a VF group on this NIC, but one may still have raised the NIC's numVfs or mtu: among policies
+    // of equal priority, the highest values win. So do not lower these values, unless the NIC's VF groups change too.
     return desired !== undefined && equalJson(live.vfGroups, desired.vfGroups) ? atLeast(desired, [live]) : desired;
   }
   const beside = objectsOf(desired?.vfGroups).filter((group) => kept.every((other) => isBeside(group, other)));
@@ -75,8 +75,9 @@ function isBeside(one: JsonObject, other: JsonObject): boolean {
 }
 
 /**
- * Keeps each live bridge that may belong to an invalid policy. A bridge does not name its policy, so its uplink NIC
- * decides. If only valid policies configure that NIC, the desired bridge is used. Otherwise the live bridge is kept.
+ * Keeps each live bridge that may belong to an invalid policy. A bridge does not record its policy, so this function checks
+ * the policies of the bridge's uplink NIC. If only valid policies configure that NIC, the desired bridge is used. Otherwise
+ * the live bridge is kept.
  */
 function retainBridges(
   desired: JsonObject,

@@ -24,8 +24,9 @@ export function errorOfPolicy(policy: NodePolicy, gates: { readonly managesBridg
     errorOfResourceName(policy.resourceName) ??
     errorOfLabels("nodeSelector", policy.nodeSelector) ??
     (gates.managesBridges ? errorOfBridge(policy) : undefined) ??
-    // Check the NIC selector only if the policy has been edited. After an edit, a bad selector would remove the VFs that
-    // the policy has configured. A new policy has no VFs to lose, so Keelson accepts its bad selector, as upstream does.
+    // Check the NIC selector only if the policy has been edited. If an edit breaks the selector, applying the policy would
+    // remove the VFs that it has already configured. A new policy has no VFs to lose, so Keelson accepts a bad selector in
+    // it, as upstream does.
     (policy.isEdited ? errorOfNicSelector(policy) : undefined)
   );
 }
