@@ -130,8 +130,9 @@ export async function adoptOffload(
       verb: "patch",
     });
   } catch (error) {
-    // If a MachineConfig exists, it is adopted by now, so a running controller is already unblocked. That controller may
-    // have changed the pool config or removed its finalizer meanwhile. Conflict and NotFound are then expected.
+    // Ignore Conflict and NotFound if a MachineConfig exists. That MachineConfig was adopted above, which lets a running
+    // controller proceed at once. The controller may therefore have changed the pool config, or removed its finalizer,
+    // before this write.
     if (live === undefined || !isKeelsonError(error, "Conflict", "NotFound")) throw error;
   }
 }

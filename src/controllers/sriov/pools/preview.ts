@@ -29,7 +29,8 @@ export async function previewOffload(
     const step = await planOffload(client, pool, pools);
     const object = `MachineConfig ${machineConfigName(pool.machineConfigPool)}`;
     if (step.kind === "blocked") problems.push({ object: `${POOLS.kind} ${pool.name}`, message: step.note });
-    // If several pool configs need the same MachineConfig, list it once, and prefer a write that needs no confirmation.
+    // Several pool configs may need the same MachineConfig, but list only one write for it. If one of their writes needs no
+    // confirmation, list that write.
     if (step.kind === "write" && writes.get(object)?.step.isHeld !== false) writes.set(object, { pool, step });
   }
   return {
