@@ -132,8 +132,8 @@ const IMMUTABLE_WORDS: readonly RegExp[] = [
 ];
 
 function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
-  // Report a conflict if a JSON patch is rejected and the Status lists no `causes`. Either a `test` operation failed or a
-  // path is missing, so the object changed after the caller read it.
+  // Report a conflict if a JSON patch is rejected and the Status lists no `causes`. The server responds like this if a
+  // `test` operation fails or a path is missing. Both mean that the object has changed since the caller read it.
   if (asked.isJsonPatch && details.causes.length === 0) return "Conflict";
   const { causes } = details;
   // Report a conflict if the uid is rejected. The request's uid then differs from the live object's uid, so the object was
@@ -148,10 +148,11 @@ function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
 }
 
 /**
- * Errors that occur if an object's managedFields still have an entry for an old version of its CRD:
- * - the first message, if the old version was removed from the CRD;
- * - the other two, if another version sets a default for a field that the old version does not have.
- * A schema error can contain the same text, so `serverErrorCode` checks SCHEMA_ERRORS first.
+ * Error messages that occur if an object's managedFields still have an entry for an old version of its CRD.
+ * - The first message occurs if the old version was removed from the CRD.
+ * - The other two occur if another version sets a default for a field that the old version lacks.
+ *
+ * A schema error in a manifest can contain the same text, so `serverErrorCode` checks SCHEMA_ERRORS before this list.
  */
 const UNRELIABLE_TRACKING = [
   "request to convert CR to an invalid group/version",

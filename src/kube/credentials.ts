@@ -121,7 +121,10 @@ function bearer(token: string): Credential {
 
 /** Minimum delay before rerunning a plugin that failed or whose credential was rejected. */
 const PLUGIN_PAUSE_MS = 5_000;
-/** A credential is renewed when a tenth of its lifetime is left, but at most this long before it expires. */
+/**
+ * A credential is renewed when a tenth of its lifetime is left. If a tenth is longer than this limit, the renewal waits
+ * until only this much time is left.
+ */
 const MAX_RENEWAL_LEAD_MS = 60_000;
 
 /**

@@ -162,8 +162,8 @@ export class CachedDiscovery implements Discovery {
 }
 
 /**
- * Reuses the previous resource list if the group-version's server is down, or if the list is unchanged. Unchanged resources
- * must stay the same objects, because callers detect changes by reference.
+ * Reuses the previous resource list if the group-version's aggregated API server is down, or if the list is unchanged.
+ * Callers detect a changed resource by comparing references, so an unchanged resource must stay the same JavaScript object.
  */
 function keepKnown(served: ServedVersion, before: ServedVersion | undefined): ServedVersion {
   if (before === undefined) return served;

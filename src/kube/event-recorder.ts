@@ -60,9 +60,10 @@ export interface EventRecorder {
 }
 
 /**
- * Creates a recorder of events.k8s.io/v1 Events, which `kubectl events` and `kubectl describe` show. Events with the
- * same object, reason and note (or `about`) within ten minutes form one series, whose count is written at most once a
- * minute. Each object is limited to a burst of 25 Events, then one every five seconds.
+ * Creates a recorder of events.k8s.io/v1 Events, which `kubectl events` and `kubectl describe` show. An Event that repeats
+ * within ten minutes is counted as part of a series instead of being written again. A repeat has the same object, reason
+ * and note (or `about`). The count of a series is written at most once a minute. Each object is limited to a burst of 25
+ * Events, then one every five seconds.
  */
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
   return new SeriesRecorder(options);

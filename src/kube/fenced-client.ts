@@ -2,9 +2,10 @@ import type { KubeClient, RequestOptions } from "./kube-client.ts";
 
 /**
  * Wraps a client so that `check` runs right before every write is sent, including retries. If `check` throws, the call
- * fails with that error. A leader uses this to stop writing once it has lost leadership. An AbortSignal is not enough:
- * a process that resumes after a suspension handles pending responses before any timer can fire the signal, so it could
- * send another write first.
+ * fails with that error. A leader uses this to stop writing once it has lost leadership.
+ *
+ * An AbortSignal is not enough, because a timer has to fire it. When a suspended process resumes, Node.js handles pending
+ * responses before timers. The process could therefore send another write before the signal fires.
  *
  * @param signal aborts requests that have no signal of their own
  */

@@ -1,6 +1,9 @@
 import type { Clock } from "../async/index.ts";
 
-/** Shortest idle timeout that is detected. If a stream is cut after a shorter silence, the cause is something else. */
+/**
+ * The shortest idle timeout that can be detected. A stream that is cut after a shorter silence is assumed to have been cut
+ * for another reason.
+ */
 const MIN_IDLE_MS = 4_000;
 /**
  * Longest idle timeout that is detected. A healthy watch receives a bookmark every minute, so a longer silence means that
@@ -17,8 +20,8 @@ const VALID_MS = 3_600_000;
 
 /**
  * Detects a load balancer's idle timeout, by noticing that two watches in a row are cut after equally long silences. Later
- * watches request a shorter `timeoutSeconds`, so that the API server ends them before the load balancer does. If the API
- * server itself ends a watch, it was still running, so the watch can resume without a relist.
+ * watches request a shorter `timeoutSeconds`, so that the API server ends them before the load balancer cuts them. This
+ * avoids relists: a cut may mean that the API server went down, whereas a normal end proves that it was still running.
  */
 export class IdleTimeout {
   readonly #clock: Clock;

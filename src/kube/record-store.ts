@@ -10,8 +10,8 @@ export interface Stored<R> {
 
 interface Entry<R> extends Stored<R> {
   /**
-   * Each LIST request gets the next sequence number. This field is the number of the latest LIST at the time when the object
-   * was last seen. `endList` removes the entries with a lower number, because that LIST did not return them.
+   * The value of the store's `#list` counter when the object was last seen. Each LIST request increments that counter. So
+   * an entry with a lower value at the end of a LIST was not returned by the server, and `endList` removes it.
    */
   list: number;
 }
@@ -24,8 +24,8 @@ export class RecordStore<R> {
   readonly #entries: Map<string, Entry<R>> = new Map();
   #list = 0;
   /**
-   * After a possible etcd restore, cached resourceVersions are unreliable. {@link distrust} then sets this field to the
-   * number of the next LIST, and {@link confirm} returns false for every entry with a lower number.
+   * The number of the first LIST whose resourceVersions are trusted. After a possible etcd restore, {@link distrust} sets
+   * this field to the number of the next LIST. {@link confirm} then returns false for entries that were cached earlier.
    */
   #trustedSince = 0;
 

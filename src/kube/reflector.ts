@@ -37,11 +37,11 @@ const END_SLACK_MS = 30_000;
 const LISTING_SILENCE_MS = 15_000;
 /** The reflector counts as stuck if a stream or a back-off lasts this much longer than expected. */
 const HEARTBEAT_SLACK_MS = 2 * 60_000;
-/** The reflector counts as stuck if a list takes longer. Allows for retrying every page until its request times out. */
+/** The reflector counts as stuck if a list takes longer than this. Leaves time to retry each page until its timeout. */
 const LIST_WITHIN_MS = 15 * 60_000;
 /** After this many interrupted WatchLists, a plain list is used. */
 const MAX_UNFINISHED_LISTS = 2;
-/** Check for an etcd restore after this long without an event. Needed if `IdleTimeout` ends watches before any bookmark. */
+/** Check for an etcd restore after this long without an event. Watches that `IdleTimeout` shortens may get no bookmark. */
 const UNCONFIRMED_MS = 10 * 60_000;
 /** If a stream ends sooner than this, the reflector backs off as if the server had rejected the watch. */
 const SHORT_STREAM_MS = 1_000;
@@ -59,9 +59,9 @@ const ENDS_EARLY_MS = 5_000;
  * broken streams, and relists if our resourceVersion has expired or a stream goes silent.
  *
  * After etcd is restored from a backup, our resourceVersion is ahead of the server's. A watch from that version misses all
- * changes until the server catches up. So whenever a stream ends unexpectedly, `#checkServer` reads the server's version,
- * and the reflector relists if it is older than ours. It also relists if that read fails: by the time a later read succeeds,
- * a restored server may have caught up, and the restore would go unnoticed.
+ * changes until the server catches up. So after a stream ends unexpectedly, `#checkServer` reads the server's version. The
+ * reflector relists if the server's version is older than ours. It also relists if the read fails, because a later read
+ * could miss the restore: the server's version may have caught up with ours by then.
  */
 export class Reflector<R> {
   readonly #options: ReflectorOptions<R>;
@@ -183,8 +183,8 @@ export class Reflector<R> {
   }
 
   /**
-   * Reads the server's current resourceVersion with a one-item list. If it is older than ours, etcd was restored, so a
-   * relist is forced. This uses a list request because, unlike a watch, a failed list reports its cause.
+   * Reads the server's current resourceVersion with a one-item list. A version older than ours means that etcd was
+   * restored, and forces a relist. A list is used instead of a watch, because only a failed list reports why it failed.
    */
   async #checkServer(signal: AbortSignal): Promise<void> {
     const { client, resource, namespace, fieldSelector } = this.#options;
@@ -197,7 +197,7 @@ export class Reflector<R> {
         break;
       }
     } catch (error) {
-      // Force a relist, because the server may be down for an etcd restore. Skip this after a 429: the server is up.
+      // The server may be down for an etcd restore, so force a relist. A 429 needs none: it shows that the server is up.
       if (!isKeelsonError(error, "TooManyRequests") && !isAborted(error)) this.#forget();
       throw error;
     }
@@ -228,7 +228,7 @@ export class Reflector<R> {
     if (lists) this.#store.beginList();
     this.#isListing = lists;
     this.#options.heartbeat?.expect("opening a stream", LIST_WITHIN_MS);
-    // Use a longer timeout if bookmarks can reveal a dead stream. Add jitter, so that streams do not end together.
+    // If the server sends bookmarks, silence reveals a dead stream, so the timeout can be long. Jitter staggers reconnects.
     const baseSeconds = this.#hasBookmarks ? 1_800 : 300;
     const timeoutSeconds = this.#idle.watchSeconds ?? Math.round(baseSeconds * (1 + clock.random()));
     this.#idle.noteActivity();
@@ -246,12 +246,12 @@ export class Reflector<R> {
   }
 
   #silenceMs(timeoutSeconds: number): number {
-    // While listing, only ADDED events extend the deadline. A server that ignores `sendInitialEvents` thus causes a timeout.
+    // While listing, only ADDED events extend the deadline. So if a server ignores `sendInitialEvents`, the list times out.
     if (this.#isListing) return Math.max(1, this.#listedAt + LISTING_SILENCE_MS - this.#options.clock.monotonic());
     return this.#hasBookmarks ? BOOKMARK_SILENCE_MS : timeoutSeconds * 1000 + END_SLACK_MS;
   }
 
-  /** If the stream neither delivers an event nor times out within this time, the reflector counts as stuck. */
+  /** The watchdog deadline for a stream. By then, the stream must have delivered an event or timed out. */
   get #longestSilenceMs(): number {
     return this.#silenceMs(this.#timeoutSeconds) + HEARTBEAT_SLACK_MS;
   }
@@ -328,7 +328,7 @@ export class Reflector<R> {
   #waitAfter(thrown: unknown): number {
     const error = asKeelsonError(thrown, this.#options.resource);
     const wait = Math.max(this.#breakBackoff.next(), error.retryAfterMs ?? 0);
-    // If a WatchList fails on the server, use a plain list next, as client-go does. An old etcd causes HTTP 500 here.
+    // If a WatchList fails on the server, use a plain list next, as client-go does. An old etcd makes it return HTTP 500.
     const isOfServer = isKeelsonError(error, "ServerError", "Timeout") && !(error instanceof ConnectionFailure);
     if (this.#isListing && isOfServer) this.#unfinishedLists = MAX_UNFINISHED_LISTS;
     switch (error.code) {

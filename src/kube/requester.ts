@@ -52,8 +52,9 @@ export interface RequesterOptions {
 const HEADERS_TIMEOUT_MS = 30_000;
 
 /**
- * Maximum number of immediate retries after a request fails on a keep-alive socket that the server has closed. Each retry
- * discards one such socket. If the request still fails after this many, the cause is something else.
+ * Maximum number of immediate retries after a request fails on a keep-alive socket that the server has closed. The pool may
+ * contain several such sockets, and each retry discards one. If the request still fails after this many retries, closed
+ * sockets are not the cause.
  */
 const MAX_IMMEDIATE_RETRIES = 4;
 

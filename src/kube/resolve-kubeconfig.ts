@@ -72,8 +72,8 @@ function choose({ kubeconfig, flags, place }: KubeconfigToResolve): ChosenEntrie
   const userName = flags.user || context?.user || "";
   const cluster = kubeconfig.clusters.get(clusterName);
   const user = kubeconfig.users.get(userName);
-  // Fail if `--cluster` or `--user` names a missing entry. If only the context names a missing entry, continue, because
-  // other flags may supply the settings.
+  // Fail if `--cluster` or `--user` names an entry that the kubeconfig lacks. Do not fail if that name comes from the
+  // context, because flags such as `--server` and `--token` may supply the missing settings.
   if (flags.cluster && cluster === undefined) {
     throw new KeelsonError("InvalidKubeconfig", `${place}: cluster ${JSON.stringify(clusterName)} does not exist`);
   }

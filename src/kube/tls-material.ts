@@ -123,13 +123,14 @@ export async function readSystemRoots({
   const read = (path: string): Promise<string> => readFile(path, "utf8").catch(() => "");
   let roots = "";
   for (const path of SYSTEM_ROOTS) roots ||= await read(path);
-  // Add SSL_CERT_FILE and SSL_CERT_DIR to the system's roots instead of replacing them. Go does the same in effect, because
-  // it still scans /etc/ssl/certs if SSL_CERT_FILE is set.
+  // Add SSL_CERT_FILE and SSL_CERT_DIR to the system's roots instead of replacing those roots. Go programs end up trusting
+  // both too, because Go still scans /etc/ssl/certs if SSL_CERT_FILE is set.
   if (rootsFile) roots += `\n${await read(rootsFile)}`;
   for (const directory of rootsDirectories.split(delimiter).filter(Boolean)) {
     for (const name of await readdir(directory).catch(() => [])) roots += `\n${await read(join(directory, name))}`;
   }
-  // If no roots were found, as on macOS, include Node's bundled roots. Otherwise the extra certificates would replace them.
+  // If no system roots were found, as on macOS, include Node's bundled roots. Node drops its bundled roots once it is given
+  // any roots, so it would otherwise trust only the extra certificates.
   if (extraRootsFile) roots = `${roots || rootCertificates.join("\n")}\n${await read(extraRootsFile)}`;
   return roots || undefined;
 }

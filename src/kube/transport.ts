@@ -226,8 +226,8 @@ class Exchange {
       // Use `on` instead of `once`, because a destroyed request can emit several errors.
       sent.on("error", (error) => reject(this.failure(error, this.#point())));
       sent.once("close", () => {
-        // Return early if a response has arrived: "close" follows every response, and creating an error with a stack trace
-        // is costly.
+        // "close" also fires after every successful response. Return early in that case, to avoid the cost of creating an
+        // unused error and its stack trace.
         if (this.#isAnswered) return;
         reject(this.failure(new KeelsonError("Unreachable", "the connection was closed"), this.#point()));
       });
