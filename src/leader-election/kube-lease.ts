@@ -75,9 +75,9 @@ export function kubeLease(options: KubeLeaseOptions): LeaseStore & LeaseWatch {
 }
 
 /**
- * Converts a reflector event to a Lease event. Every list of the Lease must be reported, even if the Lease is unchanged. A
- * list always emits "synced", but emits "upsert" only for a change. So this function reports the Lease on "synced", and
- * ignores the list's "upsert".
+ * Converts a reflector event to a Lease event. The listener must get the Lease after every list request, even if the Lease
+ * is unchanged. After a list, the reflector always emits "synced", but emits "upsert" only if the Lease has changed. So
+ * this function reports the Lease on "synced", and ignores an "upsert" that comes from a list.
  */
 function leaseEvent(
   event: ReflectorEvent<StoredLease>,

@@ -15,10 +15,10 @@ export interface LeaseFollowerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   /**
-   * Decides whether this host may lead if there is no Lease. There is none if a single controller manager runs without
-   * leader election, as in k3s. Returns undefined if this host is certain to be the only control-plane node, and may
-   * therefore lead. Otherwise returns the reason why it may not lead. If this option is absent, the host never leads
-   * without a Lease.
+   * Decides whether this host may lead if the Lease does not exist. The Lease does not exist if a single controller manager
+   * runs without leader election, as in k3s. Returns undefined to allow leading, which requires that this host is certain
+   * to be the only control-plane node. Otherwise returns the reason why the host may not lead. If this option is absent,
+   * the host never leads without a Lease.
    */
   readonly obstacleToActingAlone?: (signal: AbortSignal) => Promise<string | undefined>;
   /** The Lease's name in messages; default `kube-system/kube-controller-manager`. */
@@ -27,13 +27,15 @@ export interface LeaseFollowerOptions {
 
 /**
  * If the watch delivers no event for this long, the leader reads the Lease directly. A healthy controller manager renews
- * the Lease every 2 s, so silence may mean that the watch's connection is dead. Another controller manager can acquire the
- * Lease 15 s after the last renewal. Without the read, this instance could miss that and keep leading.
+ * the Lease every 2 s, so silence may mean that the watch's connection is dead. Another host's controller manager can
+ * acquire the Lease 15 s after the last renewal. Without the read, this instance could miss the new holder and keep
+ * leading.
  */
 const SILENCE_MS = 10_000;
 /**
- * The interval between direct reads if the watch stays silent after the first read, as it does while the controller manager
- * is down. The interval can be long, because the watch still reports changes.
+ * The interval between direct reads once a read has succeeded and the watch is still silent. This is normal while the
+ * controller manager is down, because nothing renews the Lease. The interval can be long, because the watch still reports
+ * changes.
  */
 const IDLE_SILENCE_MS = 60_000;
 const READ_TIMEOUT_MS = 4000;
@@ -101,14 +103,15 @@ export class LeaseFollower implements LeaderElector {
       case "seen":
         this.#missingSince =
           event.lease === undefined ? (this.#missingSince ?? this.#options.clock.monotonic()) : undefined;
-        // Update the state, unless the Lease is still missing and this host already leads without one.
+        // Update the state. The exception is a host that already leads without a Lease: it keeps leading while the Lease is
+        // missing.
         if (event.lease !== undefined || !this.#isAlone) this.#settle(this.#stateOf(event.lease));
         this.#readAt(soon, signal);
         break;
       case "unavailable":
-        // Switch to the "unknown" state only if this instance is not the leader. The leader keeps leading until its next
-        // direct read of the Lease. The API server may just be restarting, and no other host can acquire the Lease for 15
-        // seconds.
+        // The watch has failed. A follower switches to the "unknown" state. A leader keeps leading until its next direct
+        // read of the Lease, because the API server may just be restarting. This is safe: no other host can acquire the
+        // Lease for 15 seconds.
         if (this.state.kind !== "leading") {
           this.#missingSince = undefined;
           this.#settle(unreadable(this.#name, event.why));
@@ -166,8 +169,8 @@ export class LeaseFollower implements LeaderElector {
   }
 
   /**
-   * Schedules a read of the Lease for the monotonic time `at`, unless a watch event arrives first. If the Lease exists and
-   * this instance is on standby, schedules no read and relies on the watch.
+   * Schedules a read of the Lease for the monotonic time `at`. A watch event before that time reschedules the read. A
+   * follower schedules no read while the Lease exists, and relies on the watch instead.
    */
   #readAt(at: number, signal: AbortSignal): void {
     this.#cancelRead();

@@ -43,10 +43,12 @@ interface Observation {
 }
 
 /**
- * An elector that leads while it holds its own Lease, like client-go's leader election. Timestamps in the Lease are never
- * compared with a local clock. Instead, a candidate measures expiry on its monotonic clock, from when it last saw the Lease
- * change. Clock skew or a wall clock jump therefore cannot produce two leaders. The leader measures its own deadline from
- * when it sent the renewal, so its countdown always starts before that of any other candidate.
+ * An elector that leads while it holds its own Lease, like client-go's leader election.
+ *
+ * Timestamps in the Lease are never compared with a local clock, so clock skew or a wall clock jump cannot produce two
+ * leaders. Instead, each instance counts down on its own monotonic clock. The leader starts counting when it sends a
+ * renewal. Other candidates start when they see that renewal, which is always later. So the leader gives up leadership
+ * before any other candidate considers the Lease expired.
  */
 export class LeaseHolder implements LeaderElector {
   readonly #options: LeaseHolderOptions;
