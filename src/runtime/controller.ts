@@ -17,9 +17,10 @@ export interface ControllerOptions {
   /** Keys to reconcile even if no object maps to them, such as the only key of a singleton controller. */
   readonly keys?: readonly string[];
   /**
-   * Reconciles `key`. Never called concurrently for the same key. The retry depends on the thrown error: conflicts are
-   * retried almost immediately, and other transient errors with a back-off of up to the resync interval. After a permanent
-   * error, the key waits for a change or the next resync.
+   * Reconciles `key`. Never called concurrently for the same key. If it throws, the retry depends on the error:
+   * - A conflict is retried almost immediately.
+   * - Any other transient error is retried with a back-off of at most `resyncMs`.
+   * - After a permanent error, the key waits for a change or the next resync.
    */
   readonly reconcile: (key: string, term: Term) => Promise<ReconcileOutcome>;
   /** Called once per distinct error message, for example to record an Event. The error is already logged. */

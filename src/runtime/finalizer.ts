@@ -48,9 +48,11 @@ export async function removeFinalizer(
 }
 
 /**
- * Sends a merge patch that contains only the finalizers. A PUT would drop the fields that our schema does not know or
- * treats as empty; the upstream sriov-network-operator has a bug report about that. The patch replaces the whole list, so
- * it could remove a finalizer that another controller has just added. A resourceVersion precondition prevents that.
+ * Sends a merge patch that contains only the finalizers. A PUT of the whole object would drop the fields that our schema
+ * does not know or treats as empty. That bug has been reported against the upstream sriov-network-operator.
+ *
+ * The patch replaces the whole list of finalizers, so it could remove a finalizer that another controller has just added.
+ * To prevent that, the patch has a resourceVersion precondition.
  */
 async function patchFinalizers(
   client: KubeClient,

@@ -16,7 +16,7 @@ const DRAIN_WITHIN_MS = 5_000;
 export async function reconcileForTerm(set: ReconciledSet, term: ManagedTerm): Promise<void> {
   set.lead(term.signal, term.check);
   await fired(term.stopping);
-  // Drain only on shutdown, because draining stops the set permanently. After a loss of leadership, writes have already
-  // stopped, and the set must stay usable for the next term.
+  // Call `drain` only on shutdown, because it stops the set permanently. If `term.signal` has fired, leadership was lost
+  // instead. Writes have then already stopped, and the set must stay usable for the next term.
   if (!term.signal.aborted) await set.drain(DRAIN_WITHIN_MS);
 }

@@ -30,8 +30,9 @@ export interface Runnable {
   /** Runs on leaders and followers until `signal` fires. If it rejects before then, the manager shuts down gracefully. */
   follow?(signal: AbortSignal): Promise<void>;
   /**
-   * Does the leader's work until `term.stopping` fires. It then starts no new work, and resolves when running work has
-   * finished or `term.signal` has aborted it. Never called for two leadership terms at once. A rejection stops the manager.
+   * Does the leader's work. Once `term.stopping` fires, this method must start no new work. It resolves when the running
+   * work has finished or has been aborted by `term.signal`. Never called for two leadership terms at once. A rejection
+   * stops the manager.
    */
   lead(term: ManagedTerm): Promise<void>;
   /**

@@ -26,8 +26,8 @@ export interface TermQueueOptions {
 }
 
 /**
- * The short back-off for conflicts and API server outages. A conflict clears as soon as the watch delivers the change, and
- * an outage as soon as the server responds.
+ * The short back-off for conflicts and API server outages, which both tend to end soon. A conflict ends as soon as the
+ * watch has updated the stale cache. An outage ends as soon as the server responds again.
  */
 const QUICK_RETRY: BackoffOptions = { baseMs: 10, maxMs: 5_000 };
 
