@@ -108,8 +108,8 @@ export class RequestHandler {
     writeHead(request, response, what.reply);
     if (request.method === "HEAD") return void response.end();
     this.#streams += 1;
-    // Limit the stream's duration, so that the client has to reconnect and is authorized again. Its permissions may have
-    // been revoked.
+    // Limit the stream's duration, because the client's permissions may be revoked while it is open. The client then has to
+    // reconnect, and its permissions are checked again.
     const signal = withTimeout(what.gone, maxStreamMs);
     try {
       request.socket.setTimeout(0);

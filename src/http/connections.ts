@@ -54,8 +54,8 @@ export class Connections {
 }
 
 /**
- * Identifies a connection by the peer's address and port. A TLS socket does not expose its TCP socket, but both have the
- * same peer.
+ * Identifies a connection by the peer's address and port. The socket itself cannot be the key: an HTTPS request has a TLS
+ * socket, which does not expose the underlying TCP socket. Both sockets have the same peer.
  */
 function peerOf({ remoteAddress = "", remotePort = 0 }: Socket): string {
   return `${remoteAddress} ${remotePort}`;

@@ -23,8 +23,8 @@ export class LoopbackAccess implements AccessControl {
     if (asked.method === "POST") return this.#reviews.permit(request, asked);
     if (request.headers.authorization === undefined) return LOCAL;
     const permit = await this.#reviews.permit(request, asked);
-    // Anyone may read. So if RBAC denies the token's user access to this path, allow the request as the user `local`, as if
-    // it carried no token.
+    // A read without a token is allowed, so a read with a valid token must not be denied. If RBAC denies the token's user
+    // access to this path, allow the request as the user `local`.
     const mayReadAllTheSame = permit.kind === "refused" && permit.reply.status === 403;
     return mayReadAllTheSame ? LOCAL : permit;
   }
