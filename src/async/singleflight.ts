@@ -11,8 +11,8 @@ interface Flight<T> {
 }
 
 /**
- * Lets callers with the same key share one running call. A finished call's result is also reused, until `keepMs` after the
- * call started. If the call was aborted, the next caller starts a new call.
+ * Lets callers with the same key share one running call. The result is also reused after the call has finished, until
+ * `keepMs` have passed since the call started. If the call was aborted, the next caller starts a new call.
  */
 export class Singleflight<T> {
   readonly #clock: Clock;

@@ -33,7 +33,10 @@ interface Item {
   readonly key: string;
   /** The key's phase and monotonic start time while it runs; undefined while it waits. */
   running: { readonly phase: number; readonly since: number } | undefined;
-  /** The earliest monotonic time at which the key may start. Undefined if the key is running and was not added again. */
+  /**
+   * The earliest monotonic time at which the key may start. Undefined while the key is running, unless it has been added
+   * again for another run.
+   */
   at: number | undefined;
   /** The phase under which this item is listed in `#ready`. */
   phase: number;
