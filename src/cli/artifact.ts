@@ -19,8 +19,8 @@ export function parseDigest(text: string | undefined): string | undefined {
 }
 
 /**
- * Explains why the OCI artifact with this digest is not applied. Returns undefined if the status shows it as applied, or if
- * `digest` is undefined.
+ * Explains why the OCI artifact with this digest is not applied. Returns undefined if the status shows that the artifact is
+ * applied, or if `digest` is undefined.
  */
 export function lackOfArtifact(report: StatusReport, digest: string | undefined): string | undefined {
   if (digest === undefined) return undefined;
@@ -33,8 +33,9 @@ export function lackOfArtifact(report: StatusReport, digest: string | undefined)
 }
 
 /**
- * Returns why Keelson rejected the OCI artifact with this digest, or undefined if it did not. If the cause is an add-on's
- * rollback, the artifact counts as rejected only while that add-on stays pinned to an earlier revision.
+ * Returns why Keelson rejected the OCI artifact with this digest, or undefined if it was not rejected. An artifact may be
+ * rejected because one of its add-ons was rolled back. Such a rejection lasts only while that add-on is pinned to an
+ * earlier revision.
  */
 export function rejectionOf(report: StatusReport | undefined, digest: string | undefined): string | undefined {
   const isCovered = (addon: string | undefined): boolean =>
@@ -43,8 +44,8 @@ export function rejectionOf(report: StatusReport | undefined, digest: string | u
 }
 
 /**
- * Returns why the artifact that the tag points to is invalid, for example unsigned. No add-on then runs the source's
- * version, whatever its own status says.
+ * Returns why Keelson rejects the artifact that the OCI tag points to, for example because it is unsigned. Nothing from
+ * that artifact is applied, so every add-on is out of date, even if the add-on's own status shows no error.
  */
 export function rejectionOfSource({ problems, rejectedArtifacts = [] }: StatusReport): string | undefined {
   return rejectedArtifacts.find(({ reason }) =>
@@ -53,8 +54,8 @@ export function rejectionOfSource({ problems, rejectedArtifacts = [] }: StatusRe
 }
 
 /**
- * For `wait --digest`: treats the status as in sync if the only error is a failure to check the OCI tag for updates. That
- * failure does not affect the active artifact.
+ * For `wait --digest`: treats the status as in sync if its only error is that the daemon could not check the OCI tag for a
+ * newer artifact. The user waits for one specific artifact, and the failed check does not affect the artifact in use.
  */
 export function despiteFailedCheck(report: StatusReport, digest: string | undefined): StatusReport {
   return digest !== undefined && report.onlyCheckFails === true ? { ...report, asDeclared: true } : report;

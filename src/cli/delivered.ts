@@ -42,8 +42,8 @@ export class Delivered {
   }
 
   /**
-   * The daemon may have read the `--for-source` files and still not apply them, for example after a rollback. Returns the
-   * reason in that case. Always returns undefined without `--for-source`.
+   * Returns why the daemon does not apply the `--for-source` files even though it has read them, for example because of a
+   * rollback. Returns undefined if nothing prevents it, or if `--for-source` was not given.
    */
   overruled({ hold, pins = [], addons = [] }: StatusReport): string | undefined {
     if (this.#directory === undefined) return undefined;

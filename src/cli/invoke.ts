@@ -68,8 +68,9 @@ export async function invokeCommand(options: InvokeOptions): Promise<number> {
 
 /**
  * Separates the ADDON operand from the other operands. A single operand, as in `plan dns`, could be DIR or ADDON. It is
- * taken as ADDON in two cases: if a flag already names the directory, or if the path `dns` does not exist but the
- * configured add-on source does.
+ * taken as ADDON in either of these cases:
+ * - A flag already names the directory.
+ * - There is no path `dns`, and the configured add-on source exists.
  */
 function splitAddon({ command, operands, flags, host, backend }: InvokeOptions): {
   readonly operands: readonly string[];

@@ -63,9 +63,10 @@ function suggestingLog(log: Logger, suggest: Suggest): Logger {
 }
 
 /**
- * Builds the function that adds flags such as `--context` and `--set` to suggested commands. The flags are added only when
- * a message is printed, because many messages are stored in the cluster and read later by users with different flags. The
- * flags go before the operands, because there is no way to tell where the operands end in a sentence.
+ * Builds the function that adds flags such as `--context` and `--set` to the commands that a message suggests. The flags
+ * are added at print time, because many messages are stored in the cluster and read later by users with different flags.
+ * The flags are inserted before the command's operands, because it is impossible to tell where a command ends inside a
+ * sentence.
  */
 function suggester(options: SuggesterOptions): Suggest {
   const { args, commands, backend, host } = options;
@@ -96,8 +97,8 @@ function suggester(options: SuggesterOptions): Suggest {
 }
 
 /**
- * Whether `-n` means the same in the suggested command and in the running command. In both `plan` and `apply`, `-n` sets
- * the default namespace. In every other command, its meaning is specific to that command.
+ * Whether the user's `-n` flag can be copied to a suggested command. `-n` means different things in different commands, so
+ * it is copied only to the same command. The exception is `plan` and `apply`: in both, `-n` sets the default namespace.
  */
 function sharesNamespace(suggested: Command | undefined, given = ""): boolean {
   const name = suggested?.name ?? "";
@@ -113,8 +114,8 @@ function keptFlags({ args, commands, backend, host }: SuggesterOptions): readonl
   const flags = command === undefined ? [] : flagsOf(command, backend);
   const given = flags.flatMap((flag): KeptFlag[] => {
     const setting = Object.values(backend.settings).find((each) => each.flag === `--${flag.name}`);
-    // If `--set` or `--revision-namespace` was given through its environment variable, add the flag to suggested commands.
-    // The variable may no longer be defined when the user runs them.
+    // If an environment variable sets `--set` or `--revision-namespace`, add the equivalent flag to suggested commands. The
+    // user may run a suggested command in a shell that lacks the variable.
     const value = host.environment[setting?.environment[0] ?? ""]?.trim();
     return SET_FLAGS.includes(flag.name) && value ? [{ flag, value }] : [];
   });

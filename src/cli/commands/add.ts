@@ -74,8 +74,8 @@ export const addCommand: Command = {
         "InvalidFlag",
         "give FILE (manifests or a chart), --chart, --version, or new values with -f",
       );
-    // Take the environment only from `--environment`, and ignore KEELSON_ENVIRONMENT. That variable says which environment
-    // a cluster uses, so it must not decide which environment's override file `add` edits.
+    // Take the environment only from `--environment`, and ignore KEELSON_ENVIRONMENT. The two mean different things here.
+    // The variable selects the environment that a cluster uses, while the flag selects the override file that `add` edits.
     const [environment, second] = (givenFlags.has("--environment") && settings.environment) || [];
     if (second !== undefined)
       throw new KeelsonError("InvalidFlag", "--environment: name the one environment whose override is to change");

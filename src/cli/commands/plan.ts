@@ -146,8 +146,8 @@ async function printPlanned(
     const within = (bytes: number): string =>
       reportText(host, report, (plan) => printPlanMarkdown(plan, { ...view, maxBytes: bytes, command }));
     let text = within(maxBytes);
-    // `reportText` adds flags such as `--context` to the suggested commands after the plan has been shortened, so the text
-    // can still exceed the limit. If it does, print the plan again with a lower limit.
+    // The text can still exceed the limit, because `reportText` adds flags such as `--context` to the suggested commands
+    // after the plan has been shortened. In that case, format the plan again with a lower limit.
     for (let room = maxBytes, round = 0; Buffer.byteLength(text) > maxBytes && round < 3; round += 1) {
       room -= 4 ** round * (Buffer.byteLength(text) - maxBytes + SUGGESTION_BYTES);
       text = within(room);

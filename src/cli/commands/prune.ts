@@ -43,7 +43,7 @@ export const pruneCommand: Command = {
     const { operations, settings, io, host, options } = invocation;
     const digest = options.get("confirm") ?? (await agreedDigest(invocation));
     if (typeof digest === "number") return digest;
-    // Reject an empty digest, which a script passes when its lookup of the digest found nothing.
+    // Reject an empty digest. A script that runs `--confirm "$digest"` passes an empty string if it found no digest.
     if (digest === "") {
       throw new KeelsonError("InvalidFlag", '--confirm="": empty; expected the digest that keelson prune prints', {
         object: "--confirm",

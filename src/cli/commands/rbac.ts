@@ -73,8 +73,8 @@ async function format(output: string | undefined, report: RbacReport): Promise<s
 }
 
 /**
- * The daemon watches some kinds only to find objects to prune. Returns advice on how to drop the list and watch permissions
- * for those kinds.
+ * The daemon watches every kind that it may prune, even kinds that no manifest uses. Returns advice on how to stop pruning
+ * the unused kinds, so that the daemon needs no list and watch permissions for them.
  */
 async function advice({ watchedForPruneOnly, pruneList }: RbacReport): Promise<string> {
   const list = pruneList.join(" ");

@@ -1,7 +1,7 @@
 import { ADDON_OPERAND, ADDON_OPTION, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Ends a rollback by removing its revision pin. */
+/** Ends a rollback, so that Keelson applies the source files again instead of the earlier revision. */
 export const resumeCommand: Command = {
   kind: "backed",
   name: "resume",

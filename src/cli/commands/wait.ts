@@ -67,8 +67,8 @@ export const waitCommand: Command = {
     const stableMs = durationMs("--stable", options.get("stable") ?? "0");
     const wait = new Wait(invocation, Math.max(STEADY_MS, stableMs));
     await wait.delivered.lack(undefined);
-    // Try reading the manifests that the daemon is expected to apply, so that a missing permission is reported now and not
-    // after the wait.
+    // Read the expected manifests once before waiting. If the user lacks permission to read their ConfigMaps, the command
+    // then fails now instead of after the wait.
     await wait.delivered.lack(await warnIfNoDaemon(invocation));
     const end = withTimeout(io.signal, timeoutMs + stableMs);
     while (!end.aborted) {
@@ -91,7 +91,7 @@ export const waitCommand: Command = {
 class Wait {
   readonly isReady: boolean;
   readonly delivered: Delivered;
-  /** One message for each workload that counts as ready only because its Pods on unreachable nodes are ignored. */
+  /** A workload counts as ready if all its unready Pods are on unreachable nodes. This has one message per such workload. */
   lostNodes: readonly string[] = [];
   readonly #invocation: BackedInvocation;
   readonly #steadyMs: number;
@@ -159,9 +159,9 @@ class Wait {
   }
 
   /**
-   * Runs the two checks that the status alone cannot answer. First, the daemon must have read the expected manifests.
-   * Second, when waiting for readiness, Pods may be unready only if their nodes are unreachable. Returns a message if a
-   * check fails, otherwise undefined.
+   * Runs two checks that need more data than the status contains. Returns a message if a check fails, otherwise undefined.
+   * - The daemon must have read the expected manifests.
+   * - If the command waits for readiness, every unready Pod must be on an unreachable node.
    */
   async #readLack(report: StatusReport | undefined): Promise<string | undefined> {
     const { operations, settings, io } = this.#invocation;
@@ -229,10 +229,11 @@ async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocati
 }
 
 /**
- * Returns the unready workloads, so that the caller can ignore Pods that are on unreachable nodes. Returns undefined if:
- * - the add-ons are ready;
- * - an object other than a workload is unready;
- * - automatic rollback considers an upgrade unhealthy, because that upgrade may have made the nodes unreachable.
+ * Returns the unready workloads. The caller then checks whether they are unready only because of unreachable nodes. Returns
+ * undefined if that check does not apply:
+ * - The add-ons are already ready.
+ * - An object other than a workload is unready.
+ * - Automatic rollback considers an upgrade unhealthy. The upgrade itself may have made the nodes unreachable.
  */
 function unreadyWorkloads({
   healthy,

@@ -4,7 +4,8 @@ import type { CommandOption } from "../command.ts";
 
 /**
  * `--may-remove`, which lets a CI pipeline fail if add-ons would be removed unexpectedly. For example, a wrong path in
- * `flux push` publishes an artifact that lacks most add-ons. Without this flag, that looks like an intended removal.
+ * `flux push` publishes an artifact that lacks most add-ons. Without this flag, Keelson cannot tell such a mistake from an
+ * intended removal.
  */
 export const MAY_REMOVE_OPTION: CommandOption = {
   name: "may-remove",

@@ -77,8 +77,9 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
 }
 
 /**
- * Describes an add-on that has no desired objects. An invalid, failed or waiting add-on is not called "removed", because it
- * is still in the source. Nor is it called "not installed", because another tool may have installed it.
+ * Describes an add-on for which Keelson has no objects to apply. An invalid, failed or waiting add-on is still in the
+ * source, so the text does not call it "removed". The text never says "not installed", because another tool may have
+ * installed the add-on.
  */
 function describeAbsence({ held, state, stage, pending }: AddonStatus): string {
   if (held !== undefined && state === "broken") return "its objects stay in the cluster as they are";

@@ -54,8 +54,9 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
 }
 
 /**
- * The title of the list of objects that were not pruned. If the source has an error, an object's manifest may be unreadable
- * rather than removed. The title then says "Not found in the source" instead of "Removed from the source".
+ * The title of the list of objects that were not pruned. Normally it begins "Removed from the source". If the source has an
+ * error, an object may seem removed only because its manifest is unreadable. The title then begins "Not found in the
+ * source".
  */
 function titleOf({ objects, more = [], waiting = [], findings = [] }: HeldReport): string {
   const mayBeHidden = [...objects, ...more, ...waiting].some((item) =>
@@ -89,8 +90,9 @@ function titled(title: string, body: string): string {
 }
 
 /**
- * Returns the label for the suggested `keelson prune --confirm` command, such as "To delete them". The output groups the
- * objects by reason, but one digest confirms all groups, so the label gives their total count.
+ * Returns the label for the suggested `keelson prune --confirm` command, such as "To delete them". The output may list
+ * several groups of objects, one per reason, and the command confirms all groups at once. The label then states the total,
+ * as in "To delete all 12 objects".
  */
 function purposeOf(own: HeldReport): string {
   const { objects, more = [], digest, addons = [] } = own;

@@ -8,8 +8,8 @@ const MAX_ROWS = 10;
 
 /**
  * Prints the objects that are skipped because they lack the label `addonmanager.kubernetes.io/mode`, and advice on how to
- * get them applied. An object whose label is probably mistyped always gets its own row, even if the others are only
- * counted.
+ * get them applied. A long list is reduced to a count per file, but objects with a mistyped label are always listed by
+ * name.
  */
 export function printOmitted(omitted: readonly OmittedReport[], paint: Paint, total: number = omitted.length): string {
   if (omitted.length === 0) return "";

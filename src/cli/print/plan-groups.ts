@@ -35,8 +35,8 @@ export function groupsOf({ steps, held, packages = [] }: PlanReport): readonly P
 }
 
 /**
- * Extracts the field changes that many objects share into `repeated`. `rest` contains the steps without those changes; a
- * step with no changes left is dropped.
+ * Finds the field changes that many objects share, so that each is printed only once. `repeated` contains these changes,
+ * and `rest` contains the steps without them. A step that has no other changes is left out of `rest`.
  */
 export function splitRepeated(steps: readonly StepReport[]): {
   readonly repeated: readonly RepeatedChange[];

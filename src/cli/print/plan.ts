@@ -70,9 +70,9 @@ function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
 }
 
 /**
- * If the plan has prunes or changes that need a confirmation, returns a note that it is too early to confirm them. Otherwise
- * returns "". `keelson prune --confirm` looks up its digest in the cluster's status. The digest appears there only after the
- * daemon or `keelson apply` has read the same files as this plan.
+ * Returns a note that the plan's prunes and changes cannot be confirmed yet, or "" if none needs a confirmation.
+ * `keelson prune --confirm` accepts only a digest that is in the cluster's status. A plan does not write that status, so
+ * the daemon or `keelson apply` must read the same files first.
  */
 function describeWhen({ held: { digest, changes } }: PlanReport): string {
   if (digest === undefined && changes === undefined) return "";

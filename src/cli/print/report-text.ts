@@ -2,8 +2,8 @@ import type { CliHost } from "../host.ts";
 import { escapeLines } from "../terminal/output-stream.ts";
 
 /**
- * The report fields that contain Keelson's own messages, and so may suggest commands. All other strings come from the user
- * or the cluster. `quotesUser` detects the cases in which one of these fields contains user text too.
+ * The report fields that contain Keelson's own messages. Only these fields can suggest commands; all other strings come
+ * from the user or the cluster. Some of these fields can also quote the user's text: see `quotesUser`.
  */
 const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "advice",
@@ -26,8 +26,8 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
 const CONTENT_FIELDS: ReadonlySet<string> = new Set(["after", "before", "manifest", "unready"]);
 
 /**
- * A placeholder that temporarily replaces the "k" of `keelson` and `kubectl` in user-supplied text. Otherwise
- * `host.suggest` would mistake such text for a suggested command and add flags to it. The placeholder is a Unicode
+ * `host.suggest` adds flags to every `keelson` or `kubectl` command that it finds in a text. To hide the commands in
+ * user-supplied text from it, their "k" is temporarily replaced by this placeholder. The placeholder is a Unicode
  * noncharacter of the same width as "k".
  */
 const MASK = "\ufdd0";

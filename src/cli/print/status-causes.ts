@@ -67,8 +67,8 @@ export function describeFailedPods({ failedPods = [] }: AddonStatus, isWhole: bo
 }
 
 /**
- * Describes the prunes and changes that wait for a confirmation. This description may be shortened, so it omits the
- * digests. That way, a user cannot confirm a list without having seen all of it.
+ * Describes the prunes and changes that wait for a confirmation. The description may be shortened, so it omits the digests
+ * that `keelson prune --confirm` takes. Otherwise a user could confirm deletions that the description does not show.
  */
 export function describeHeld(held: HeldReport): readonly string[] {
   const isHeld = (item: HeldItem): boolean => canConfirm(item) && item.leftOver !== true;
@@ -80,8 +80,8 @@ export function describeHeld(held: HeldReport): readonly string[] {
   return [
     ...reasons.map(({ cause, outcomes }) => {
       const all = outcomes.flatMap(({ items }) => items);
-      // An outcome says what will happen to an object. Print the outcomes only if the status has `findings`: earlier Keelson
-      // releases did not write that field, so their outcomes are unknown.
+      // An outcome says what will happen to an object, and is derived from the status's `findings`. Print no outcomes if
+      // there are no `findings`, as in a status that an earlier Keelson release wrote.
       const short = withOneWait(outcomes);
       const reported = (held.findings?.length ? short : []).map(({ label, items }) =>
         short.length > 1 ? `${label}: ${describeItems(items)}` : label,
@@ -113,8 +113,8 @@ export function hasHolds({ objects, more = [], changes = [] }: HeldReport): bool
 }
 
 /**
- * Returns the add-on's message, unless the status has a problem, dependency or rollback entry that says the same in more
- * detail.
+ * Returns the add-on's status message. Returns nothing if the message would only repeat a more detailed entry of the
+ * status, such as a problem, a dependency or a rollback.
  */
 export function ownMessage({ stage, message }: AddonStatus, own: StatusReport): readonly string[] {
   const { problems, pins = [], dependencies = [] } = own;
@@ -137,8 +137,8 @@ export function nextSteps(addon: AddonStatus, own: StatusReport, directory: stri
   const isRejected = own.objects.some(({ state }) => state === "failed") && (own.held.changes ?? []).length === 0;
   const awaited = new Set([...dependencies, ...own.objects].flatMap(({ after }) => after ?? []));
   awaited.delete(addon.name);
-  // Add `--overrides` to the suggested `keelson plan`. Without it, the plan would propose to revert the overrides.
-  // `--environment` is not needed, because the cluster stores its environment.
+  // Add the `--overrides` paths to the suggested `keelson plan`, which would otherwise propose to undo those overrides.
+  // `--environment` is not needed, because `plan` reads the environment from the cluster.
   const overrides = overridePaths(own).map((path) => ` --overrides ${shellQuote(path)}`);
   const steps: readonly (readonly [boolean, ...NextStep])[] = [
     [
@@ -149,7 +149,7 @@ export function nextSteps(addon: AddonStatus, own: StatusReport, directory: stri
     ],
     [addon.stage === "failed" && addon.chart !== undefined, "To retry as it is", `keelson retry ${name}`],
     [pins.length > 0, "To see its versions", `keelson history ${name}`],
-    // Omit `keelson resume` after an automatic rollback, whose message already suggests that command.
+    // Do not suggest `keelson resume` after an automatic rollback, because the add-on's status message already does.
     [pins.length > 0 && addon.stage !== "rolled-back", "To end the rollback", `keelson resume ${name}`],
     [upgrades.some(({ reason }) => reason !== undefined), "To roll back now", `keelson rollback ${name}`],
     ...[...awaited].map((other) => [true, "To see why", `keelson status ${shellQuote(other)}`] as const),

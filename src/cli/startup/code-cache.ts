@@ -75,8 +75,8 @@ export class CodeCache {
   /** Replaces the file atomically, and removes stale files from the folder. */
   write(data: Uint8Array): void {
     try {
-      // Write nothing unless the folder is private to this user. Under sudo, HOME may be another user's home, and files
-      // that root creates there would cause problems for that user.
+      // Write nothing unless the folder is private to this user. For example, under sudo this process runs as root, but
+      // HOME may still be the original user's home. Root-owned files there would cause problems for that user.
       if (!this.#folder.make()) return;
       const draft = join(this.#folder.path, `${randomBytes(8).toString("hex")}.draft`);
       try {

@@ -25,8 +25,8 @@ export interface StopSignals {
 }
 
 /**
- * SIGHUPs within this interval trigger only one rescan. Node.js handles no I/O while signals keep arriving, so a flood of
- * SIGHUPs must cause little work.
+ * Several SIGHUPs within this interval trigger only one rescan of the directory. This keeps each signal cheap, which
+ * matters in a flood of SIGHUPs, because Node.js handles no I/O while signals keep arriving.
  */
 const TOGETHER_MS = 50;
 

@@ -9,8 +9,9 @@ const LONG_LIVED: ReadonlySet<string> = new Set(["run", "sriov-webhook"]);
 const SMALL = ["--optimize-for-size", "--no-sparkplug"];
 
 /**
- * V8 flags that make a function run a hundred times more often before V8 optimises it. An optimising compiler stays in
- * memory once it has run. That memory is only worth spending if Keelson manages thousands of objects.
+ * V8 flags that delay optimisation: a function must be called a hundred times more often than usual before V8 optimises it.
+ * This saves memory, because an optimising compiler stays in memory after its first use. The faster code is worth that
+ * memory only if Keelson manages thousands of objects.
  */
 const COMPILE_LATE = [
   "--invocation-count-for-maglev=40000",

@@ -71,7 +71,7 @@ describe("a command that changes something", () => {
   it.each([
     ["apply", EXIT.ok, ["apply"]],
     ["rollback 7", EXIT.ok, ["rollback 7"]],
-    // Without `--confirm DIGEST`, nothing shows that the script has reviewed the deletions, so `prune` confirms nothing.
+    // A script must pass `--confirm DIGEST` to show that the deletions were reviewed. Plain `prune` confirms nothing.
     ["prune", EXIT.changes, []],
     ["prune --confirm d1", EXIT.ok, ["confirm d1"]],
   ])("does not prompt in a script: %s", async (line, code, expected) => {
