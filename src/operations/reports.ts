@@ -87,8 +87,8 @@ export interface PlanReport {
   /** Set if the planned environment differs from the cluster's stored environment. Such a plan cannot be applied. */
   readonly environmentConflict?: true;
   /**
-   * The daemon that is the set's leader. The plan uses that daemon's source name, default namespace, prune settings and
-   * overrides.
+   * Set if a daemon is the leader for these add-ons. The plan then predicts what that daemon will do, and so uses the
+   * daemon's `--source`, default namespace, prune settings and overrides.
    */
   readonly daemon?: PredictedDaemon;
   /** Absent if there is neither `--overrides` nor an environment. */
@@ -119,8 +119,8 @@ export interface PlanReport {
   /** The paused objects that are out of sync; absent if there are none. */
   readonly paused?: readonly PausedReport[];
   /**
-   * Warnings about upgrades that automatic rollback would not cover, about stuck StatefulSet Pods, and about charts that
-   * may check for an API that this plan adds. Absent if there are none.
+   * Warnings about upgrades that automatic rollback would not protect, and about stuck StatefulSet Pods. Also warns of
+   * charts that may render more objects once this plan has added an API. Absent if there are no warnings.
    */
   readonly warnings?: readonly { readonly addon: string; readonly message: string }[];
 }
@@ -170,14 +170,15 @@ export interface ExplainReport extends Place {
 }
 
 /**
- * - `duplicate`: declared twice in the directory.
- * - `missing`: declared in the directory, but not in the cluster.
- * - `unproven`: declared and in the cluster, but without this set's managedFields entry.
- * - `foreign`: has an add-on label or managedFields entry, but belongs to another set or to none.
- * - `leaked`: applied by this set and no longer declared, but no reconciliation prunes it.
- * - `untracked`: its managedFields refer to a removed API version, so the API server does not track its fields.
- * - `lost`: the stored render of an installed package is missing.
- * - `unrecorded`: its declared version is not in the last revision.
+ * The kinds of inconsistency that `keelson fsck` finds in an object:
+ * - `duplicate`: The directory declares it twice.
+ * - `missing`: It is in the directory, but not in the cluster.
+ * - `unproven`: It is in both, but has no managedFields entry from this set of add-ons.
+ * - `foreign`: It has an add-on label or managedFields entry, but does not belong to this set.
+ * - `leaked`: This set applied it and no longer declares it, but Keelson will not prune it.
+ * - `untracked`: Its managedFields refer to a removed API version, so the API server does not track its fields.
+ * - `lost`: It is an installed package, and the stored copy of its rendered objects is missing.
+ * - `unrecorded`: The version in the directory is not in the last revision.
  */
 export type FindingKind =
   | "duplicate"

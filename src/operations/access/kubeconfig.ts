@@ -15,7 +15,7 @@ export interface KubeconfigReport {
   readonly account: string;
   /** The time at which the token expires. */
   readonly expires: string;
-  /** Problems in the add-on directory. The ServiceAccount's permissions do not cover the affected manifests. */
+  /** Problems in the add-on directory. The ServiceAccount gets no permissions for the manifests with these problems. */
   readonly problems: RbacReport["problems"];
 }
 

@@ -31,7 +31,7 @@ export interface PermissionsInput {
   readonly admission: DesiredSet;
   /** The hook objects of the Helm charts. */
   readonly hooks?: readonly DesiredObject[];
-  /** The namespaces of charts. Keelson looks there for Helm releases to migrate. */
+  /** The namespaces that charts are installed in. Keelson searches them for Helm releases to take over. */
   readonly releaseNamespaces?: readonly string[];
   /** The kinds that Keelson may prune automatically, limited to those that the API server serves. */
   readonly pruned: readonly ApiResource[];
@@ -54,7 +54,7 @@ export interface PermissionsInput {
   readonly isExposed: boolean;
   /** The namespace that stores the revisions (copies of the applied objects). Undefined if none are kept. */
   readonly revisionNamespace: string | undefined;
-  /** True if the Namespaces defined in the manifests exist before the daemon starts, so that Roles can be created in them. */
+  /** True if the manifests' Namespaces exist before the daemon starts. Only then can they contain the daemon's Roles. */
   readonly hasNamespaces: boolean;
   readonly discovery: Pick<Discovery, "find">;
 }
@@ -125,8 +125,8 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
 }
 
 /**
- * Permissions on nodes and Pods. Dependency checks and automatic rollback list nodes and Pods. Automatic rollback also
- * reads Pod logs. Keelson also deletes the stuck Pods of StatefulSets.
+ * Permissions on nodes and Pods. Dependency checks and automatic rollback both list nodes and Pods, and automatic rollback
+ * also reads Pod logs. Deleting a StatefulSet's stuck Pods needs `list` and `delete` on Pods.
  */
 function podPermissions(
   { rollsBack, hasDependencies, desired, set, revisionNamespace }: PermissionsInput,
@@ -255,7 +255,8 @@ function ownPermissions({
     follow: [
       ...permissionsTo(leases, KUBE_SYSTEM, ["get", "list", "watch"], ["kube-controller-manager"]),
       ...ofDirectories,
-      // To find out whether the node with the newest add-on files still exists, and whether this is the only node.
+      // Keelson compares the nodes' copies of the add-on directory. It reads Nodes to check whether the node with the
+      // newest copy still exists, and whether the cluster has only one node.
       ...permissionsTo({ group: "", resource: "nodes" }, "", ["get", "list"]),
     ],
     // `create` is granted for all Leases, because RBAC cannot restrict that verb by resource name.
@@ -285,7 +286,7 @@ function ownPermissions({
     ...eventPermissions(at),
     ...permissionsTo({ group: "apiextensions.k8s.io", resource: "customresourcedefinitions" }, "", ["list", "watch"]),
     ...permissionsTo({ group: "apiregistration.k8s.io", resource: "apiservices" }, "", ["list", "watch"]),
-    // Grant `patch` on the control ConfigMap, because the daemon writes to it when a dashboard user runs an action.
+    // The daemon records a dashboard user's action, such as a pause, by patching the control ConfigMap.
     ...(isExposed ? permissionsTo(configMaps, at, ["patch"], [controlConfigMap]) : []),
     ...(isExposed ? permissionsTo({ group: "authentication.k8s.io", resource: "tokenreviews" }, "", ["create"]) : []),
     ...(isExposed
@@ -340,8 +341,8 @@ function rbacPermissions(
 ): readonly Permission[] {
   if (ref.kind === "Role" || ref.kind === "ClusterRole") {
     const resource = ref.kind === "Role" ? "roles" : "clusterroles";
-    // Limit `escalate` to this role's name if possible. That is not possible if Keelson may create the role with a POST,
-    // because RBAC cannot match a POST by resource name.
+    // Limit `escalate` to this role's name, unless Keelson may create the role with a POST instead of a server-side apply.
+    // RBAC cannot match a POST by resource name.
     const names = mode === "Reconcile" && !mayRecreate ? [ref.name] : [];
     return permissionsTo({ group: RBAC, resource }, namespace, ["escalate"], names);
   }
@@ -374,8 +375,8 @@ function withoutImplied(permissions: readonly Permission[]): readonly Permission
 }
 
 /**
- * The kinds in `pruned` (the kinds that Keelson may prune) that occur in the add-on directory. Keelson watches every kind
- * that it may prune, so limiting the list to these kinds saves watches.
+ * Filters the prunable kinds (`pruned`) to those that occur in the add-on directory. Keelson watches every prunable kind,
+ * so a daemon that is given this shorter list needs fewer watches.
  */
 export function prunedKindsOf(desired: DesiredSet, pruned: readonly GroupKind[]): readonly string[] {
   const kinds = new Set(pruned.map(groupKindKey));

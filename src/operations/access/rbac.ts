@@ -25,7 +25,10 @@ export interface RbacOptions {
   readonly serviceAccount: string | undefined;
   /** The ServiceAccount's namespace; default keelson-system. */
   readonly namespace: string | undefined;
-  /** Also prints the Namespaces that the add-ons declare, so that Roles in them can replace cluster-wide rules. */
+  /**
+   * Also prints the add-ons' Namespaces. They then exist in advance, so they can contain Roles that replace cluster-wide
+   * rules.
+   */
   readonly hasNamespaces: boolean;
   /** Whether to ask the cluster which kinds it serves. If false, only built-in kinds and the add-ons' CRDs are known. */
   readonly isOnline: boolean;
@@ -84,8 +87,8 @@ async function report(
     rights,
     objects: rbacObjects(rights, { name, namespace, serviceAccount, madeNamespaces }),
     pruneList: prunedKindsOf(desired, pruned),
-    // If any add-on is a package (has a `keelson.yaml`), report 0 unnecessary watches. The command would otherwise suggest
-    // an explicit list of kinds to prune, and such a list would also limit pruning in packages.
+    // If this count is above 0, the command advises the user to list the prunable kinds explicitly. Such a list would also
+    // limit pruning in packages (add-ons with a `keelson.yaml`), so report 0 if there is a package.
     watchedForPruneOnly: snapshot.objects.some((each) => each.package !== undefined)
       ? 0
       : pruned.length - prunedKindsOf(desired, pruned).length,

@@ -49,7 +49,7 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
     return { ...report, ...(environment === undefined && pinned.length > 0 && { pinned }) };
   } catch (cause) {
     if (isKeelsonError(cause)) throw cause;
-    // Remove the path of the staging folder from the end of the system's error message.
+    // The system's error message ends with a path in the temporary staging folder. Remove that path.
     const why = messageOf(cause).replace(/, \w+ '.*/s, "");
     throw new KeelsonError("Unreadable", `cannot write to ${folder} (see --addon-path): ${why}`, { cause });
   }
@@ -69,8 +69,8 @@ async function gather(
   const exact = (text: string | undefined): string | undefined => (text === "latest" ? undefined : text);
   if (chart !== undefined) {
     const origin = await origins.originOf(chart);
-    // If the chart names its repository by a Helm alias, resolve it through `referenceOf`, which updates Helm's cached
-    // index. A stale index may lack the requested version.
+    // If the chart is named through a Helm repository alias (`REPO/CHART`), call `referenceOf`, which updates Helm's cached
+    // index of that repository. A stale index may lack the requested version.
     const isByName = origin !== undefined && chart.repo === undefined && !origin.startsWith("oci://");
     const reference = (isByName && (await origins.referenceOf(origin))) || chart;
     return { inputs: await download({ ...reference, version: exact(chart.version) }), origin };
@@ -94,8 +94,8 @@ async function gather(
 }
 
 /**
- * Warns if the package fails to render. This is not an error, because the chart may need cluster access to render. If it
- * also fails in the cluster, the daemon keeps using the last successful render.
+ * Warns if the package fails to render on this machine. This is not an error, because the chart may need cluster access to
+ * render. If rendering fails in the cluster too, the daemon keeps using the last successful render.
  */
 async function warnIfNotRendering(
   { name, folder, environment }: AddReport,

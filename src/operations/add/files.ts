@@ -54,8 +54,8 @@ export function staysInside(folder: string, path: string): boolean {
 }
 
 /**
- * Installs each file atomically through a staging folder, with `keelson.yaml` last. The staging folder's name starts with
- * "..", so the daemon ignores that folder.
+ * Writes the files to a temporary staging folder, then moves each into place atomically, with `keelson.yaml` last. The
+ * staging folder's name starts with "..", so the daemon ignores it and never reads a half-written file.
  */
 export function install(folder: string, files: readonly AddedFile[], isNew: boolean): void {
   mkdirSync(dirname(folder), { recursive: true });

@@ -24,7 +24,10 @@ interface OverridePlace {
   readonly variant: Variant | undefined;
 }
 
-/** Converts a values file to fields under an override's `spec.values`. Setting those fields merges the file as Helm would. */
+/**
+ * Converts a values file to one field per value, under an override's `spec.values`. Setting the fields one by one keeps the
+ * override's other values, as Helm does when it merges values files.
+ */
 export function valuesFields({ path, bytes }: AddedFile): readonly Field[] {
   const values = readValues(bytes, path);
   if (isEncrypted(values))

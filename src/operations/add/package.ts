@@ -42,8 +42,8 @@ export interface AddOptions {
   readonly namespace: string | undefined;
   readonly mode: string | undefined;
   /**
-   * Lets an upgrade remove an old manifest file even if the new files contain none of its objects. By default this is
-   * rejected, because all of those objects would be pruned.
+   * Allows an upgrade that drops a whole manifest file, meaning that none of the file's objects are in the new files. By
+   * default such an upgrade is rejected, because all of those objects would be pruned.
    */
   readonly replace: boolean;
 }
@@ -64,9 +64,9 @@ export interface AddReport {
   /** The environment that was changed. `override` is the override file that was written for it. */
   readonly environment?: string;
   readonly override?: string;
-  /** The environments that existed before this command. Set only if the command created `environment`. */
+  /** Set only if the command created a new environment: the names of the environments that already existed. */
   readonly newBeside?: readonly string[];
-  /** The URL that the previous chart came from. Set if it is no longer recorded, because the new chart is a local file. */
+  /** Set if a local file has replaced a downloaded chart: the old chart's URL, which `keelson.yaml` no longer records. */
   readonly lostOrigin?: string;
   /** The environments that override the chart, and so are not affected by the new chart. */
   readonly pinned?: readonly { readonly environment: string; readonly chart: string }[];
@@ -76,10 +76,7 @@ export interface AddReport {
   readonly previousVersion?: string;
 }
 
-/**
- * The files to write. `variants` lists each environment's existing overrides, so that no file used by an override is
- * deleted.
- */
+/** The files to write. `variants` contains each environment's overrides, so that the files they refer to can be kept. */
 export interface Content {
   readonly inputs: readonly Input[];
   readonly values: readonly AddedFile[];
@@ -265,8 +262,8 @@ function listedFiles(descriptor: string): readonly string[] {
 }
 
 /**
- * Rejects an upgrade if the new files contain none of the objects of an old manifest file. All of those objects would be
- * pruned.
+ * Rejects an upgrade that drops a whole manifest file, meaning that none of the file's objects are in the new files. All of
+ * those objects would be pruned.
  */
 function requireSuccessors(folder: string, previous: readonly string[], inputs: readonly Input[]): void {
   const idOf = ({ kind, name }: ManifestObject): string => `${kind}/${name}`;

@@ -26,8 +26,9 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
   );
   const paused = report.paused?.filter(({ object }) => engine.addonOf(refKey(object)) === addon);
   const planned = new Set([...steps, ...(paused ?? [])].map(({ object }) => refKey(object)));
-  // Count the objects that the API server rejected in the dry run. For such an object, the engine's plan has a write but
-  // the report has none. Ignore applies that only verify an object, because the report omits those even if they succeed.
+  // Count the objects that the API server rejected in the dry run. The report has no step for them, so they are the objects
+  // that have a step only in the engine's plan. One other kind of step is missing from the report: an apply that only
+  // verifies that the object is in sync. Do not count those steps.
   const pending = new Set(
     engine
       .plan()

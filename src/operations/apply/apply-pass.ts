@@ -103,7 +103,7 @@ export function applyPlannedPass(
   return withClaim(ports, options, stop, async (signal) => {
     const compared = new Set<string>();
     const planned = admitPlanned(plan, compared);
-    // A plan never contains the writes of an automatic rollback, so allow those without checking them against the plan.
+    // A saved plan cannot foresee an automatic rollback, so allow a rollback's writes although the plan does not list them.
     const admit: OpenOptions["admit"] = (step) => (isRolledBack(step.key) ? "exempt" : planned(step));
     const opened = await openLoop(ports, { ...options, mode: modeOf(options), admit, isBound: true }, signal);
     const isRolledBack = rolledBackFromNow(opened.parts);
@@ -162,14 +162,17 @@ async function applyControls(
     { client, clock, log, load: (when) => admission.load(when), note: (entry) => journal?.append(entry) },
     signal,
   );
-  // Prevent an unhandled rejection of `done`, which is only awaited with --admission-wait. Without that flag, the command
-  // reports the result of the first attempt and does not wait for retries.
+  // Without --admission-wait, the command reports the first attempt's result and never awaits `done`, which includes the
+  // retries. Catch its error here, so that it does not become an unhandled rejection.
   controls.done.catch(() => {});
   const failed = await (admissionWait ? controls.done : controls.firstTry);
   return failed.map(({ file, error }) => ({ file, line: 0, message: `admission control: ${error.message}` }));
 }
 
-/** Returns a function that checks whether an object's add-on was rolled back automatically since this call. */
+/**
+ * Returns a function that takes an object's key. It is true if the object's add-on was rolled back automatically after
+ * `rolledBackFromNow` was called.
+ */
 function rolledBackFromNow({ engine, records }: OpenLoop["parts"]): (key: string) => boolean {
   const before = records.pins;
   return (key) => {
@@ -217,8 +220,8 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
 }
 
 /**
- * Starts watches if this run may have to wait, for example for a hook or a dependency. Otherwise it only lists objects,
- * which is faster.
+ * Starts watches if this run may have to wait, for example for a hook or a dependency. A run that never waits only lists
+ * the objects, which is faster than watching them.
  */
 async function watchIfWaiting({ loop, parts }: OpenLoop, { ports, options, signal }: Execution): Promise<void> {
   const { engine, packages, dependencies, rollback, versions, names } = parts;

@@ -42,7 +42,8 @@ export function reportApply(
   for (const { addon, reason, suspended = "--timeout ended before its rollback time" } of rollback.reports)
     if (reason !== undefined)
       log.warn("The upgrade of {addon} is not healthy yet, and is not rolled back: {why}", { addon, why: suspended });
-  // Add the steps that ran but are not in the initial plan. They belong to packages and objects that had to wait first.
+  // Add the steps that ran but are not in the initial plan. That plan lacks the steps of packages and objects that were
+  // still waiting, for example for a hook or a dependency.
   const first = new Map(
     [...changes.map(({ step }) => step).toReversed(), ...planned.steps].map((step) => [step.key, step]),
   );
@@ -74,8 +75,8 @@ function unfinishedPackages(
   { engine, packages, versions }: SetParts,
   awaitsReadiness: boolean,
 ): readonly ProblemReport[] {
-  // Include packages in the stage `paused`. Their render may be finished while the pause keeps an earlier revision active,
-  // for example after `keelson resume`.
+  // Count a paused package as unfinished even if its render is complete. The pause can keep an earlier revision active, for
+  // example if a user ran `keelson resume` to end a rollback during the pause.
   const progressing = packages.views
     .filter(
       ({ name, state, waitsFor }) =>
@@ -118,8 +119,8 @@ function unreadyProblems(parts: SetParts): readonly ProblemReport[] {
 }
 
 /**
- * Reports custom resources that were not created because the API server never served their kind, although their CRD is
- * among the manifests. Objects of other unknown kinds are already reported as file errors.
+ * Reports custom resources that were not created because their CRD is among the manifests, but the API server never began
+ * to serve it. An object whose CRD is not among the manifests is skipped, because it is already reported as a file error.
  */
 function unservedObjects({ engine }: SetParts, { blocked, remarks }: EngineStatus): readonly ProblemReport[] {
   const reported = new Set(remarks.filter(({ code }) => code === "NoMatch").map(({ key }) => key));

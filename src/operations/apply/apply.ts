@@ -53,8 +53,9 @@ function withPass(
   return withClient(settings, io, async (client, clusterName) => {
     const isWorkstation =
       maySkipElection && !settings.forceLeader && !(await isControlPlaneNode(client, settings.hostname, io.signal));
-    // Fail if a daemon of an older release is running. This needs its own check. Without an election, we detect a running
-    // daemon by writing a challenge to the status ConfigMap and waiting for a response, but older releases never respond.
+    // A workstation skips leader election, so it needs another way to detect a running daemon. Normally it writes a
+    // challenge to the status ConfigMap, and the daemon responds. A daemon of an older release never responds to that
+    // challenge, so check for such a daemon separately.
     if (isWorkstation) await rejectOlderDaemon({ client, set: settings.set, signal: io.signal });
     const used: Settings = isWorkstation ? { ...settings, leaderElect: "always" } : settings;
     const options = { ...passOptions(used, io), waitMs, deletable, onProgress };

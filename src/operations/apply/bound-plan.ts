@@ -113,9 +113,12 @@ function hooksIn(packages: unknown): readonly string[] {
 }
 
 /**
- * Describes the charts whose files or values differ from the plan's. The steps do not show every such change: they cover
- * neither hooks nor fields with generated values. A chart that the plan does not list has changed too, unless its change
- * cannot be applied now. A plan from an earlier Keelson release has no inputs.
+ * Describes the charts whose files or values have changed since the plan was saved. Comparing the plans' steps is not
+ * enough, because steps cover neither hooks nor fields with generated values.
+ *
+ * A chart that is in the current plan but not in the saved plan also counts as changed. The exception is a paused or failed
+ * chart, whose change cannot be applied now. Plans from earlier Keelson releases have no digest of files and values
+ * (`input`), so the charts that they list count as unchanged.
  */
 function changedInputs(plan: BoundPlan, { packages = [] }: PlanReport): readonly string[] {
   const planned = new Map(listOf(plan.packages).map((each) => [fieldOf(each, "name"), fieldOf(each, "input")]));
@@ -184,10 +187,10 @@ export function stalePlan(from: string, moved: readonly string[]): KeelsonError 
 
 /**
  * Returns a function that decides whether a step (an action on one object) may run under a saved plan:
- * - `execute`: the step is planned, and its object is still at the version that the plan recorded. Or the step creates an
- *   object that the plan showed as waiting, such as a custom resource waiting for its CRD.
- * - `leave` (skip): the plan showed the step as a no-op, or as rejected by the API server.
- * - `refuse`: any other step. Its object must have changed after the saved plan was checked against the cluster.
+ * - `execute` if the plan lists the step, and the object is still at the version that the plan recorded.
+ * - `execute` if the step creates an object that the plan showed as waiting, such as a custom resource waiting for its CRD.
+ * - `leave` (skip) if the plan showed the step as a no-op, or as rejected by the API server.
+ * - `refuse` otherwise. Such a step means that the object changed after the saved plan was checked against the cluster.
  */
 export function admitPlanned(
   plan: BoundPlan,
@@ -201,8 +204,8 @@ export function admitPlanned(
     if (of.action === "wait") return isCreationOf(of, step) ? "execute" : "refuse";
     if (!isWrite(of.action)) return "leave";
     if (isSameStep(of, step)) return "execute";
-    // If the step only verifies that the object is in sync, skip it instead of rejecting it. Such steps are expected while
-    // the add-on's planned version waits for a dependency. Until then, the engine keeps reconciling the previous version.
+    // Skip a step that only verifies that the object is in sync, instead of rejecting it. Such unplanned steps are normal
+    // while the planned version waits for a dependency, because the engine still reconciles the previous version.
     return isMereCheck(step) ? "leave" : "refuse";
   };
 }

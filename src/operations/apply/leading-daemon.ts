@@ -34,10 +34,11 @@ const LED = v.pipe(
 );
 
 /**
- * Returns the daemon that the status ConfigMap names as the owner of these add-ons, if any. A daemon removes its name when
- * it stops gracefully, but not when it is killed. A killed daemon is still returned, because its Pod will restart with the
- * same settings. If the plan used the command's own settings instead, it could show a prune as blocked, and the restarted
- * daemon could then prune anyway.
+ * Returns the daemon that the status ConfigMap names as the owner of these add-ons, if any.
+ *
+ * A daemon removes its name when it stops gracefully, but not when it is killed, so the result may be a killed daemon. That
+ * is intended: its Pod will restart with the same settings, and the plan must predict what happens then. With the command's
+ * own settings, the plan could show a prune as blocked that the restarted daemon then carries out.
  */
 export function leadingDaemon<Options extends SetOptions>(
   stored: OwnConfigMap | undefined,

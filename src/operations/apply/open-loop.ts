@@ -125,9 +125,12 @@ export function passOptions(settings: Settings, io: OperationIo): PassOptions {
   }
   const options = setOptions(isPartial ? { ...settings, revisions: 0 } : settings, instanceName(settings), io);
   const { forceLeader: isForced } = settings;
-  // Choose what this command may do with this host's entry in the nodes ConfigMap. Only `join` creates an entry. It needs
-  // `follow`, because a host that holds kube-controller-manager's Lease is certainly a control-plane node. A forced apply
-  // only reads, because the node's daemon may be running and the apply must not overwrite that daemon's entry.
+  // The nodes ConfigMap has one entry per control-plane node, with a digest of that node's add-on directory. Choose what
+  // this command may do with this host's entry:
+  // - `read` for a forced apply. The node's daemon may be running, and its entry must not be overwritten.
+  // - `join` (create or update) in the election mode `follow`. The host then holds kube-controller-manager's Lease, so it
+  //   is certainly a control-plane node.
+  // - `update` otherwise, which never creates an entry.
   const nodeAccess = isForced ? "read" : settings.leaderElect === "follow" ? "join" : "update";
   return { ...options, prune: { ...options.prune, isPartial }, isForced, nodeAccess };
 }
@@ -135,8 +138,10 @@ export function passOptions(settings: Settings, io: OperationIo): PassOptions {
 /**
  * Reads the status and control ConfigMaps, and loads the add-ons with the overrides of the selected environment.
  *
- * @throws KeelsonError `Refused` if the environment does not exist, if the source needs one and none is selected, or if the
- * selected environment differs from the cluster's. In plan mode, the last case is not an error.
+ * @throws KeelsonError `Refused` in these cases:
+ * - The selected environment does not exist.
+ * - The source needs an environment, and none is selected.
+ * - The selected environment differs from the one stored in the cluster. This is allowed in plan mode.
  */
 export async function readInputs(
   { client, source }: PassPorts,
@@ -165,9 +170,10 @@ export async function readInputs(
 }
 
 /**
- * Returns a problem if the directory is missing, for example after a typo. The command then reports only this problem,
- * because every object would otherwise look removed. Returns undefined if a rollback is active, because a rollback needs no
- * files. Also returns undefined for an OCI artifact, whose errors are reported in the status.
+ * Returns a problem if the add-on directory is missing, for example after a typo. The command then reports only this
+ * problem, instead of reporting every object as removed. There are two exceptions:
+ * - A rollback is active. It applies a stored revision, and so needs no files.
+ * - The source is an OCI artifact. Its errors are reported in the status.
  */
 export function missingDirectory({ files, control }: LoopInputs, { isRemote }: PassOptions): ProblemReport | undefined {
   const [message, { setPin, pins = [] }] = [describeAbsence(files), parseControl(control)];
@@ -176,8 +182,8 @@ export function missingDirectory({ files, control }: LoopInputs, { isRemote }: P
 }
 
 /**
- * Like {@link openLoop}, but uses the settings of the process that would apply the files: the daemon that is the leader if
- * there is one, and otherwise `keelson apply`.
+ * Like {@link openLoop}, but uses the settings of the process that would apply the files. If a daemon is the leader, that
+ * process is the daemon. Otherwise it is `keelson apply`.
  */
 export async function openPrediction(
   ports: PassPorts,
@@ -193,8 +199,8 @@ export async function openPrediction(
 }
 
 /**
- * Reads the files and the cluster, and chooses each add-on's version. For a plan, including a saved plan, it chooses the
- * version that will be active once all hooks have run and all dependencies are ready.
+ * Reads the files and the cluster, and chooses each add-on's version. When it makes a plan or checks a saved plan, it does
+ * not wait for hooks and dependencies. It chooses the version that will be active once they are done.
  */
 export async function openLoop(
   ports: PassPorts,
@@ -258,7 +264,10 @@ function required(directory: AddonSnapshot | undefined): AddonSnapshot {
   throw new KeelsonError("Unreadable", errors?.join("; ") || "the overrides are still being written: try again");
 }
 
-/** If something was just removed from the directory, waits a limited time for the directory to stop changing. */
+/**
+ * If an object was just removed from the directory, waits a limited time for the directory to stop changing. Keelson prunes
+ * nothing while the files are still changing.
+ */
 async function untilSettled({ engine, evidence }: SetParts, clock: Clock, signal: AbortSignal): Promise<void> {
   const deadline = clock.monotonic() + SETTLES_WITHIN_MS;
   for (;;) {

@@ -90,9 +90,9 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
 }
 
 /**
- * Whether a step applies an object only to verify that it is in sync. Such an apply is needed if a local comparison cannot
- * tell, for example because the API server has normalised a quantity. The step is left out of the report if the apply
- * changes nothing.
+ * Whether a step applies an object only to verify that it is in sync. Keelson does this if the live object and its manifest
+ * differ in a way that may be harmless, for example if the API server stores `1000m` as `1`. If the apply changes nothing,
+ * the report omits the step.
  */
 export function isMereCheck(step: Step | undefined): step is Step & { readonly kind: "apply" } {
   if (step?.kind !== "apply" || step.reason.kind !== "unverified") return false;
@@ -156,7 +156,7 @@ export function plannedDigest({ manifest, digest }: DesiredObject): Digest {
 /** Masks the values that a chart generated. They are usually passwords or keys, even outside a Secret. */
 export function maskGenerated(step: Step, diff: StepReport["diff"]): StepReport["diff"] {
   const fields = ("desired" in step ? step.desired.manifest.generated?.fields : undefined) ?? [];
-  // Compare paths without their list item keys, because server-side defaults can change those keys.
+  // Remove list item keys such as `[name=dns]` before comparing paths, because server-side defaults can change those keys.
   const general = (path: string): string => `${path.replace(/\[[^"\]][^\]]*\]/g, "").replaceAll("[", ".[")}.`;
   const overlaps = (path: string): boolean =>
     fields.map(general).some((field) => field.startsWith(path) || path.startsWith(field));

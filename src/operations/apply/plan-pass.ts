@@ -90,8 +90,8 @@ export async function reportPlan(
       const addon = engine.addonOf(refKey(step.object));
       const after = awaitedBy(engine.object(refKey(step.object)), rules);
       const isOnlyValues = packages.some((each) => each.name === addon && each.isOnlyValues);
-      // If only a chart's values have changed, give them as the reason instead of the object's file, which is an unchanged
-      // chart template.
+      // A step's reason normally names the object's file, which for a chart is a template. If only the chart's values have
+      // changed, the template is not the cause, so name the values instead.
       const reason = isOnlyValues
         ? step.reason.replace(`file ${step.file}:${step.line}`, "the chart's values")
         : step.reason;
@@ -102,7 +102,7 @@ export async function reportPlan(
   };
 }
 
-/** The add-ons that the installation or upgrade of an object would wait for. */
+/** The add-ons that must be ready before this object is installed or upgraded. */
 function awaitedBy(row: ObjectRow | undefined, { dependencies }: UpgradeRules): readonly string[] {
   const own = row?.desired?.manifest;
   if (own === undefined || row?.live?.applied === own.digest) return [];

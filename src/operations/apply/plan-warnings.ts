@@ -6,8 +6,10 @@ import type { PlanReport, StepReport } from "../reports.ts";
 type Warnings = NonNullable<PlanReport["warnings"]>;
 
 /**
- * Collects the warnings for a plan: upgrades that automatic rollback would not cover, stuck StatefulSet Pods, and charts
- * that may check for an API that this plan adds.
+ * Collects the warnings for a plan. They are about:
+ * - upgrades that automatic rollback would not protect;
+ * - stuck StatefulSet Pods;
+ * - charts that may render more objects once this plan has added an API, such as a CRD.
  */
 export async function planWarnings(
   parts: SetParts,
@@ -34,8 +36,9 @@ export async function planWarnings(
 }
 
 /**
- * Warns if the plan adds an API that a chart may check for, because that chart may then render more objects than the plan
- * shows. A plan renders each chart only against the APIs that are served now, plus the chart's own `crds/`.
+ * Warns if a chart may render more objects than the plan shows. A chart can test whether an API exists (`.Capabilities`).
+ * During planning, the chart sees only the APIs that are served now and those in its own `crds/`. If the plan adds another
+ * API, the result of that test may change.
  */
 async function ofNewApis(
   { engine, packages }: SetParts,

@@ -41,7 +41,8 @@ const SHORT: ReadonlyMap<string, string> = new Map([["cm", "configmaps"]]);
 
 /**
  * Reads the ApplySet's parent object and validates it as kubectl does: the ApplySet id must match the id derived from the
- * parent's name. The tooling annotation must name kubectl, or Keelson if an adoption has already begun.
+ * parent's name. The parent's tooling annotation must name kubectl. It may also name Keelson, which means that an earlier
+ * run has begun the adoption.
  */
 export async function findForeignSet(
   client: KubeClient,

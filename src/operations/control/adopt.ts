@@ -82,16 +82,17 @@ export async function adopt(
 }
 
 /**
- * Takes over those members of a kubectl ApplySet that the add-on directory declares. Deletes nothing, and is idempotent.
+ * Takes over the members of a kubectl ApplySet that are also in the add-on directory. Deletes nothing, and is idempotent.
  *
- * First changes the tooling annotation of kubectl's parent object, so that kubectl refuses to apply or prune from then on.
- * That parent keeps its record of the other members. Then relabels each adopted member with the id of Keelson's ApplySet.
- * Keelson becomes the owner of the fields that kubectl applied, so that removing a field from the manifest removes it from
- * the object.
+ * 1. Changes the tooling annotation of kubectl's parent object, so that kubectl refuses to apply or prune from then on.
+ *    That parent still records the members that are not adopted.
+ * 2. Relabels each adopted member with the id of Keelson's ApplySet, and makes Keelson the owner of the fields that kubectl
+ *    applied. Removing a field from the manifest then removes it from the object.
  *
- * @throws KeelsonError `Refused`, with nothing written, if the ApplySet is not kubectl's, its id does not match, its
- * members cannot be listed or were applied by another manager, or the directory declares none of them; `NotFound` if
- * there is no parent
+ * @throws KeelsonError `NotFound` if there is no parent. `Refused`, with nothing written, in these cases:
+ * - The ApplySet is not kubectl's, or its id does not match.
+ * - Its members cannot be listed, or another field manager applied them.
+ * - None of its members is in the directory.
  */
 async function adoptPass(ports: AdoptPorts, options: AdoptOptions, signal: AbortSignal): Promise<AdoptReport> {
   const { client, log, source } = ports;
@@ -157,8 +158,8 @@ function reasonToLeave({ object }: Member, declared: DesiredObject | undefined):
 }
 
 /**
- * Throws if a field manager other than `from` applied the member. We check this before any write, because a member's fields
- * can no longer be adopted after its label has changed.
+ * Throws if a field manager other than `from` applied the member. This must be checked before any write. Once a member is
+ * relabelled, it has left kubectl's ApplySet, so a second attempt with the right manager could not adopt its fields.
  */
 function requireManager({ member: { object }, report }: Planned, from: string): void {
   if (report.action !== "adopt" || entryOf(object, from, "Apply") !== undefined) return;

@@ -70,8 +70,9 @@ export function adoptRelease(
 }
 
 /**
- * Whether the package may be waiting for permission to take over existing objects. That is possible if the status reports
- * an error for the package, or if the package is in the source but not in the status.
+ * Whether the package may be waiting for permission to take over existing objects. There are two such cases:
+ * - The status reports an error for the package.
+ * - The package is in the source, but not in the status yet.
  */
 async function mayBeWaiting(
   name: string,

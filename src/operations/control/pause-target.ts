@@ -41,8 +41,8 @@ export async function pauseTarget(ports: HistoryPorts, what: string): Promise<Pa
 }
 
 /**
- * The pause target for an add-on. A single-file add-on is paused as a file, because older releases also support file
- * targets.
+ * The pause target for an add-on. An add-on that is a single file is paused by its file name, so that the pause also works
+ * with daemons of older Keelson releases.
  */
 function addonTarget(addon: string): PauseTarget {
   return MANIFEST_NAME.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
@@ -102,8 +102,8 @@ async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRe
 }
 
 /**
- * The keys of the objects that a folder or file has in the newest revision. If the add-on was renamed and then rolled back,
- * that revision may list the add-on under its former name.
+ * The keys of the objects that a paused add-on or file has in the newest revision. If the add-on was renamed and then
+ * rolled back, the revision may use its former name, so that name is tried too.
  */
 export async function objectsToPause(ports: HistoryPorts, target: PauseTarget): Promise<readonly string[] | undefined> {
   if (target.kind === "object") return undefined;

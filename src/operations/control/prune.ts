@@ -28,8 +28,8 @@ import type { ConfirmReport } from "./reports.ts";
 export type Confirmation = ConfirmReport & Covered;
 
 /**
- * Confirms the operations that `digest` identifies: either deletions, or changes that are blocked because they would lose
- * stored values. If `addon` is set, the digest must belong to that add-on.
+ * Confirms the operations that `digest` identifies. These are either deletions or blocked changes, such as a CRD update
+ * that would drop values stored in custom resources. If `addon` is set, the digest must belong to that add-on.
  */
 export async function confirmPrune(
   settings: Settings,
@@ -48,8 +48,8 @@ export async function confirmPrune(
     if (covered.change === undefined) rejectUnlisted(status);
     const { by, now } = await requestOf(client, io);
     const earlier = await storedConfirmation(client, { set: settings.set, now, signal });
-    // This write replaces the stored confirmation, so keep any digests in it that are still pending. If no daemon is
-    // running, a confirmed digest stays pending until the next `keelson apply`.
+    // The cluster stores one confirmation, and this write replaces it. Carry over the earlier digests that have not been
+    // acted on yet. For example, if no daemon is running, a confirmed digest waits for the next `keelson apply`.
     const pending = (earlier?.digest.split(" ") ?? []).filter(
       (each) => status.held.addons && each !== covered.digest && isListed(status.held, each),
     );
@@ -70,8 +70,8 @@ function otherReasons(digest: string): KeelsonError {
 }
 
 /**
- * Throws if confirming the digest could delete objects that the status does not list. Earlier Keelson releases truncated a
- * long list of held objects, but computed the digest from the whole list.
+ * Throws if confirming the digest could delete objects that the user has not seen. This can happen if an earlier Keelson
+ * release wrote the status: it truncated a long list of objects to prune, but its digest covered the whole list.
  */
 function rejectUnlisted({ instance, held, leftOut }: StatusReport): void {
   if (leftOut?.held === undefined || held.leftOut !== undefined) return;
@@ -94,9 +94,10 @@ async function storedConfirmation(
 }
 
 /**
- * The confirmations that `keelson prune` asks for, each with its full digest. The deletion of objects that Keelson applied
- * comes first, then the deletion of objects that it never applied. Last come each add-on's changes that are blocked because
- * they would lose stored values. Pure.
+ * The confirmations that `keelson prune` asks for, each with its full digest. Pure. They are in this order:
+ * 1. Deleting objects that Keelson applied.
+ * 2. Deleting objects that Keelson never applied.
+ * 3. Each add-on's blocked changes, such as a CRD update that would drop values stored in custom resources.
  */
 export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
   const changes = (held.changes ?? []).map(({ digest, addonDigest = digest }) => addonDigest);
@@ -106,11 +107,11 @@ export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
 }
 
 /**
- * Returns the digest that `--yes` confirms. If the report lists deletions, that is their digest. Otherwise it is the digest
- * of the named add-on's blocked changes, such as a CRD update that would drop values stored in custom resources. Pure.
+ * Returns the digest that `--yes` confirms. If the report lists deletions, `--yes` confirms them. Otherwise it confirms the
+ * blocked changes of `addon`, such as a CRD update that would drop values stored in custom resources. Pure.
  *
- * @throws KeelsonError `Refused` if `--yes` is ambiguous: the add-on has both blocked changes and CRDs, Namespaces or
- * volumes to delete
+ * @throws KeelsonError `Refused` if the add-on has blocked changes and also has CRDs, Namespaces or volumes to delete,
+ * because `--yes` could then mean either
  */
 export function unaskedDigest(held: HeldReport, addon: string | undefined): string | undefined {
   const { digest, addons, changes: [change] = [] } = held;

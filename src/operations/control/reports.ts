@@ -10,7 +10,9 @@ import type { ObjectRef } from "../../object/index.ts";
 
 // The results of resume, adopt and confirm. Their field names are part of the command line's interface.
 
-/** The result of `keelson resume`. If the whole set was pinned to a revision, `was` is the pin that ended. */
+/**
+ * The result of `keelson resume`. `was` is set if the command ended a rollback of all add-ons, and describes that rollback.
+ */
 export interface ResumeReport {
   readonly was?: PinReport;
   /** The pins of single add-ons that ended. */

@@ -22,8 +22,8 @@ import { knownAddon } from "./pause-target.ts";
 export interface RetryReport {
   readonly addon: string;
   /**
-   * The pin that keeps the add-on at a revision, if any. A retry does not remove it. If a user created the pin, Keelson
-   * neither runs the add-on's hooks nor renders it until the pin is removed.
+   * Set if a rollback pins the add-on to a revision. A retry does not end the rollback. If a user requested the rollback,
+   * Keelson does not render the add-on or run its hooks until the rollback ends.
    */
   readonly pin?: PinReport;
 }
@@ -39,8 +39,8 @@ export function retry(settings: Settings, addon: string, io: OperationIo): Promi
 export async function requestRetry(ports: HistoryPorts, { by, now }: Request, text: string): Promise<RetryReport> {
   const { client, set, signal } = ports;
   const names = namesOf(set);
-  // Check the stored packages first. The status may not list a removed package whose delete hook has failed, because the
-  // package may have no objects left.
+  // Look the name up in the saved list of packages first. A removed package may need a retry because its delete hook has
+  // failed. If it has no objects left, the status report does not list it, and `knownAddon` may not find it.
   const isStored = packageFoldersOf(await readOwn(client, names.statusConfigMap, signal)).has(text);
   const addon = isStored ? text : await knownAddon(ports, text);
   const { pins, setPin } = await controlOf(ports);

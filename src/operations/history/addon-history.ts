@@ -47,7 +47,7 @@ export function outcomeOf(stored: readonly AddonInRevision[], at: number): Addon
   if (next === undefined) return "active";
   const versionOf = ({ name, members }: AddonInRevision): string => storedVersionOf(name, members);
   const firstSeen = (of: AddonInRevision): number => stored.map(versionOf).indexOf(versionOf(of));
-  // Report a change back to an earlier version as a rollback, whether it came from a pin or from reverted files.
+  // Report any return to an earlier version as a rollback, even if a user only reverted the files.
   return next.members.size > 0 && firstSeen(next) < firstSeen(own) ? "rolled back" : "superseded";
 }
 
@@ -55,8 +55,8 @@ function rowOf({ summary, members, change, isAlone }: AddonInRevision, isOldest:
   const { added = 0, changed = 0, removed = [] } = change ?? {};
   const isOwnCause =
     change === undefined || isAlone || summary.rollbackTo !== undefined || summary.cause === FIRST_REVISION;
-  // Do not describe the change in the oldest stored revision if earlier revisions have expired. With nothing to compare it
-  // with, that revision always looks like a change.
+  // If earlier revisions have expired, the oldest stored revision has no predecessor to compare with. It would always look
+  // like a change, so do not describe it as one.
   const isExpired = isOldest && summary.revision > 1 && change !== undefined;
   const cause = isExpired ? "the oldest stored revision" : isOwnCause ? summary.cause : describeChange(change);
   return { ...summary, objects: members.size, added, changed, removed: removed.length, cause };
@@ -75,7 +75,8 @@ async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevisi
 
 /**
  * Returns the add-on's upgrades that were not applied, and so are not in any revision. `changedIn` is the last revision
- * that changed the add-on. If the status is older than that revision, its `pending` flag may be stale and is ignored.
+ * that changed the add-on. A status that was written before that revision may still show its upgrade as `pending`, so the
+ * flag is ignored in such a status.
  */
 export async function unappliedOfAddon(
   ports: HistoryPorts,

@@ -38,8 +38,8 @@ export interface Lineage {
 }
 
 /**
- * Builds an add-on's history from the index of each revision. Rejects with `NotFound` if no revision has the add-on;
- * `place` describes the revisions in that error message.
+ * Builds an add-on's history from each revision's index (its list of objects). Rejects with `NotFound` if no revision has
+ * the add-on. `place` describes the revisions in that error message.
  */
 export async function readLineage(
   ports: HistoryPorts,
@@ -83,16 +83,16 @@ export async function readLineage(
 }
 
 /**
- * Whether the digest of a chart's render input differs between these revisions. Ignores revisions from earlier Keelson
- * releases, which did not store that digest.
+ * Whether a chart's input (its files and values) differs between these revisions, judging by the input's digest. Ignores
+ * revisions from earlier Keelson releases, which did not store that digest.
  */
 export function hasOtherInput(name: string, ...summaries: readonly (RevisionSummary | undefined)[]): boolean {
   return new Set(summaries.flatMap((each) => each?.inputs?.[name] ?? [])).size > 1;
 }
 
 /**
- * If the input for rendering the chart has changed, returns an `AddonChange` with no added, changed or removed objects. The
- * history then shows an upgrade as a new version even if only the chart's hooks differ.
+ * Returns an `AddonChange` with no objects if the chart's input (its files and values) has changed. This makes the history
+ * show an upgrade that changed none of the add-on's objects, for example because only the chart's hooks differ.
  */
 function changeOfInput(
   name: string,
@@ -143,13 +143,14 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
     throw new KeelsonError("Refused", message, { object: place });
   }
   const isOfOther = (key: string, { all, members }: AddonInRevision): boolean => all.has(key) && !members.has(key);
-  // Restore the target revision's objects, except those that now belong to another add-on. If this add-on has no objects in
-  // the newest revision, restore all of them, so that a rollback under its old name still works.
+  // Restore the target revision's objects, except those that now belong to another add-on. That exception does not apply if
+  // this add-on has no objects in the newest revision. The add-on may then have been renamed, and a rollback under its old
+  // name must still work.
   const restored = [...(target?.members.keys() ?? [])].filter(
     (key) => !newest?.members.size || !isOfOther(key, newest),
   );
-  // Undo the add-on's current objects, except those that came from another add-on. An object came from the add-on that
-  // declared it first, even if the object has moved between add-ons since.
+  // Roll back the add-on's current objects too, except those that it took over from another add-on. Such an object belonged
+  // to another add-on either in the target revision, or in the revision that introduced the object.
   const introducing = (key: string): AddonInRevision | undefined =>
     stored[stored.findLastIndex(({ all }) => !all.has(key)) + 1];
   const undone = [...(newest?.members.keys() ?? [])].filter(

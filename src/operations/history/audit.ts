@@ -85,8 +85,8 @@ async function clusterPart(
 }
 
 /**
- * Whether the local journal contains the set's last change. We cannot rely on the instance name in the status, because an
- * instance that changed nothing also writes its name there.
+ * Whether the local journal contains the last change that the status reports. The instance name in the status does not
+ * answer this: it names the last writer of the status, which may have changed no object.
  */
 async function isWrittenHere(settings: Settings, { lastChange }: StatusReport): Promise<boolean> {
   if (lastChange === undefined) return false;

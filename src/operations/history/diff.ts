@@ -78,7 +78,7 @@ function ofAddon(addon: string | undefined, names: readonly string[], to: number
   return (revision) => revisionOfAddon(revision, requireAddon(addon, names, `revision ${to}`));
 }
 
-/** Reduces a revision to the objects that a rollback covers, which excludes those that have moved to another add-on. */
+/** Filters a revision to the objects with these keys. A rollback uses this to omit objects that moved to another add-on. */
 function ofKeys(keys: ReadonlySet<string>): (revision: Revision) => Revision {
   return (revision) => ({ ...revision, contents: revision.contents.filter(({ key }) => keys.has(key)) });
 }

@@ -200,7 +200,7 @@ async function lostRenders(
 function duplicates({ parts: { engine } }: OpenLoop): readonly Finding[] {
   return engine.desired.remarks.flatMap(({ code, key, message, origin }) => {
     const used = engine.desired.objects.get(key);
-    // The engine flags both documents of a duplicate object. Report only the document that is not applied.
+    // If two documents declare the same object, the engine flags both. Report only the document that is not applied.
     if (code !== "DuplicateObject" || used === undefined || used.origin === origin) return [];
     const advice = "remove one of the two documents";
     return [{ report: { kind: "duplicate", object: used.ref, message, advice, ...origin } as const }];
@@ -280,8 +280,8 @@ function whyKept(isHidden: boolean | undefined): { readonly message: string; rea
 }
 
 /**
- * Reports objects that have the set's labels but are not in the directory. Skips those that the engine already plans to
- * handle.
+ * Reports objects that have this set's labels but are not in the directory. Skips an object if the engine's plan already
+ * includes it, for example as a prune.
  */
 function strayFindings({ client, opened, marked }: Compared, { prune }: FsckOptions): readonly Finding[] {
   const {

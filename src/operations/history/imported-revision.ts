@@ -5,9 +5,12 @@ import type { HistoryPorts } from "./history-ports.ts";
 import { storeOf } from "./history-ports.ts";
 
 /**
- * Whether an imported revision is safe to pin. An imported revision is untrusted, because it was copied from a namespace
- * that other users can write to. It is safe if it contains every object of the newest revision, and Keelson itself has
- * already applied or stored each of its objects. This is the case for a rollback that was active when Keelson was upgraded.
+ * Whether it is safe to roll back to an imported revision. Such a revision was copied from an older Keelson release's
+ * namespace, which other users can write to, so it may have been forged. It is safe if both of these are true:
+ * - It contains every object of the newest revision.
+ * - Keelson itself has already applied or stored each of its objects.
+ *
+ * A rollback that was already active when Keelson was upgraded meets both conditions.
  */
 export async function isAlreadyActive(ports: HistoryPorts, contents: readonly RevisionObject[]): Promise<boolean> {
   const { client, signal } = ports;
@@ -15,7 +18,7 @@ export async function isAlreadyActive(ports: HistoryPorts, contents: readonly Re
   const newest = (await store.list(signal)).at(-1);
   if (newest === undefined || newest.isImported) return false;
   const own = await store.members(newest.revision, signal);
-  // The imported revision's index is untrusted too, so compute keys and digests from the manifests again.
+  // The revision's stored list of keys and digests may be forged too, so compute them from the manifests again.
   const input = { declared: contents, mentioned: [], broken: [], isMissing: false, reduced: new Map() };
   const { objects } = await resolveDesired(input, {
     discovery: client.discovery,

@@ -17,10 +17,11 @@ import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 const MAX_ATTEMPTS = 10;
 
 /**
- * Finds the target revision of `keelson rollback ADDON`. Normally the target has the add-on version that ran before the
- * newest version. If the newest version has not been applied yet, the target has the version that is running now. The
- * search skips versions that were rolled back automatically. If the add-on is pinned to a revision, the target is never
- * newer than that revision.
+ * Finds the revision that `keelson rollback ADDON` restores:
+ * - Normally, it has the add-on version that ran before the newest version.
+ * - If the newest version has not been applied yet, it has the version that is running now.
+ * - Versions that were rolled back automatically are skipped.
+ * - If the add-on is already pinned to a revision, newer revisions are skipped.
  */
 export function previousRevision(settings: Settings, addon: string, io: OperationIo): Promise<number> {
   return withClient(settings, io, (client) => findPreviousRevision(historyPorts(settings, client, io), addon));
@@ -53,7 +54,8 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
       ?.summary.revision ?? 0;
   const newest = all.at(-1)?.revision;
   const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn: latestIn(lineage) }));
-  // Start over if a revision was stored in the meantime: the leader may have just stored the newer version.
+  // Start over if the leader stored a revision in the meantime. That revision may contain the newer version, which the
+  // history that was read above would then lack.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
   const rejectedVersions = [...new Set(lineage.flatMap(({ name }) => rejected?.get(name) ?? []))];
   const targetIn = (stored: readonly AddonInRevision[]): number | undefined =>
@@ -80,8 +82,8 @@ async function isUninstalled(ports: HistoryPorts, stored: readonly AddonInRevisi
 }
 
 /**
- * Returns the add-on's history without the changes that leave nothing to undo (see {@link isSameVersion}). Finding them
- * means loading revisions, so the search goes back only as far as the rollback's target.
+ * Returns the add-on's history, ignoring changes that a rollback need not undo (see {@link isSameVersion}). Detecting such
+ * a change requires loading two revisions. To limit that cost, revisions older than the rollback's target are not checked.
  */
 async function withoutEmptyChanges(
   ports: HistoryPorts,
@@ -97,9 +99,9 @@ async function withoutEmptyChanges(
 }
 
 /**
- * Returns the best revision to restore for the add-on version that `revision` introduced. `revision` itself may still
- * contain objects that were waiting to be pruned. It may also lack the `keelson.dev/masked` annotation for values that were
- * encrypted later. So this picks the first revision that has the version in its final form.
+ * Several consecutive revisions can contain the same add-on version. `revision` is the first of them, but may not be the
+ * best to restore. It may still contain objects that were waiting to be pruned. It may also lack the `keelson.dev/masked`
+ * annotation, if values were encrypted later. Returns the first revision that includes those later prunes and annotations.
  */
 function afterPrunes(stored: readonly AddonInRevision[], revision: number): number {
   const since = stored.filter(({ summary }) => summary.revision >= revision);
@@ -115,8 +117,9 @@ function afterPrunes(stored: readonly AddonInRevision[], revision: number): numb
 
 /**
  * Whether two revisions contain the same version of an add-on, for the purpose of a rollback. Two kinds of change create a
- * revision but leave nothing to undo: encrypting values, which only marks their fields as secret, and moving an object
- * between packages, which only changes its labels.
+ * revision but leave nothing to undo:
+ * - Encrypting values. This only marks their fields as secret.
+ * - Moving an object between packages. This only changes its labels.
  */
 async function isSameVersion(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
   if (before === undefined || after?.change?.added !== 0 || after.change.removed.length > 0) return false;

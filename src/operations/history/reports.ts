@@ -76,7 +76,7 @@ export interface RevisionDiffReport {
 export interface AuditReport {
   /** From this machine's journal. */
   readonly lines: readonly JournalLine[];
-  /** Set if the instance that last wrote to the set keeps its journal on another machine or in another state directory. */
+  /** Set if the last change to the add-ons is recorded in a journal on another machine, or in another state directory. */
   readonly cluster?: {
     readonly instance: string;
     readonly host: string;

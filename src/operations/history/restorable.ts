@@ -3,10 +3,11 @@ import { type Revision, unservedKinds, whyIncomplete } from "../../history/index
 import type { HistoryPorts } from "./history-ports.ts";
 
 /**
- * Checks that `addon`, or the whole set, can be rolled back to a revision: the revision is complete, and the API server still
- * serves its kinds. Ignores kinds that were not served when the revision was stored.
+ * Checks that `addon`, or all add-ons, can be rolled back to a revision. The revision must contain all their objects, and
+ * the API server must still serve the objects' kinds. A kind is exempt if it was not served when the revision was stored
+ * either.
  *
- * @throws KeelsonError `Refused` if it cannot
+ * @throws KeelsonError `Refused` if the rollback is not possible
  */
 export async function requireRestorable(
   { client, signal }: HistoryPorts,

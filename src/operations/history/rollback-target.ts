@@ -9,8 +9,8 @@ import { hasRun, storedVersionOf, wasRejected } from "./stored-version.ts";
 /** The inputs for choosing the target, other than the add-on's history. */
 export interface TargetFacts {
   /**
-   * The revision to search back from. If the add-on is pinned, the pinned revision. Otherwise, the revision that introduced
-   * its newest stored version.
+   * The revision to search back from: the last one that changed the add-on. If the add-on is pinned to a revision, later
+   * revisions are ignored.
    */
   readonly latest: number;
   /** True if the add-on has a newer version that is not in any revision yet. */
@@ -26,8 +26,8 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
     ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
   );
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, version]) => {
-    // Allow the running version even if it was once rolled back automatically. A user may since have restored it with
-    // `keelson resume`.
+    // Versions that were rolled back automatically are normally skipped. Make an exception for the running version: if it
+    // runs despite such a rollback, a user may have restored it with `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
     const isAllowed = isRunning || !rejected.some((each) => wasRejected(version, each));
     return canRestore(version.members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
@@ -36,25 +36,27 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
 }
 
 /**
- * Whether the version at `stored[at]` was never really replaced: the source changed, but changed back to this version
- * before any other version ran.
+ * Whether the version at `stored[at]` kept running through later changes. For example, the source went from A to B and back
+ * to A, but B was never applied.
  */
 function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
   const later = [...stored.entries()].filter(([index, { change }]) => index > at && change !== undefined);
   const returned = later.findIndex(
     ([index, { members }]) => canRestore(members) && outcomeOf(stored, index) !== "abandoned",
   );
-  // Compare with the last revision before the next change, not with `stored[at]`. In between, an object may have moved to
-  // another add-on, which does not count as a new version.
+  // To identify the version, use the last revision that contains it, not the first (`stored[at]`). An object may have moved
+  // to another add-on in between. That changes the version's digest, but does not count as a new version.
   const last = stored[(later[0]?.[0] ?? 0) - 1];
   const [before, after] = [last, later[returned]?.[1]].map((each) => each && storedVersionOf(each.name, each.members));
   return returned > 0 && before === after;
 }
 
 /**
- * Whether a rollback to `target` may skip a newer version that has expired from the history. The history keeps only an
- * add-on's last few versions, and none once the add-on is uninstalled. An older revision can still survive because another
- * add-on needs it. The versions after that revision are then missing.
+ * Whether expired revisions may hide a version between `target` and `latest`. A rollback to `target` would then go back
+ * further than the user expects.
+ *
+ * Such a gap can occur because the history keeps only an add-on's last few versions, and none once the add-on is
+ * uninstalled. A much older revision can survive if another add-on needs it, while the revisions after it expire.
  */
 export function maySkipVersion(
   stored: readonly AddonInRevision[],
@@ -71,7 +73,10 @@ export function maySkipVersion(
   return (isUninstalled || ran.length > VERSIONS_PER_ADDON) && between.length <= latest - target;
 }
 
-/** Whether a rollback to this version could have an effect. An EnsureExists object is never updated. */
+/**
+ * Whether a rollback to this version could change anything. It cannot if all objects have the mode EnsureExists, because
+ * Keelson never updates such objects.
+ */
 function canRestore(members: AddonInRevision["members"]): boolean {
   return (
     hasRun(members) &&

@@ -4,18 +4,16 @@ import { addonOfEntry, type IndexEntry, type Members, type RevisionSummary } fro
 import { type Digest, parseRefKey } from "../../object/index.ts";
 import { isFromCrds } from "../../source/index.ts";
 
-/**
- * The digest that identifies an add-on's version. It is computed from a revision's index, which lists the revision's
- * objects.
- */
+/** The digest that identifies an add-on's version. `members` is a revision's list of objects, with their digests. */
 export function storedVersionOf(addon: string, members: ReadonlyMap<string, IndexEntry>): Digest {
   const own = [...members].filter(([, entry]) => addonOfEntry(entry) === addon && !entry.isLeaving);
   return versionDigest(own.map(([key, { mode, digest }]) => ({ kind: parseRefKey(key).kind, mode, digest })));
 }
 
 /**
- * Whether an add-on's version in a revision was rolled back automatically. A chart is also recognized by its input, because
- * its objects can change without an upgrade, for example when its values are encrypted.
+ * Whether an add-on's version in a revision was rolled back automatically. A version is recognized by the digest of its
+ * objects or, for a chart, by the digest of its files and values. The second check is needed because a chart's objects can
+ * change without an upgrade, for example when its values are encrypted.
  */
 export function wasRejected(
   { name, members, summary }: { readonly name: string; readonly members: Members; readonly summary: RevisionSummary },
@@ -31,8 +29,9 @@ export function ifUnreadable(error: unknown): undefined {
 
 /**
  * Whether the add-on was fully installed in a revision. If not, rolling back to that revision would uninstall the add-on.
- * False if the revision has only a chart's Namespace and `crds/`, which are applied before the install hooks. Objects that
- * are waiting to be pruned do not count either.
+ * True if the revision has at least one of the add-on's objects, not counting:
+ * - a chart's Namespace and `crds/`, which are applied before the install hooks run;
+ * - objects that are waiting to be pruned.
  */
 export function hasRun(members: Members): boolean {
   const precedesHooks = (key: string, { file, mode, package: of }: IndexEntry): boolean =>

@@ -7,8 +7,8 @@ import { originKey, packBundle, partName, readDirectory } from "../../source/ind
 /** The maximum bytes of data to put in one ConfigMap. The API server's limit is 1 MiB including metadata. */
 const BUDGET = 900_000;
 /**
- * The number of ConfigMaps that the Deployment mounts (deploy/base). All of them are printed, even if empty, so that
- * applying the output also clears files that were removed.
+ * The number of ConfigMaps that the Deployment mounts (deploy/base). All of them are printed, even if empty. Otherwise, a
+ * ConfigMap that is no longer needed would keep its old files in the cluster.
  */
 const COUNT = 8;
 const MAX_KEY_LENGTH = 253;
@@ -23,8 +23,9 @@ export interface ConfigMapNames {
 }
 
 /**
- * Converts a directory to the ConfigMaps that Keelson's Deployment mounts. Uses one key per file if possible, and otherwise
- * a bundle. A Keelson release that predates bundles sees a bundle as an empty directory, and prunes nothing.
+ * Converts a directory to the ConfigMaps that Keelson's Deployment mounts. If possible, each file gets its own key.
+ * Otherwise all files are packed into one compressed "bundle". A Keelson release that does not support bundles sees an
+ * empty directory, and prunes nothing.
  *
  * @throws KeelsonError `Refused` if the directory does not fit, `Unreadable` if a file cannot be read
  */
@@ -50,8 +51,9 @@ export function configMapNames(first: string): readonly string[] {
 }
 
 /**
- * Whether a file has an annotation that names an add-on or applies to a whole add-on. Such files must go into a bundle.
- * With one key per file, folders are lost and each file becomes a separate add-on, which changes what the annotation means.
+ * Whether a file uses `keelson.dev/after` or `keelson.dev/rollback-after`. These annotations refer to whole add-ons, so the
+ * directory must be packed as a bundle, which preserves folders. With one ConfigMap key per file, each file would become a
+ * separate add-on, and the annotations would change their meaning.
  */
 function refersToAddons({ bytes }: DirectoryFile): boolean {
   return /keelson\.dev\/(?:rollback-)?after/.test(new TextDecoder().decode(bytes));
@@ -63,8 +65,9 @@ interface Content {
 }
 
 /**
- * ConfigMap contents with one key per file. Undefined if a file is not UTF-8, or if the files do not fit into the first
- * ConfigMap. Several ConfigMaps are not updated atomically, and only a bundle shows that one is missing or outdated.
+ * ConfigMap contents with one key per file. Undefined if a file is not UTF-8, or if the files do not fit into one
+ * ConfigMap. The files are never spread over several ConfigMaps, because those are not updated atomically. Keelson can
+ * detect a missing or outdated ConfigMap only if the files are packed as a bundle.
  */
 function asText(files: readonly DirectoryFile[]): readonly Content[] | undefined {
   const size = files.reduce((sum, { path, bytes }) => sum + path.length + bytes.length, 0);

@@ -109,8 +109,8 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
       ...(manifest.package && { package: manifest.package.name }),
     });
     for (const { line, message } of warnings) problems.push(problemOf(manifest, message, line));
-    // Report why an object is skipped, unless it is a Helm hook in a package. Users add a package's files without editing
-    // them, so they are not expected to fix such a hook.
+    // Report a skipped object as a problem, unless it is a Helm hook in a package. A package contains third-party files
+    // that users do not edit, so they are not expected to fix such a hook.
     const isPackageHook = manifest.package !== undefined && manifest.hooks !== undefined;
     if (treatment.kind === "omitted" && treatment.hint !== undefined && !isPackageHook)
       problems.push(problemOf(manifest, treatment.hint));

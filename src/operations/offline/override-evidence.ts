@@ -83,8 +83,8 @@ async function resolve(
 }
 
 /**
- * Reads the reverted drift from the status. If the object was applied only moments ago, first waits for the daemon to write
- * a status that is newer than that apply.
+ * Returns the status's list of manual changes that Keelson has reverted. Keelson may have reverted a change only moments
+ * ago, and not yet updated the status. So this first waits for a status that is newer than the object's last apply.
  */
 async function revertedAfter(ports: HistoryPorts, appliedTime: string | undefined): Promise<readonly RevertedDrift[]> {
   // Add a second, because timestamps in managedFields are rounded down to seconds.

@@ -79,8 +79,8 @@ function manualChange(evidence: Evidence, named: readonly string[]): ManualChang
   let patch = current;
   const isCurrent = isEmpty(current) ? isPaused && replicas !== undefined : isPaused || drift.length > 0;
   if (reverted !== undefined && !isCurrent) {
-    // Merge the manual change that Keelson reverted with any manual change that is still on the live object. Keelson does
-    // not revert added fields, so the live object may have newer additions.
+    // Keelson has reverted the manual change, so rebuild the change from the status. Then merge in any manual change that
+    // is still on the live object: Keelson does not revert added fields, and the user may have added more since.
     const earlier = revertedChange(reverted);
     patch = createPatch(manifest, strategicMerge(strategicMerge(manifest, earlier.patch), current));
     notes.unshift(...earlier.notes);
@@ -111,8 +111,8 @@ function parseRecorded(patch = "null"): unknown {
 }
 
 /**
- * The replica count of a scaled workload, if no field manager owns it. If a manifest omits the replicas, the API server
- * does not record who scales the workload.
+ * Returns a workload's replica count if a user has scaled it, but managedFields do not show this. That happens if the
+ * manifest omits `replicas`: the API server then records no owner for the field when the workload is scaled.
  */
 function untrackedReplicas(manifest: KubeObject, live: KubeObject): number | undefined {
   const replicas = fieldOf(live.spec, "replicas");
@@ -125,8 +125,8 @@ function untrackedReplicas(manifest: KubeObject, live: KubeObject): number | und
 }
 
 /**
- * Returns a note for each field manager whose added fields are left out of the override. Those fields are left out because
- * only changes by kubectl and by `editors` count as manual.
+ * The override includes added fields only if kubectl or one of `editors` added them. Returns a note for each other field
+ * manager that has added fields, to tell the user that these were omitted.
  */
 function omittedAdditions(manifest: KubeObject, { live, manager }: Evidence, editors: readonly string[]): string[] {
   const pathsWith = (...more: readonly string[]): readonly string[] =>

@@ -161,7 +161,8 @@ export async function renderPackage(
     return undefined;
   const folder = await realpath(written);
   const root = (selected.length > 0 ? folderWithEnvironments(dirname(folder)) : undefined) ?? dirname(folder);
-  // The loader recognises packages only in sub-folders, so load the parent folder but hide its other add-ons.
+  // The loader recognises a package only if it is a sub-folder of the loaded directory. So load the package's parent
+  // folder, and hide the other add-ons in it.
   const list: typeof nodeFileSystem.list = (directory) => {
     if (!folder.startsWith(join(directory, sep))) return nodeFileSystem.list(directory);
     const [name = ""] = relative(directory, folder).split(sep);
@@ -182,8 +183,8 @@ export async function renderPackage(
     snapshot,
     packages: [rendered],
   } = await renderOffline(await loadEnvironment(source, selected, signal), { ...settings, isPartial: true }, signal);
-  // Keelson adds a Namespace object for the package automatically. Drop it, unless the rendered manifests contain that
-  // Namespace too.
+  // Keelson automatically adds a Namespace object for the package. Keep a Namespace in the result only if the package's own
+  // manifests contain it.
   const hasNamespace = (name: string): boolean =>
     rendered?.objects.some((each) => each.kind === "Namespace" && each.name === name) === true;
   const objects = snapshot.objects.filter(({ kind, name }) => kind !== "Namespace" || hasNamespace(name));

@@ -94,7 +94,8 @@ function carry(upstream: KubeObject, added: Readonly<Record<string, string>>): C
   const dropped = ["NAMESPACE", ...unused, ...Object.keys(added)];
   const isCarried = (variable: JsonObject): boolean =>
     !dropped.includes(textOf(variable, "name")) &&
-    // Drop variables with a resourceFieldRef: they tune the Go runtime, and may refer to the upstream container by name.
+    // Drop variables with a resourceFieldRef. They tune the Go runtime, which Keelson does not use, and may refer to the
+    // upstream container by name.
     fieldOf(variable.valueFrom, "resourceFieldRef") === undefined &&
     all.findLast(({ name }) => name === variable.name) === variable;
   const fields = ["imagePullSecrets", "nodeSelector", "tolerations"].map((field) => [
@@ -123,11 +124,13 @@ function warningsOf(upstream: KubeObject): readonly string[] {
 }
 
 function helmValues({ image, env, envFrom, pod }: Carried): JsonObject {
-  // Put only variables with a literal value into `environment`, because the chart sorts that map and evaluates its values
-  // as templates. The other variables go into `extraEnv`.
+  // Put only variables with a literal value into `environment`, and the others into `extraEnv`. The chart evaluates the
+  // values in `environment` as templates, which would alter `{{`. It also sorts them by name, which could break a `$(VAR)`
+  // reference to an earlier variable.
   const isPlain = (variable: JsonObject): boolean =>
     variable.valueFrom === undefined && !/\{\{|\$\(/.test(textOf(variable, "value"));
-  // Set these variables to null to remove the chart's defaults. Any variable that is unset upstream then stays unset.
+  // Set the operator's variables to null first, which removes the chart's defaults. A variable that the upstream Deployment
+  // does not set then stays unset.
   const unset = OPERATOR_VARIABLES.filter(({ name }) => name !== "NAMESPACE");
   return {
     originalImage: image,

@@ -33,7 +33,7 @@ import { type SriovCluster, withSriovCluster } from "./cluster.ts";
 import { type Installation, isRunning, readInstallation, resolveVariables } from "./installation.ts";
 import { describeNewerUpstream, describeOlderUpstream } from "./upstream-version.ts";
 
-/** A write to an operand, a NetworkAttachmentDefinition or a MachineConfig. */
+/** A write to a NetworkAttachmentDefinition, a MachineConfig, or an operand (an object that the operator deploys). */
 export interface SriovObjectChange extends Omit<ObjectChange, "action"> {
   readonly action: ObjectChange["action"] | OperandChange["action"];
 }
@@ -181,8 +181,8 @@ function effectOf({ object, action, diff }: OperandChange): string {
 }
 
 /**
- * Plans everything but nodes. A permission error is only reported, so that a user who may read only nodes and policies
- * still gets the plan for the nodes.
+ * Plans the changes to all objects other than nodes. A permission error is recorded in the result instead of thrown, so
+ * that a user who may read only nodes and policies still gets the plan for the nodes.
  */
 export async function planObjects(cluster: SriovCluster, settings: Settings, io: OperationIo): Promise<ObjectPlan> {
   try {
@@ -234,8 +234,9 @@ async function comparedObjects(
 }
 
 /**
- * Plans the changes to the operands, such as the config daemon. If Keelson's controller already manages them, this reads
- * the unconfirmed changes that the controller publishes. Otherwise it renders the operands locally.
+ * Plans the changes to the operands: the objects that the operator deploys, such as the config daemon. If Keelson's
+ * controller already manages them, it publishes their unconfirmed changes in the cluster, and this function reads those.
+ * Otherwise this function renders the operands locally.
  */
 async function planOperands(
   cluster: SriovCluster,
@@ -262,7 +263,8 @@ async function previewOthers(
   { installation, variables }: Inputs,
 ): Promise<readonly Preview[]> {
   const { namespace } = config;
-  // Infer missing settings from the deployed DaemonSets, because the operator may run outside the cluster.
+  // The operator may run outside the cluster, where its environment variables cannot be read. So infer the missing settings
+  // from the DaemonSets that it has deployed.
   const specs = stringifyJson(installation.daemonSets.map(({ spec }) => spec));
   const deployedPrefix = /--resource-prefix=([^"]+)/.exec(specs)?.[1];
   const resourcePrefix = variables.RESOURCE_PREFIX ?? deployedPrefix ?? "openshift.io";

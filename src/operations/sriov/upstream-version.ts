@@ -40,9 +40,12 @@ export function describeOlderUpstream({ upstream }: Installation): string | unde
 }
 
 /**
- * Whether Keelson behaves like upstream versions after 1.6. Looks for `SRIOV_COMPATIBILITY` in the caller's
- * environment first, then in Keelson's Deployment. If the caller does not set it and Keelson is not deployed, returns the
- * value that `keelson sriov migrate` would set. A caller who cannot read the Deployments gets the default.
+ * Whether Keelson behaves like upstream versions after 1.6. The first of these that is available decides:
+ * 1. `SRIOV_COMPATIBILITY` in the caller's environment.
+ * 2. The environment variables of Keelson's Deployment.
+ * 3. The upstream operator's version, as `keelson sriov migrate` would detect it.
+ *
+ * Returns false if the caller may not read the Deployments.
  */
 export async function isPost16(cluster: InspectOptions, own: Environment): Promise<boolean> {
   if (own[COMPATIBILITY]) return readEnvironment(own).isPost16;

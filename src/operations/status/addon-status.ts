@@ -26,8 +26,8 @@ export function addonsIn({ addons = [], files = [], objects, held, pins = [] }: 
 }
 
 /**
- * Translates a user's add-on name to the name in the status. A pinned add-on that was renamed is listed under its former
- * name.
+ * Translates the add-on name that a user typed to the name in the status. The two differ if a rollback pins the add-on and
+ * it was renamed in the source, because the status then still uses the former name.
  */
 export function listedName(report: StatusReport | undefined, text: string): string {
   if (report === undefined || findAddon(text, addonsIn(report)) !== undefined) return text;
@@ -46,9 +46,9 @@ export function heldOfAddon(held: HeldReport, addon: string): HeldReport {
   };
   const listed = addons?.find(isOwn);
   if (listed !== undefined) return withFullDigest({ ...own, digest: listed.digest, addons: [listed] });
-  // The add-on has no confirmation digest of its own. Earlier Keelson releases stored no digest per add-on, and a plan does
-  // not know which add-on a removed file belonged to. Use the digest of all held prunes instead, but only if it would
-  // delete no other add-on's objects.
+  // No digest confirms only this add-on's deletions. This happens in a status from an earlier Keelson release, which stored
+  // no digest per add-on. It also happens in a plan, which does not know the add-on of a removed file. Fall back to the
+  // digest of all blocked prunes, but only if it would delete no other add-on's objects.
   const covered = objects.filter(({ confirmable, foreign }) => confirmable && foreign !== true);
   const isSame = covered.length > 0 && covered.every((each) => isOwn(each) && !isData(each));
   return withFullDigest({ ...own, ...(digest !== undefined && leftOut === undefined && isSame && { digest }) });
@@ -62,8 +62,8 @@ export function statusOfAddon(report: StatusReport, text: string): StatusReport 
   const files = (report.files ?? []).filter(isOwn);
   const objects = report.objects.filter(isOwn);
   const keys = new Set(objects.map(({ object }) => refKey(object)));
-  // Select the add-on's changes that are blocked because they would lose stored values. Earlier Keelson releases stored
-  // these changes without an add-on name, so match such entries by object.
+  // Select the add-on's blocked changes, such as a CRD update that would drop stored values. Earlier Keelson releases
+  // stored these changes without an add-on name. Such a change is selected if its object belongs to the add-on.
   const changes = report.held.changes?.filter(({ addon, object }) =>
     addon === undefined ? keys.has(refKey(object)) : addon === name,
   );
@@ -121,8 +121,8 @@ function verdictOf(own: StatusReport): Pick<StatusReport, "summary" | "phase" | 
     leftOver: kept.filter(({ leftOver }) => leftOver).length,
     problems: problems.filter(({ file }) => file !== "").length,
   };
-  // If the add-on has no entry in the status, infer from its files whether it is in sync. That is unreliable if the status
-  // was truncated: the omitted entry may report a version that is waiting to be applied, which the files do not show.
+  // If the add-on has no entry in the status, infer from its files whether it is in sync. Do not rely on the files if the
+  // status's list of add-ons was truncated. The omitted entry may report a pending version, which the files do not show.
   const isKnown = own.leftOut?.addons === undefined || own.asDeclared;
   const asDeclared =
     addon?.asDeclared ??

@@ -22,11 +22,12 @@ type Scope = Parameters<typeof digestOfVolume>[1];
 
 /**
  * Checks that the daemon has read the user's latest files. The status has a digest of each volume that the daemon mounts.
- * This function compares each digest with the current content of the volume's ConfigMaps. If `directory` is set, it compares
- * the digest of the add-ons with that local directory instead.
+ * This function compares each digest with the current content of the volume's ConfigMaps. If `directory` is set, the add-on
+ * volume is compared with that local directory instead.
  *
- * @throws KeelsonError `Unreadable` if the directory cannot be read, even if there is no status yet; `Forbidden` if the
- * user may not read the ConfigMaps, because we then cannot tell whether the status describes the old files
+ * @throws KeelsonError `Unreadable` if the directory cannot be read, even if there is no status yet
+ * @throws KeelsonError `Forbidden` if the user may not read the ConfigMaps. Skipping the check could accept a status that
+ * describes the old files.
  */
 export async function delivery(
   settings: Settings,
@@ -82,8 +83,8 @@ async function compareVolume(
 ): Promise<Delivery> {
   const subject = `the ConfigMaps ${named.join(", ")}`;
   const unchecked = `cannot check that the daemon has read the current content of ${subject}`;
-  // `--for-source DIR` is an alternative only for the ConfigMaps that contain add-ons. Do not suggest it for those that
-  // contain overrides.
+  // Suggest `--for-source DIR`, which compares with a local directory instead of the ConfigMaps. That flag covers only
+  // add-ons, so do not suggest it for ConfigMaps that contain overrides.
   const instead = scope.role === "overrides" ? undefined : "use --for-source DIR";
   try {
     const found = await Promise.all(named.flatMap(configMapNames).map((name) => readConfigMap(client, name, signal)));

@@ -4,8 +4,8 @@ import { describeRef, type ObjectRef } from "../../object/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 
 /**
- * Checks whether these workloads are ready if their Pods on unreachable nodes are ignored. Uses the user's permissions. If
- * so, resolves to one message per workload that names those nodes. Otherwise resolves to undefined.
+ * Checks whether all unready Pods of these workloads are on unreachable nodes. If so, resolves to one message per workload,
+ * naming the nodes. Otherwise resolves to undefined. Reads the cluster with the user's permissions.
  */
 export function lostNodes(
   settings: Settings,

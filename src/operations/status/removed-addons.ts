@@ -4,16 +4,16 @@ import type { OpenLoop } from "../apply/open-loop.ts";
 import type { PlanReport } from "../reports.ts";
 
 /**
- * Lists the add-ons that are in the cluster but not in the source. An add-on is listed even if a held prune, a pause or a
- * pin prevents its deletion in this cluster, because the same source may delete it in other clusters. An add-on whose
- * objects have all moved to other add-ons does not count as removed.
+ * Lists the add-ons that are in the cluster but not in the source. This includes add-ons whose deletion is blocked in this
+ * cluster, for example by a pause, a rollback or a missing confirmation. In other clusters, the same source may delete
+ * them. An add-on does not count as removed if all its objects have moved to other add-ons.
  */
 export function removedAddons(
   { steps }: Pick<PlanReport, "steps">,
   { parts: { engine }, directory }: OpenLoop,
 ): Pick<PlanReport, "removedAddons"> {
   const declared = new Set([...directory.snapshot.objects.map(addonOf), ...directory.packages.map(({ name }) => name)]);
-  // Skip objects that are never pruned. Otherwise every later plan would report their add-on as removed.
+  // Skip objects that are never pruned. They stay in the cluster, so every later plan would report their add-on as removed.
   const staysForGood = (key: string): boolean => {
     const objectStatus = engine.statusOfObject(key);
     return (

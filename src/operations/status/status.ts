@@ -88,8 +88,8 @@ export async function watchStatus(
         { client, clock: systemClock, names },
         (own) => {
           const text = own?.data[STATUS_KEY];
-          // The daemon may be upgraded during the watch. So as soon as this release's ConfigMap has a status, stop showing
-          // the older release's ConfigMap.
+          // Older Keelson releases store the status in another ConfigMap, and the daemon may be upgraded during the watch.
+          // As soon as this release's ConfigMap has a status, show only that ConfigMap.
           if (names === current && text !== undefined) shown = current;
           try {
             if (names === shown && onStatus(text === undefined ? undefined : selected(parseStatus(text, names), addon)))
