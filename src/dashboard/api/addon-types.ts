@@ -61,7 +61,7 @@ export interface AddonDetail extends Addon {
   readonly overridden: readonly (OverriddenView & { readonly key: string; readonly object: ObjectName })[];
   /** The add-on with all its dependencies and dependents; empty if it has neither. */
   readonly graph: readonly DependencyNode[];
-  /** The add-on's prunes that wait for a confirmation. The list's digest confirms deletions for this add-on only. */
+  /** The add-on's prunes that wait for a confirmation. Confirming this list deletes no objects of other add-ons. */
   readonly held: HeldList;
 }
 

@@ -10,8 +10,8 @@ export interface HeldObjectView extends ObjectName {
   /** Whether confirming the prune would delete this object. */
   readonly confirmable: boolean;
   /**
-   * Set if the object is listed only for information and does not count as an error. Keelson deletes such an object only if
-   * a user confirms it.
+   * Set if the object is a leftover: it is listed for information, but is not reported as an error. Keelson deletes a
+   * leftover only if a user confirms the deletion.
    */
   readonly leftOver?: true;
   /** Set if Keelson never applied this object. */
@@ -25,8 +25,8 @@ export interface HeldObjectView extends ObjectName {
 export interface HeldList {
   readonly digest?: string;
   /**
-   * The digest that confirms the deletion of the `foreign` objects, which Keelson never applied. Equal to `digest` if only
-   * foreign objects are confirmable.
+   * Like `digest`, but confirms the deletion of the objects that Keelson never applied (those marked `foreign`). If no
+   * other object can be confirmed, the two digests are equal.
    */
   readonly foreignDigest?: string;
   /** CRD changes that wait for a confirmation, because they would drop stored values. */
@@ -42,7 +42,7 @@ export interface HeldList {
   readonly confirmable: number;
 }
 
-/** One reason why removed objects are not deleted, with the affected objects grouped by outcome. */
+/** One reason why removed objects are not deleted. `outcomes` groups the objects by what will happen to them. */
 export interface RemovalReasonView {
   readonly cause: string;
   readonly remedy?: string;

@@ -34,7 +34,7 @@ export interface Revisions {
   readonly revisions: readonly RevisionView[];
   readonly hold?: PinView;
   readonly pins?: readonly PinView[];
-  /** The default target of a rollback. Never a version that was rolled back automatically. */
+  /** The revision that a rollback restores by default. Skips versions that were rolled back automatically. */
   readonly previous?: number;
   /** Why the history is unavailable; absent if it is available. */
   readonly unavailable?: string;
@@ -52,7 +52,7 @@ export interface RevisionDiff {
   readonly from: number;
   readonly to: number;
   readonly objects: readonly ObjectDiff[];
-  /** CRDs that a rollback leaves at their newest version. */
+  /** In the preview of a rollback: the CRDs that differ between the revisions, but are not rolled back. */
   readonly keptCrds?: readonly string[];
   /** In the preview of a rollback: the hooks that Helm would run, but that Keelson skips. */
   readonly skippedHooks?: readonly string[];

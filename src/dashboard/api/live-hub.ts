@@ -9,8 +9,8 @@ const HEARTBEAT_MS = 4_000;
 /** How long to wait after a change before sending the rows and the overview, so that a burst of changes becomes one update. */
 const TOGETHER_MS = 250;
 /**
- * Limits the time spent on updates to about a tenth. For example, after an update that took 100 ms, the next one waits at
- * least 1000 ms.
+ * Keeps updates from using more than about a tenth of the daemon's time. After each update, the hub waits at least this
+ * many times the update's duration: 1000 ms after an update that took 100 ms.
  */
 const SHARE = 10;
 /** If more rows than this have changed, the client reloads the whole list. */

@@ -59,9 +59,9 @@ type AddonFacts = Pick<AddonStatusView, "state" | "stage" | "held"> &
   Partial<Pick<AddonStatusView, "objects" | "converged" | "ready">>;
 
 /**
- * The label and colour of an add-on. The label is the add-on's `stage` (such as `pinned`), or its `state` (such as `ready`)
- * if the stage is `current`. The colour always comes from the state. Unknown values from a newer release are shown
- * verbatim.
+ * The label and colour of an add-on. The colour comes from its `state`, such as `ready` or `failed`. The label normally
+ * comes from its `stage`, which says why the running version is active, such as `pinned`. If the stage is `current`, the
+ * label comes from the state too. Values that only a newer Keelson release knows are shown verbatim.
  */
 export function appearanceOfAddon({
   state,

@@ -33,14 +33,14 @@ export interface DashboardAddress {
 
 /**
  * Starts a local proxy that serves a port-forwarded dashboard as plain HTTP until the signal aborts. The proxy is needed
- * because browsers would reject the Pod's self-signed certificate. It need not verify that certificate: the tunnel to the
- * Pod goes through the authenticated API server.
+ * because browsers would reject the Pod's self-signed certificate. The proxy itself does not verify the certificate. That
+ * is safe, because the port-forward reaches the Pod through the authenticated API server.
  */
 export async function startProxy(forwarded: Forwarded, options: ProxyOptions): Promise<DashboardAddress> {
   const { context, token, signal } = options;
   const page = context === undefined ? "/" : `/?${new URLSearchParams({ context })}`;
-  // Give the browser a single-use sign-in path instead of the token itself, because every local process can read the
-  // browser's command line.
+  // Put a single-use sign-in path in the URL instead of the token. The URL is passed on the browser's command line, which
+  // every local process can read.
   let once = token === undefined ? undefined : `/sign-in/${randomBytes(24).toString("base64url")}`;
   const server = createServer((request, response) => {
     if (once === undefined || request.url !== once) return pass(request, response, forwarded);

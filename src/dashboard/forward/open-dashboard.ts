@@ -78,7 +78,8 @@ async function findLeaders(
   const lease = kubeLease({ client, clock: systemClock, namespace, name: SRIOV_LEASE });
   const answers = await Promise.allSettled([
     isSriov ? undefined : readStatus(client, settings, io).then(({ instance }) => instance),
-    // Skip the SR-IOV leader if `--set` is given, because that flag applies only to add-ons.
+    // Look up the SR-IOV leader only without `--set`. That flag selects a set of add-ons, so the user wants their
+    // dashboard.
     settings.set === "" ? lease.get(io.signal).then((held) => held?.holderIdentity) : undefined,
   ]);
   const leaders = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value ?? ""] : []));

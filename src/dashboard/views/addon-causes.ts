@@ -56,8 +56,8 @@ function errors(input: CauseInput): readonly Cause[] {
   const isOfHook = (message: string): boolean =>
     hooks.some(({ failure }) => failure && message.includes(failure.slice(0, 200)));
   const problems = own.problems.filter(({ file }) => file !== "");
-  // If a failed add-on has no entries in `problems`, use its status message as the cause. This happens if the error is in
-  // an override (a user's patch to the add-on). Such an error is listed under the override's file, not under the add-on.
+  // A failed add-on has no entries in `problems` if the error is in an override (a user's patch to the add-on), because
+  // that error is listed under the override's file. In that case, use the add-on's status message as the cause.
   const found = problems.length === 0 && addon.stage === "failed" ? [{ message: addon.message ?? "" }] : problems;
   const isPackage = addon.kind === "package";
   const running = isPackage ? stillRunning(addon, "The last good render") : "Its valid documents are still applied.";
@@ -74,8 +74,8 @@ function errors(input: CauseInput): readonly Cause[] {
 }
 
 /**
- * Returns a sentence that says which version is still running. For an add-on without objects, it says "Keelson has not
- * applied it" rather than "not running", because another tool may have installed the add-on before Keelson took over.
+ * Returns a sentence that says which version is still running. If Keelson has applied no objects of the add-on, the
+ * sentence says only that. The add-on may be running anyway, because another tool may have installed it.
  */
 function stillRunning({ objects }: AddonStatus, version: string): string {
   return objects === 0 ? "Keelson has not applied it." : `${version} still runs.`;

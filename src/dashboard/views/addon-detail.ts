@@ -62,8 +62,8 @@ function previewOf(
   details: AddonDetails,
   { stage = "current" }: AddonStatus,
 ): Pick<AddonDetail, "values" | "pending" | "leftOut"> {
-  // Show no pending changes if the add-on is `current` or `lagging`. `lagging` means that this node's source files are
-  // unreadable or older than the version in the cluster, so Keelson will not apply them.
+  // Show no pending changes if the stage is `current` (the source's version is already active) or `lagging`. `lagging`
+  // means that this node's source files are unreadable or older than the cluster's version, so Keelson will not apply them.
   const [values, pending] = [details.values(), stage === "current" || stage === "lagging" ? [] : details.pending()];
   return {
     ...(values && {

@@ -43,8 +43,8 @@ export async function readPods(
     orNote("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
     worst === undefined ? undefined : orNote("log", readLog(client, worst, { signal, isHook })),
   ]);
-  // `nextEvidence` says whether the Events or the log help to explain the problem. Pass only that one to `whyUnready`, which
-  // could otherwise state the same cause twice.
+  // `whyUnready` could state the same cause twice if it got both the Events and the log. `nextEvidence` says which of the
+  // two explains the problem, so pass only that source.
   const next = nextEvidence({ workload, pods })?.kind;
   const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
   const why = whyUnready({ workload, pods, ...more });

@@ -32,8 +32,8 @@ export function refusal(refused: string): Preview {
 }
 
 /**
- * Previews the deletions or CRD changes that a user would allow by confirming `digest`. Unlike other previews, this one is
- * not truncated: it includes every affected deletion in the status report. Pure.
+ * Previews the deletions or CRD changes that a user would allow by confirming `digest`. Unlike other previews, this preview
+ * has no size limit, so it shows every deletion that the status report lists for `digest`. Pure.
  */
 export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: string): Preview {
   const { kept, failures, waiting } = engine.status();

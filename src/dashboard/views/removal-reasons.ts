@@ -4,8 +4,8 @@ import type { RemovalReasonView } from "../api/held-types.ts";
 import { shortText } from "./texts.ts";
 
 /**
- * Builds the UI views that explain why objects were not deleted after their removal from the source. Each outcome lists at
- * most `limit` objects. The text of a warning is never truncated.
+ * Builds the UI views that explain why objects were not deleted after their removal from the source. Each reason groups its
+ * objects by what will happen to them, and each group lists at most `limit` objects. A warning's text is never truncated.
  */
 export function reasonViews(
   { reasons }: Explanation,

@@ -35,7 +35,7 @@ export interface DashboardPorts {
   /** Whether the SR-IOV operator behaves like upstream operator builds newer than 1.6. */
   readonly isSriovPost16?: boolean;
   readonly version: string;
-  /** The overview shows `path`, `instance` and `set` until the add-on controller reports its first status. */
+  /** The add-on directory, instance name and `--set` name to show until the add-on controller reports its first status. */
   readonly path: string;
   readonly instance: string;
   readonly set: string;
