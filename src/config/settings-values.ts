@@ -142,8 +142,9 @@ export function parseSetName(text: string): Parsed<string> {
 }
 
 /**
- * Parses the leader election mode: `lease`, or a boolean (true selects `follow`, false selects `always`).
- * kube-addon-manager accepted only `true` and `false`, because it ran the value as a shell command.
+ * Parses the leader election mode: `lease`, or a boolean. True selects `follow` (lead if this host holds
+ * kube-controller-manager's Lease), and false selects `always` (no election). The booleans come from kube-addon-manager,
+ * which ran the value as a shell command and so accepted only `true` and `false`.
  */
 export function parseLeaderElect(text: string): Parsed<LeaderElectMode> {
   if (text === "") return ok("follow");
