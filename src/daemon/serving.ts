@@ -25,8 +25,8 @@ import type { RunnableController } from "./runnable-controller.ts";
 export interface Served {
   readonly log: Logger;
   /**
-   * Sends the TokenReviews and SubjectAccessReviews. If the server listens on a loopback address, they are sent only for
-   * requests that carry a token.
+   * The client that authenticates and authorizes HTTP requests, with TokenReviews and SubjectAccessReviews. If the server
+   * listens on a loopback address, only requests that carry a token are checked.
    */
   readonly client: KubeClient;
   readonly controllers: readonly RunnableController[];

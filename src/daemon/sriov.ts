@@ -44,8 +44,8 @@ import { countFunctions, sriovMetrics } from "./sriov-metrics.ts";
 
 /**
  * Builds only the SriovOperatorConfig controller, which deploys the operator's components, such as the config daemon. In
- * this mode the upstream operator keeps running the other controllers. The upstream operator does not deploy the
- * components, because an empty volume hides their templates in its Pod.
+ * this mode, Keelson runs alongside the upstream operator, which still runs the other controllers. To stop the upstream
+ * operator from deploying the components too, an empty volume is mounted over their templates in its Pod.
  */
 export function buildSriovConfig(settings: Settings, shared: SharedPorts): RunnableController {
   const config = buildConfig(settings, shared);
@@ -85,8 +85,8 @@ export function buildSriov(settings: Settings, shared: SharedPorts): RunnableCon
 }
 
 /**
- * Builds a manager with one leader election for all controllers. This instance does not become leader while an upstream
- * operator Pod does the same work; `isRival` identifies those Pods.
+ * Builds a controller manager with one leader election for all its controllers. `isRival` identifies the upstream
+ * operator's Pods that do the same work as these controllers. While such a Pod runs, this instance does not become leader.
  */
 function buildManager(settings: Settings, shared: SharedPorts, isRival: (pod: OriginalPod) => boolean): Manager {
   const { client, watchdog, io } = shared;
