@@ -5,8 +5,8 @@ export type Requeue =
   /** Retry with exponential back-off. */
   | { readonly kind: "back-off"; readonly atLeastMs: number }
   /**
-   * Retry when the manifest, the live object or the definition of its kind changes. Also retry periodically, because an
-   * admission policy may have changed.
+   * Retry when the manifest, the live object or the API definition of the object's kind changes. Also retry periodically,
+   * because the rejection may come from an admission policy that has since changed.
    */
   | { readonly kind: "on-change" }
   /** Read the live object again, then retry immediately. */
