@@ -89,9 +89,10 @@ class DescriptorSink implements LineSink {
 }
 
 /**
- * Reopens a pipe or terminal in non-blocking mode, without affecting other processes that share it. Returns undefined for
- * other file types, or if there is no /proc. Regular files are not reopened, because writes would then overwrite them from
- * the start. Sockets cannot be reopened, but Node.js already makes sockets on stdout and stderr non-blocking.
+ * Opens a second, non-blocking descriptor for a pipe or terminal. Changing the mode of the original descriptor would affect
+ * other processes that share it. Returns undefined if there is no /proc, and for other file types:
+ * - A reopened regular file would be overwritten from its start.
+ * - A socket cannot be reopened, but Node.js already makes sockets on stdout and stderr non-blocking.
  */
 function reopened(descriptor: number): number | undefined {
   try {

@@ -23,8 +23,9 @@ export function messageText(message: string, fields: LogFields): string {
 }
 
 /**
- * Formats one line like kube-addon-manager. Fields without a placeholder are appended as `key=value` before the closing
- * `==`. The caller must sanitize the message with `cleanText` and the fields with `cleanFields`.
+ * Formats one line like kube-addon-manager: `INFO: == MESSAGE key=value ==`. A field is appended as `key=value` only if the
+ * message has no placeholder for it. The caller must sanitize the message with `cleanText` and the fields with
+ * `cleanFields`.
  */
 export function formatTextLine(level: LogLevel, message: string, fields: LogFields): string {
   if (BARE_MESSAGES.has(message)) return `${PREFIX[level]}: ${message}\n`;
