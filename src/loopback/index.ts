@@ -8,7 +8,7 @@
  */
 import { isIP } from "node:net";
 
-/** Whether an address or name always means this machine, so that other machines cannot reach a server on it. */
+/** Whether an address or name is a loopback one, such as `localhost` or `127.0.0.1`, which other machines cannot reach. */
 export function isLoopbackName(name: string): boolean {
   if (name === "localhost" || name === "::1") return true;
   return isIP(name) === 4 && name.startsWith("127.");
