@@ -159,7 +159,7 @@ export class Metrics {
   }
 }
 
-/** Counters that start at zero, because `rate()` needs a sample from before the first increment. */
+/** Counters that are exported with the value 0 from the start. Otherwise `rate()` would miss their first increment. */
 const FROM_ZERO: readonly MetricName[] = [
   "keelson_fights_total",
   "keelson_leadership_terms_total",
