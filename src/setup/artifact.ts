@@ -23,8 +23,8 @@ export function artifactSource(
     keys: settings.verifyKeys,
     config: settings.registryConfig,
     environment,
-    // A one-shot command waits longer, because it has only one attempt. The daemon can report a failure and try again
-    // later.
+    // The longest `Retry-After` delay to accept from the registry. A one-shot command waits longer, because it has only one
+    // attempt. The daemon can report a failure and try again later.
     maxWaitMs: isCached ? 5_000 : 60_000,
     isPlainHttp: settings.registryPlainHttp,
     dial: dialAny(environment, settings.registryCa, clock),
@@ -37,7 +37,7 @@ export function artifactSource(
 }
 
 /**
- * The name that identifies the add-on source in the saved state. `--source` sets it. The default is the directory's
+ * The name by which Keelson recognises the add-on source between runs. `--source` sets it. The default is the directory's
  * absolute path or, for an OCI artifact, its repository without the tag.
  */
 export function sourceName({ source, addonPath }: Settings): string {

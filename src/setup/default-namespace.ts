@@ -8,9 +8,9 @@ import { type ClusterConfig, createClient, IN_CLUSTER, type KubeClient } from ".
  * Chooses the namespace for manifests that specify none. Applies only if Keelson runs in a Pod in keelson-system without
  * `--namespace`.
  *
- * kubectl would use the Pod's namespace, but uninstalling Keelson deletes that namespace and the objects in it. So a new
- * add-on set (one Keelson installation) uses `default`. An existing set keeps the namespace recorded in its saved state, so
- * that upgrading Keelson does not move objects to another namespace. Rejects if the saved state cannot be read.
+ * kubectl would use the Pod's namespace. That is unsafe here, because uninstalling Keelson deletes keelson-system and
+ * everything in it. So a new installation uses `default`. An existing installation keeps the namespace recorded in its
+ * saved state, so that upgrading Keelson does not move objects. Rejects if the saved state cannot be read.
  */
 export async function withDefaultNamespace(
   config: ClusterConfig,
@@ -27,8 +27,8 @@ export async function withDefaultNamespace(
     if (saved === undefined && (await hasFormerState(client, name, signal))) return config;
     const source = saved === undefined ? "" : decodeState(saved)?.source?.source;
     if (source === "") return { ...config, namespace: "default" };
-    // Use the namespace in the saved state. State imported from an earlier release has none, so fall back to the Pod's
-    // namespace, which those releases used.
+    // Use the namespace in the saved state. If the state was imported from an earlier Keelson release, it has no namespace.
+    // Such releases used the Pod's namespace, so fall back to that.
     return { ...config, namespace: /\(([a-z0-9-]+)\)$/.exec(source ?? "")?.[1] ?? config.namespace };
   } finally {
     client.close();

@@ -21,8 +21,8 @@ export function clientOfServer(server: ApiServer, namespace = "default"): KubeCl
 }
 
 /**
- * Converts the server's error to this bundle's KeelsonError. In the built program, the server is a separate bundle with its
- * own copy of that class.
+ * Converts an error from the embedded server to a KeelsonError that `instanceof` recognises. In the built program, the
+ * server is a separate JavaScript bundle with its own copy of that class.
  */
 function ownError(error: unknown): unknown {
   if (error instanceof KeelsonError || !(error instanceof Error) || !("code" in error)) return error;

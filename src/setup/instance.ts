@@ -20,7 +20,7 @@ export function instanceName(settings: Pick<Settings, "hostname">): string {
 export function isInstanceGone(name: string): boolean {
   const [, pid = "", place = ""] = /_(\d+)_([0-9a-f]+)_[0-9a-z]+$/.exec(name) ?? [];
   if (place === "" || place !== processPlace()) return false;
-  // If the PID is our own, the name belongs to an earlier process, which must have exited.
+  // If the PID is our own, an earlier process had the same PID. Two running processes cannot share one, so it has exited.
   return Number(pid) === process.pid || !isRunning(Number(pid));
 }
 
@@ -29,7 +29,7 @@ function isRunning(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    // Any other error, such as EPERM, means that the process exists.
+    // Only ESRCH means that the process is gone. Any other error, such as EPERM, means that it exists.
     return !(error instanceof Error && "code" in error && error.code === "ESRCH");
   }
 }

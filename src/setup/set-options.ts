@@ -33,9 +33,9 @@ export function setOptions(
 }
 
 /**
- * This host's name, used to compare the hosts' copies of the add-on directory. Undefined if leader election is disabled.
- * Also undefined for a Pod that uses Keelson's own Lease: such Pods share one source, and their names change with every
- * rollout.
+ * This host's name, which Keelson uses to compare the copies of the add-on directory on different hosts. Undefined if
+ * leader election is disabled. Also undefined in a Pod that uses Keelson's own Lease. Such Pods all read the same source,
+ * so there is nothing to compare, and their names change with every rollout.
  */
 function nodeOf(
   { leaderElect, hostname: name }: Settings,

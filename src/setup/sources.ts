@@ -23,8 +23,8 @@ import type { OperationIo } from "./io.ts";
 type SourceIo = Pick<OperationIo, "environment"> & Pick<SopsOptions, "onPlaceholders">;
 
 /**
- * The maximum wait before Keelson acts on an override file that was shortened or removed. The wait is `--prune-settle`,
- * capped at this value so that a long `--prune-settle` does not delay every edit that shortens a file.
+ * If an override file gets shorter or disappears, it may be only half written, so Keelson waits before acting on it. The
+ * wait is `--prune-settle`, capped at this value so that a long `--prune-settle` does not delay ordinary edits.
  */
 const MAX_SHRINK_SETTLE_MS = 5_000;
 
@@ -117,8 +117,8 @@ export function commandSource(settings: Settings, io: SourceIo): Source {
 }
 
 /**
- * Resolves `path` to the absolute path of a file. If `path` is a folder, returns the keelson.yaml in it, because a
- * package's folder is a single add-on and not a directory of add-ons.
+ * Resolves `path` to the absolute path of a file. If `path` is a folder, returns the path of the keelson.yaml in it. A
+ * folder with that file is a single package, not a directory of add-ons.
  */
 function fileAt(path: string): string {
   return resolve(path, statSync(path).isDirectory() ? DESCRIPTOR_FILE : "");

@@ -57,8 +57,8 @@ async function untilAnswered(client: KubeClient, settings: Settings, io: Operati
         return;
       } catch (error) {
         if (io.signal.aborted) throw error;
-        // Stop waiting on an error response too, because it proves that the server is reachable. If the error matters,
-        // later requests report it.
+        // An error response also ends the wait, because it proves that the server is reachable. If the error matters, later
+        // requests report it.
         if (!late.aborted && !isKeelsonError(error, "Unreachable", "Timeout")) return;
         // Fail immediately on an error that waiting cannot fix, such as an untrusted certificate.
         if (isKeelsonError(error, "Unreachable") && error.disposition === "user") throw error;
