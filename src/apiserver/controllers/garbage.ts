@@ -14,8 +14,8 @@ interface Located {
 }
 
 /**
- * Runs one garbage collection pass. Deletes the objects whose owners are all gone. If an owner is terminating, orphans or
- * deletes its dependents, as its `orphan` or `foregroundDeletion` finalizer requests.
+ * Runs one garbage collection pass. Deletes the objects whose owners are all gone. Also handles terminating owners: an
+ * `orphan` finalizer orphans the owner's dependents, and a `foregroundDeletion` finalizer deletes them.
  */
 export function collectGarbage(cluster: ServedCluster): void {
   const all = cluster.apis

@@ -163,7 +163,8 @@ function codecOf({ version, storage, metadata }: Source, kind: string): Api["cod
     const draft = copyObject({ ...object, apiVersion: version.apiVersion, kind });
     const meta = toGoForm(isDraft(draft.metadata) ? draft.metadata : {}, metadata);
     unknownFields.push(...meta.unknownFields.map((field) => `metadata.${field}`));
-    // Use the metadata as decoded by the built-in ObjectMeta type, which drops empty values.
+    // `toGoForm` decoded the metadata as an ObjectMeta, which drops empty values. It also added the keys `apiVersion` and
+    // `kind`, which do not belong in metadata.
     const { apiVersion: _, kind: __, ...fields } = meta.object;
     draft.metadata = fields;
     pruneUnknown(draft, version.schema, unknownFields);

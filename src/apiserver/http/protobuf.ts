@@ -97,8 +97,8 @@ function decodeStruct(message: Message, type: TypeNode): JsonObject {
 }
 
 /**
- * All values of a field in a protobuf message. A field of an embedded Go struct is in a nested message, so `proto` is a path
- * of field numbers.
+ * All values of a field in a protobuf message. `proto` locates the field by a path of field numbers: `[2, 5]` is field 5 of
+ * the message in field 2. A path is needed because protobuf encodes an embedded Go struct as a nested message.
  */
 function valuesOf(message: Message, { proto }: FieldNode): readonly WireValue[] | undefined {
   if (proto === undefined) return undefined;

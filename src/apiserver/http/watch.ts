@@ -115,7 +115,7 @@ class Watch {
     if (wantsState) this.#sendState();
     for (const event of missed) this.#send(event);
     if (options.initial && options.bookmarks) this.#bookmark({ "k8s.io/initial-events-end": "true" });
-    // If the requested resourceVersion is in the future, send no changes until the store has passed it.
+    // A client may request a resourceVersion that the store has not reached yet. Send only the changes after that version.
     const from = isFresh ? 0 : Number(options.from);
     this.#unsubscribe = store.subscribe(table, (event) => {
       if (event.revision > from) this.#send(event);

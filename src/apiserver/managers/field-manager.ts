@@ -67,7 +67,7 @@ export interface ManagedApi {
   readonly fieldSets: FieldSetCache;
   /** Pairs an object with its schema type in the request's version. */
   typed(object: JsonObject): TypedObject;
-  /** A new object with no fields set, in the server's internal form. */
+  /** An object of this kind with no fields set. Serves as the previous state when all fields must count as added. */
   empty(): JsonObject;
   /** The current time in RFC 3339, with whole seconds. */
   now(): string;
@@ -95,8 +95,10 @@ export class FieldManager {
 
   /**
    * Records an Update that replaces `live` with `next`, and returns `next` with the new managedFields. For a create, `live`
-   * has no uid. Each managedFields entry has its own apiVersion. If the object cannot be converted to one of those versions,
-   * the managedFields of `live` are kept unchanged.
+   * has no uid.
+   *
+   * Each managedFields entry names an apiVersion, and the object must be converted to that version to update the entry. If
+   * a conversion fails, the result keeps the managedFields of `live`.
    */
   update(live: JsonObject, next: JsonObject, writer: Writer): JsonObject {
     const sent = metadataOf(next).managedFields;
@@ -219,8 +221,8 @@ export class FieldManager {
   }
 
   /**
-   * Ignores conflicts on fields that still have the value recorded in kubectl's last-applied annotation. Throws if any
-   * other conflicts remain.
+   * Lets a server-side apply take over the fields of an earlier client-side `kubectl apply`. A conflict is ignored if the
+   * field still has the value in kubectl's last-applied annotation. Throws if other conflicts remain.
    */
   #allowClientSideConflicts(error: ApplyConflict, live: JsonObject): void {
     const allowed = this.#ownedByLastApplied(live);

@@ -8,7 +8,7 @@ export interface Managed {
   readonly times: ReadonlyMap<string, string>;
 }
 
-/** {@link FieldSetCache} keeps field sets in two maps. When the newer map has this many, the older map is dropped. */
+/** The capacity of each of the two maps in {@link FieldSetCache}, in field sets. */
 const GENERATION = 500;
 
 /**

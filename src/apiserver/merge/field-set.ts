@@ -71,7 +71,10 @@ export class FieldSet {
     return new FieldSet(members, children);
   }
 
-  /** Set difference. Removing a parent does not remove its children, and removing the children does not remove the parent. */
+  /**
+   * The paths of this set that are not in `other`. Only exact paths are removed: removing `.spec` keeps `.spec.replicas`,
+   * and vice versa.
+   */
   difference(other: FieldSet): FieldSet {
     return this.#without(other, false);
   }

@@ -5,8 +5,8 @@ import { describeElement, type PathElement } from "./path-element.ts";
 import { SchemaMismatch, type SchemaProblem } from "./schema-errors.ts";
 
 /**
- * Merges `applied` over `live`. Granular maps and associative lists are merged item by item, and any other value is
- * replaced as a whole. Returns undefined if the result is empty. Throws {@link SchemaMismatch}.
+ * Merges `applied` over `live`. Maps and lists are merged item by item unless the schema marks them as atomic. Any other
+ * value is replaced as a whole. Returns undefined if the result is empty. Throws {@link SchemaMismatch}.
  */
 export function mergeTyped(live: unknown, applied: unknown, type: TypeNode): unknown {
   const problems: SchemaProblem[] = [];
@@ -35,8 +35,8 @@ function keepApplied(lhs: unknown, rhs: unknown): unknown {
 function mergeMaps(lhs: unknown, rhs: unknown, map: MapNode, place: Place): unknown {
   const left = isJsonObject(lhs) ? lhs : undefined;
   const right = isJsonObject(rhs) ? rhs : undefined;
-  // An atomic map is replaced as a whole by the applied value. Do the same if both values are `{}` or null, because merging
-  // them would lose the difference between `{}` and null.
+  // An atomic map is replaced as a whole by the applied value. Do the same if neither value has any keys. Each is then `{}`
+  // or null, and a key-by-key merge would lose the difference between the two.
   if (map.atomic || (isEmptyObject(left) && isEmptyObject(right))) return keepApplied(lhs, rhs);
   const out: Record<string, unknown> = {};
   let size = 0;
@@ -89,7 +89,8 @@ function indexList(value: readonly unknown[], list: ListNode, place: Place, allo
       place.problems.push({ path: place.path, message: `duplicate entries for key ${describeElement(element)}` });
       continue;
     }
-    // Store null for duplicate items, so that the applied item replaces them all instead of being merged with them.
+    // If several live items have the same key, store null for that key. The applied item then has nothing to merge with,
+    // and replaces all of the duplicates.
     byElement.set(element, byElement.has(element) ? null : item);
     elements.push(element);
     items.push(item);

@@ -5,9 +5,11 @@ import { elementOfItem } from "./list-items.ts";
 import { fieldElement } from "./path-element.ts";
 
 /**
- * Returns `value` without the fields in `items`. A map or list that ends up empty becomes null. An atomic map or list cannot
- * lose only some of its content, so it also becomes null if `items` has paths inside it. Built-in types treat null as
- * absent. Custom resources keep the null, and may then fail validation.
+ * Returns `value` without the fields in `items`. A map or list that ends up empty becomes null. An atomic map or list can
+ * only be removed as a whole, so removing any path inside it also makes it null.
+ *
+ * In a built-in kind, the null later counts as an absent field. A custom resource keeps the null, and may then fail
+ * validation.
  */
 export function removeItems(value: unknown, items: FieldSet, type: TypeNode): unknown {
   const atom = atomOf(type, value);

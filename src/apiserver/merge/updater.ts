@@ -168,7 +168,10 @@ export class Updater {
     return out;
   }
 
-  /** Removes the fields that the manager applied last time but not now, unless another manager owns them. */
+  /**
+   * Removes the fields that the manager's previous apply had and its current apply omits. Keeps the fields that another
+   * manager also owns.
+   */
   #prune(
     merged: TypedObject,
     context: { managers: Managers; manager: string; version: string; last: VersionedSet | undefined },
@@ -198,8 +201,8 @@ export class Updater {
     for (const entry of managers.values()) {
       owned.set(entry.version, (owned.get(entry.version) ?? FieldSet.EMPTY).union(entry.set));
     }
-    // Restore the owned fields one apiVersion at a time, starting with the version in which the object was pruned. The
-    // conversion to the other versions may need the fields that this first step restores.
+    // Pruning may have removed fields that a manager still owns. Restore them one apiVersion at a time. Start with the
+    // version in which the object was pruned, because converting the object to another version may need those fields.
     const order = [version, ...[...owned.keys()].filter((other) => other !== version)];
     let [whole, rest] = [merged, pruned];
     for (const at of order) {
@@ -222,7 +225,7 @@ export class Updater {
     return rest;
   }
 
-  /** Restores pruned fields that the manager never owned. */
+  /** Restores the fields that pruning removed although they were not in the manager's previous apply (`last`). */
   #addBackDangling(merged: TypedObject, pruned: TypedObject, last: VersionedSet): TypedObject {
     const atLast = this.#versions.convert(pruned, last.version);
     if (atLast === undefined) return merged;

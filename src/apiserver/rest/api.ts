@@ -48,8 +48,9 @@ export interface Api {
   readonly strategy: Strategy;
   readonly codec: Codec;
   /**
-   * Returns the converter between the kind's API versions, which is needed to update managedFields. Its `ignored` method
-   * lists the fields that a write to `subresource` cannot change, so that the writer does not become their owner.
+   * Returns the converter between the kind's API versions, which is needed to update managedFields. The converter's
+   * `ignored` method lists the fields that a write to `subresource` cannot change. The writer does not become the owner of
+   * those fields.
    */
   versions(subresource: string): Versions;
   /** Pairs an object with its schema type, for server-side apply. */

@@ -190,12 +190,12 @@ function entriesOf(value: unknown): readonly JsonObject[] {
 }
 
 /**
- * Computes the parent object's managedFields after a write to its scale subresource, which can change who owns the replicas
- * field.
+ * Computes the managedFields of the parent object (such as a Deployment) after a write to its scale subresource. Such a
+ * write can change who owns the replicas field.
  *
- * Suppose that a manager set the replicas with an Update of the parent. As in kube-apiserver, its entry is split in two: one
- * entry without a timestamp owns the replicas, and the other owns the remaining fields. This happens because Update entries
- * are keyed by apiVersion, and the Scale's apiVersion differs from the parent's.
+ * As in kube-apiserver, an Update entry of the parent that owns the replicas is split in two. One entry has no timestamp
+ * and owns the replicas, and the other owns the remaining fields. The reason is that an Update entry's identity includes
+ * its apiVersion. The Scale has a different apiVersion, so its entry is not recognized as the parent's entry.
  */
 function parentEntries(parent: JsonObject, scaleFields: unknown, api: Api): readonly JsonObject[] {
   const path = replicasField(api);

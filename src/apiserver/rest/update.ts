@@ -62,8 +62,8 @@ export function updateObject(
   const key = objectKey(api.namespaced ? request.namespace : "", name);
   const stored = cluster.store.get(api.table, key);
   if (stored === undefined) {
-    // Some kinds can be created by a PUT. For those kinds, let a PUT to the status subresource create the object too. That
-    // only succeeds if the object is valid without a spec.
+    // Some kinds can be created by a PUT. For those kinds, let a PUT to the status subresource create the object too. Such
+    // a create succeeds only if the object is valid without a spec.
     const isCreatable = subresource === "" || subresource === "status";
     const mayCreate =
       (subresource === "" && change.allowCreate) || (isCreatable && api.strategy.createOnUpdate === true);
@@ -147,8 +147,8 @@ function keepIdentity(draft: Draft, existing: JsonObject): void {
 }
 
 /**
- * Keeps the existing status if the kind has a status subresource. Increments `metadata.generation` if a field that it
- * tracks has changed. The tracked fields depend on the kind, and usually include the spec.
+ * Keeps the existing status if the kind has a status subresource. Increments `metadata.generation` if certain fields have
+ * changed. These fields depend on the kind, and usually include the spec.
  */
 function prepareUpdate(api: Api, draft: Draft, existing: JsonObject): void {
   if (hasSubresource(api, "status")) copyField(draft, existing, "status");
@@ -173,8 +173,8 @@ function copyField(draft: Draft, existing: JsonObject, field: string): void {
 }
 
 /**
- * The metadata fields that a write to the status subresource cannot change. Applies to the kinds that have the path
- * `metadata` in `Strategy.statusResets`.
+ * The metadata fields that a write to the status subresource cannot change. This list is used if a kind's
+ * `Strategy.statusResets` names `metadata` as a whole.
  */
 const STATUS_METADATA = [
   "labels",
@@ -225,9 +225,10 @@ function validateChanged(api: Api, draft: Draft, existing: JsonObject, errors: F
 
 /**
  * If a write would change only the timestamps in managedFields, restores the old timestamps so that the write is a no-op.
- * Built-in objects are normalized to their stored form before the comparison. Custom resources are compared as they are, so
- * an empty map differs from an absent one. For a custom resource, an apply that contains an empty map is therefore never a
- * no-op.
+ *
+ * To detect such a write, the new object is compared with the stored one. A built-in object is first normalized to its
+ * stored form. A custom resource is not, so an empty map in the new object differs from an absent map in the stored one. An
+ * apply with such an empty map is therefore not a no-op.
  */
 function revertTimes(draft: Draft, existing: JsonObject, api: Api): void {
   const metadata = ensureObject(draft, "metadata");

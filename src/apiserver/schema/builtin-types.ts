@@ -72,7 +72,7 @@ export class BuiltinTypes {
     draft.go = "struct";
     draft.map = { fields, element: undefined, atomic: model.a === "atomic" };
     for (const [key, field] of Object.entries(model.f)) fields.set(key, this.#fieldOf(field));
-    // Treat a struct without fields as a map that accepts any key, as Kubernetes does when it converts the schema.
+    // Treat a struct without fields as a map that accepts any key, as Kubernetes does in its schema for server-side apply.
     if (fields.size === 0) draft.map = { fields, element: UNTYPED_DEDUCED, atomic: false };
   }
 

@@ -82,8 +82,8 @@ class GoCodec {
     switch (type.go) {
       case "list":
       case "map":
-        // Treat an empty list or map as unset if the field has `omitempty`. Do the same for the stored form, because
-        // storage does not distinguish empty from absent.
+        // Treat an empty list or map as unset if the field has `omitempty`. When emulating storage, do so for every field,
+        // because storage does not distinguish empty from absent.
         return isEmpty(value) && (field.omitEmpty || this.#stored) ? this.#zero(field) : value;
       case "string":
       case "int32":

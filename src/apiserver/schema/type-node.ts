@@ -34,8 +34,8 @@ export interface ListNode {
 export interface FieldNode {
   readonly type: TypeNode;
   /**
-   * The schema's default value, used when defaulting an object. If the field is a list's key, the default also serves as
-   * the key of an item that omits the field.
+   * The schema's default value, used when defaulting an object. It is also used to identify a list item that omits this key
+   * field: a port without `protocol` is identified by the default, `TCP`.
    */
   readonly default?: unknown;
   readonly pointer: boolean;
@@ -58,7 +58,10 @@ export interface MapNode {
   readonly atomic: boolean;
 }
 
-/** A schema type. If more than one of `scalar`, `list` and `map` is set, the actual value decides which applies. */
+/**
+ * A schema type. A type that allows several forms has more than one of `scalar`, `list` and `map` set. Each value is then
+ * treated according to its own form.
+ */
 export interface TypeNode {
   readonly name?: string;
   readonly scalar?: ScalarKind;

@@ -57,8 +57,8 @@ function defaultDaemonSet(daemonSet: Draft): void {
 function defaultStatefulSet(statefulSet: Draft): void {
   const spec = ensureObject(statefulSet, "spec");
   setDefaults(spec, { podManagementPolicy: "OrderedReady", replicas: 1, revisionHistoryLimit: 10 });
-  // Set apiVersion and kind on each claim template, as kube-apiserver's conversion does. Otherwise, adding these two fields
-  // to a manifest later would count as changing the immutable `volumeClaimTemplates`.
+  // Set apiVersion and kind on each claim template, as kube-apiserver does. A manifest may omit these two fields at first
+  // and add them later. Without the defaults, that would be rejected as a change to the immutable `volumeClaimTemplates`.
   for (const claim of objectsAt(spec, "volumeClaimTemplates"))
     Object.assign(claim, { apiVersion: "v1", kind: "PersistentVolumeClaim" });
   const strategy = ensureObject(spec, "updateStrategy");
@@ -81,8 +81,8 @@ function defaultJob(job: Draft): void {
   setDefaults(spec, { parallelism: 1, backoffLimit: isUnset(spec.backoffLimitPerIndex) ? 6 : 2 ** 31 - 1 });
   const labels = objectAt(objectAt(objectAt(spec, "template"), "metadata"), "labels");
   const metadata = ensureObject(job, "metadata");
-  // If the Job has no labels, give it the Pod template's labels map, not a copy. As in kube-apiserver, labels that are
-  // added to the template later then also appear on the Job.
+  // If the Job has no labels, let it share the Pod template's labels map instead of copying it. A label that is later added
+  // to the template then appears on the Job too, as in kube-apiserver.
   if (labels !== undefined && objectAt(metadata, "labels") === undefined) metadata.labels = labels;
   setDefaults(spec, {
     completionMode: "NonIndexed",

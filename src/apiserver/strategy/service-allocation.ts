@@ -168,8 +168,8 @@ function syncClusterIps(spec: Draft, before: JsonObject | undefined): void {
 }
 
 /**
- * When a Service's type changes, drops the fields that the new type does not allow. Keeps a field if the same update also
- * changed its value.
+ * When a Service's type changes, drops the fields that the new type does not allow. A field is dropped only if the update
+ * left its value unchanged, so a value that the client just set is kept.
  */
 export function dropTypeDependentFields(spec: Draft, before: JsonObject): void {
   const dropUnchanged = (...fields: readonly string[]): void => {
@@ -188,7 +188,7 @@ export function dropTypeDependentFields(spec: Draft, before: JsonObject): void {
   if (isExternal(before) && !isExternal(spec)) dropUnchanged("externalTrafficPolicy");
 }
 
-/** Whether every `nodePort` number in `spec` was already in `before`. Entries of `ports` may still be added or removed. */
+/** Whether the update uses no new node port: every `nodePort` number in `spec` is also in the old spec (`before`). */
 function addsNoNodePort(spec: JsonObject, before: JsonObject): boolean {
   const had = new Set(objectsAt(before, "ports").map((port) => numberAt(port, "nodePort") ?? 0));
   return objectsAt(spec, "ports").every((port) => !port.nodePort || had.has(numberAt(port, "nodePort") ?? 0));

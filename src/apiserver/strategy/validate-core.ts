@@ -199,8 +199,9 @@ export function validateClaimUpdate(object: JsonObject, old: JsonObject, errors:
   const before = objectAt(old, "spec") ?? {};
   const { volumeAttributesClassName: _, ...rest } = spec;
   const { volumeAttributesClassName: __, ...fixedBefore } = before;
-  // Do not compare `storageClassName` or `volumeName` if it was unset, because each may be set once. Kubernetes sets the
-  // first when it assigns a default StorageClass retroactively, and the second when it binds the claim.
+  // `storageClassName` and `volumeName` may each be set once, so skip a field that the old spec does not have. Kubernetes
+  // sets `storageClassName` when it assigns a default StorageClass to an existing claim, and `volumeName` when it binds
+  // one.
   const fixed: Record<string, unknown> = { ...rest };
   for (const field of ["storageClassName", "volumeName"]) if (before[field] === undefined) delete fixed[field];
   if (equalValues(fixed, fixedBefore)) return;
