@@ -34,9 +34,9 @@ export function toGo(data: TemplateData): Value {
 function numberToGo(value: number): Value {
   if (Number.isSafeInteger(value)) return intOf(value);
   if (!Number.isInteger(value) || Math.abs(value) > INT64_LIMIT) return floatOf(value);
-  // Above 2^53, JavaScript prints a rounded form of a number's exact value: 2 ** 60 prints as 1152921504606847000. Convert
-  // the printed form, because that is what the author wrote. The smallest int64 prints as a number outside the int64 range,
-  // so it becomes a float.
+  // Above 2^53, JavaScript prints a number with rounded digits: 2 ** 60 is 1152921504606846976, but prints as
+  // 1152921504606847000. Convert the printed digits, because they are the digits that the data's author wrote. For the
+  // smallest int64, the printed digits are outside the int64 range, so that number becomes a float.
   const shown = BigInt(String(value));
   return shown === BigInt.asIntN(64, shown) ? intOf(shown) : floatOf(value);
 }

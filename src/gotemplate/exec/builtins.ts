@@ -126,8 +126,8 @@ function byteAt(item: StringValue, at: number): number {
 }
 
 /**
- * Throws the panic message of Go's reflect package. In Go, `index` panics like this if the index equals the length, because
- * its own bounds check wrongly accepts that index.
+ * Throws the panic message of Go's reflect package for an index that equals the length. The bounds check of Go's `index`
+ * function wrongly accepts such an index, so the reflect package panics instead.
  */
 function outOfRange(kind: "slice" | "string"): never {
   throw failure(`reflect: ${kind} index out of range`);

@@ -19,8 +19,8 @@ function isHexadecimal(text: string): boolean {
 }
 
 /**
- * Converts a constant node to a parameter's type. Fails if the node is not a constant, or if a constant cannot have that
- * type.
+ * Converts a constant such as `1` or `"a"` to the Go type of a function's parameter. Fails if the node is not a constant of
+ * a suitable kind, or if no constant can have that type (a map, for example).
  */
 export function typedConstant(state: State, node: OperandNode, type: GoType): Value {
   switch (type) {

@@ -326,8 +326,8 @@ function constant(state: State, node: OperandNode, type: GoType | undefined): Re
 }
 
 /**
- * Checks that a value can be passed to a parameter of this type. If the value is an `interface {}` that contains the right
- * type, returns its content.
+ * Checks that a value can be passed to a parameter of the Go type `type`, and returns the value to pass. A value that is
+ * wrapped in `interface {}` is unwrapped if the parameter needs the type inside.
  */
 function assignable(state: State, value: Ref, type: GoType | undefined): Ref {
   if (type === undefined || type === REFLECT_VALUE) return value;

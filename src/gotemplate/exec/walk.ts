@@ -81,8 +81,8 @@ function walkRange(state: State, dot: Ref, node: BranchNode): Flow {
   let flow: Flow = "next";
   if (isEmpty && node.elseList !== undefined) flow = walkList(state, dot, node.elseList);
   state.pop(outer);
-  // In nested ranges, a `break` in the inner range's `{{else}}` branch should end the outer range. In Go it does not, so
-  // ignore it here too.
+  // A `break` in the `{{else}}` branch is outside this loop, so one would expect it to end an enclosing `range`. Go only
+  // ends the `{{else}}` branch, so do not pass the `break` on.
   return flow === "break" ? "next" : flow;
 }
 

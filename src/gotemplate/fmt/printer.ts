@@ -116,8 +116,8 @@ function address(flags: Flags): string {
 }
 
 /**
- * The error text for formatting a slice, map or object with `%w`, which is valid only in Errorf. Go prints one error for the
- * whole value. For any other invalid verb, it prints one error per element.
+ * The error text for formatting a slice, map or object with `%w`, a verb that only Go's Errorf accepts. `%w` is a special
+ * case: Go prints one error for the whole value, whereas other invalid verbs print one error per element.
  */
 function badErrorVerb(value: SliceValue | MapValue | ObjectValue, flags: Flags): string {
   const text = value.kind === "object" ? formatStruct(value, "v", flags) : formatValue(value, "v", flags);

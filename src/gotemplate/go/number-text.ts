@@ -100,7 +100,7 @@ function hexadecimalFloat(match: RegExpExecArray): number | undefined {
 
 /**
  * Computes mantissa × 2^exponent with two multiplications, because 2^exponent alone may overflow or underflow. The first
- * multiplication is exact.
+ * multiplication is exact, so the two steps add no extra rounding error.
  */
 function scale(mantissa: bigint, exponent: number): number {
   const last = Math.sign(exponent) * Math.min(Math.abs(exponent), 200);

@@ -78,7 +78,7 @@ export interface ObjectValue {
   readonly methods: ReadonlyMap<string, GoFunction>;
 }
 
-/** Nil: reflect's invalid Value, or the content of a nil interface. */
+/** Nil. Represents both a missing value (Go's invalid reflect.Value) and the content of a nil interface. */
 export interface NilValue {
   readonly kind: "nil";
 }
@@ -117,8 +117,9 @@ export interface GoFunction {
   readonly result: GoType;
   /**
    * The function's implementation, called with arguments that match the signature. A thrown KeelsonError becomes the Go
-   * function's error. Arguments keep their `interface {}` wrapper ({@link Boxed}) only if the parameter's type is
-   * reflect.Value. This reproduces Go, where `slice .x .n` fails because the index still has that wrapper.
+   * function's error. An argument's `interface {}` wrapper ({@link Boxed}) is removed unless the parameter's type is
+   * reflect.Value. Go does the same, and templates can notice it: the builtin `slice .x .n` fails because its index is
+   * still wrapped.
    */
   readonly call: (args: readonly Ref[], scope: CallScope) => Value;
 }

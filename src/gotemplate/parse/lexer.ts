@@ -164,7 +164,10 @@ export class Lexer {
     return this.#literal(character) ?? this.#punctuation(character);
   }
 
-  /** Reads a run of white space. If ` -}}` follows, the last space is left for that trim marker. */
+  /**
+   * Reads a run of white space. If the run is followed by `-}}`, its last space is not consumed, because that space is part
+   * of the trim marker.
+   */
   #blanks(): Token {
     const from = this.#position;
     this.#skipBlanks();

@@ -186,8 +186,8 @@ class TreeParser {
   }
 
   /**
-   * Parses an else branch. `{{else if}}` and `{{else with}}` become a nested branch whose `{{end}}` also closes the outer
-   * one.
+   * Parses an else branch. `{{if a}}…{{else if b}}…{{end}}` is parsed as a second `if` inside the else branch, and the
+   * single `{{end}}` closes both. `{{else with}}` works the same way.
    */
   #elseBranch(kind: BranchNode["kind"], end: EndNode): ListNode {
     if ((kind === "if" || kind === "with") && this.#tokens.peek().type === kind) {

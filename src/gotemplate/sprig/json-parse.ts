@@ -16,7 +16,7 @@ const ESCAPES: ReadonlyMap<string, string> = new Map([
 
 /**
  * Go's JSON errors say what was being parsed, with a phrase such as "in numeric literal". This pattern matches the phrases
- * for literals, numbers and escape sequences, which cannot contain white space.
+ * for places in which a space is invalid: inside `true`, `false`, `null`, a number or an escape sequence.
  */
 const BLANK_REFUSED = /^in literal|numeric literal$|escape/;
 

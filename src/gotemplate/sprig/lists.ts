@@ -127,8 +127,8 @@ function sliced(value: Value, indexes: readonly Value[]): Value {
 }
 
 /**
- * Splits a list into chunks of `size` elements; the last may be shorter. A size below 1 behaves as in Go, which usually
- * panics.
+ * Splits a list into chunks of `size` elements; the last chunk may be shorter. For a size below 1, the outcome is the same
+ * as in sprig, which is usually a Go panic.
  */
 function chunked(size: bigint, value: Value): Value {
   const items = elements(value, "Cannot chunk type");

@@ -13,7 +13,10 @@ const PARTS = new RegExp(
   `^\\s*(${OPERATOR})\\s*v?(${PART})(\\.${PART})?(\\.${PART})?(-${IDENTIFIERS})?(?:\\+${IDENTIFIERS})?\\s*$`,
 );
 
-/** One comparison of a constraint. A partial version (`1.x`, `1`) is "dirty": its missing parts match anything. */
+/**
+ * One comparison of a constraint, such as `>=1.2`. The `is…Dirty` flags mark a partial version, such as `1.x` or `1`. The
+ * missing parts of a partial version match any number.
+ */
 interface Comparison {
   readonly operator: string;
   readonly version: Version;
@@ -77,8 +80,9 @@ function constraintVersion(text: string): Version {
 }
 
 /**
- * Whether a version satisfies one comparison. A pre-release such as 1.3.0-rc1 normally matches only a comparison with a
- * pre-release: it matches `>1.2.0-0`, but not `>1.2.0`. The exception is `!=` with a complete version, such as `!=1.2.0`.
+ * Whether a version satisfies one comparison. A pre-release version matches only if the comparison also names a
+ * pre-release: 1.3.0-rc1 matches `>1.2.0-0`, but not `>1.2.0`. This rule does not apply to `!=` with a complete version,
+ * such as `!=1.2.0`.
  */
 function holds(version: Version, comparison: Comparison): boolean {
   const isForeignPrerelease = version.prerelease !== "" && comparison.version.prerelease === "";

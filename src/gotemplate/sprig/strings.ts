@@ -9,7 +9,8 @@ import { any, bool, fn, int, strings, text, typed, variadic } from "./signature.
 import { strslice, strval } from "./strval.ts";
 
 /**
- * Maximum length of a repeated string. Longer results are rejected, because Go would run out of memory or come close to it.
+ * Maximum length of the result of `repeat`. Longer results are rejected, because they would use up most or all of the
+ * memory, in Go too.
  */
 const MAX_REPEATED = 1 << 28;
 

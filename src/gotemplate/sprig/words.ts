@@ -270,8 +270,8 @@ function runEnd(characters: readonly string[], at: number, type: WordType): numb
 }
 
 /**
- * Whether the character continues a word of the given type. A hyphen or underscore normally separates words, but it
- * continues a word that consists of punctuation.
+ * Whether the character continues a word of the given type. A hyphen or underscore normally separates words, but after
+ * other punctuation it counts as part of that run of punctuation.
  */
 function continues(character: string, type: WordType): boolean {
   return type === "punctuation" ? isPunctuation(character) : wordType(character) === type;

@@ -10,8 +10,8 @@ import { YamlWriter } from "./writer.ts";
 const MAX_SIMPLE_KEY = 128;
 const INDENT = 2;
 /**
- * Characters that make toYaml fail. Helm converts the value to JSON first, which leaves these characters unescaped, and
- * go-yaml then rejects them when it parses that JSON.
+ * Characters that make toYaml fail. Helm converts a value to JSON and then parses that JSON with go-yaml. The JSON encoder
+ * does not escape these characters, and go-yaml rejects them if they are unescaped.
  */
 const UNREADABLE = /[\u007f-\u0084\u0086-\u009f\ufffe\uffff]/;
 

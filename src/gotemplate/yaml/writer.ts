@@ -26,8 +26,8 @@ export class YamlWriter {
   /** The column at which new lines start; -1 until the root node is written. */
   indent = -1;
   /**
-   * True while the current line has only indentation and indicators. A nested list can then start on the same line, as in
-   * `- - a`.
+   * True while the current line has only indentation and YAML markers such as `-`. A nested list can then start on the same
+   * line, as in `- - a`.
    */
   isIndention = true;
   #out = "";
@@ -95,8 +95,8 @@ export class YamlWriter {
   }
 
   /**
-   * Writes a literal block scalar (`|`). Adds an indentation indicator if the text starts with a space or line break, and a
-   * chomping indicator unless the text ends with exactly one line break.
+   * Writes a literal block scalar (`|`). If the text starts with a space or line break, the header states the indentation
+   * (`|2`). If the text does not end with exactly one line break, the header also gets `-` or `+` (see `chompingHint`).
    */
   literal(text: string): void {
     this.indicator("|", { blank: true });
