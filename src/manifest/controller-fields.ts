@@ -61,8 +61,8 @@ export function injectedFieldsOf(object: JsonObject): readonly string[] {
 }
 
 /**
- * Drops placeholders from the field that a controller fills in. A placeholder is a blank value (`caBundle: Cg==`) or, if
- * the manifest requests CA injection, any CA bundle that is not PEM.
+ * Drops placeholders from the field that a controller fills in. A blank value is a placeholder, such as `caBundle: Cg==`
+ * (an encoded line break). If the manifest requests CA injection, every CA bundle that is not PEM is a placeholder too.
  */
 export function withoutPlaceholders(object: JsonObject): JsonObject {
   const path = FILLED_IN.get(kindOf(object));

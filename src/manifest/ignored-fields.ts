@@ -22,8 +22,9 @@ type Path = readonly Selector[];
 const IDENTITY = new Set(["apiVersion", "kind", "metadata", "metadata.name", "metadata.namespace"]);
 
 /**
- * The paths of the fields that a manifest leaves to other field managers. `invalid` lists the entries of
- * `keelson.dev/ignore-fields` that cannot be used.
+ * The paths of the fields that a manifest leaves to other field managers: those in its `keelson.dev/ignore-fields`
+ * annotation, and injected CA bundles. `invalid` lists the annotation's entries that are malformed or that name the
+ * object's identity.
  */
 export function ignoredFieldsOf(object: JsonObject): {
   readonly paths: readonly Path[];
@@ -46,9 +47,10 @@ export function withoutIgnoredFields(object: JsonObject, paths: readonly Path[])
 }
 
 /**
- * Returns the manifest to apply to `live`, with the ignored fields removed. There are two exceptions. An ignored field
- * inside an atomic list or map is set to its live value, because an apply replaces the whole list or map. An ignored field
- * in a list item that `live` does not have yet keeps the manifest's value.
+ * Returns the manifest to apply to `live`, with the ignored fields removed. There are two exceptions:
+ * - Inside an atomic list or map, an ignored field is set to its live value. An apply replaces the whole list or map, so
+ *   omitting the field would delete it.
+ * - In a list item that `live` does not have yet, an ignored field keeps the manifest's value.
  */
 export function withLiveIgnoredFields(object: JsonObject, live: KubeObject): JsonObject {
   const root = { value: live, fields: shapeOf(live) };

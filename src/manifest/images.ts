@@ -5,8 +5,8 @@ const CONTAINER_LISTS: readonly string[] = ["containers", "initContainers", "eph
 /** Matches an image reference, but not the wildcard patterns that admission policies contain. */
 const REFERENCE = /^\w[\w./:@-]*$/;
 /**
- * Matches an image reference that has a `/` and a tag or digest. Used for custom resources, in which `image` may be just a
- * name that the operator combines with other fields.
+ * Matches an image reference that has a `/` and a tag or digest. Custom resources need this stricter pattern, because their
+ * `image` field may be only a part of a reference. The operator then completes it from other fields.
  */
 const COMPLETE_REFERENCE = /\/[^/]*[:@]/;
 

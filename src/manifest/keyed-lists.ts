@@ -21,7 +21,10 @@ export interface DuplicateKeys {
   readonly path: FieldPath;
   /** The duplicate keys, formatted for users: `name=A`. */
   readonly keys: readonly string[];
-  /** The first duplicate key for which dropping an item changes the list's meaning; undefined if there is none. */
+  /**
+   * The first of `keys` whose dropped item mattered: without that item, the list means something else. Undefined if all
+   * dropped items were redundant.
+   */
   readonly lossy: string | undefined;
 }
 
@@ -41,7 +44,10 @@ export function typeOfObject(object: JsonObject): string | undefined {
   return KINDS.get(`${String(object.apiVersion)}/${String(object.kind)}`);
 }
 
-/** The schema of a type's field. Undefined unless the field is or contains a list whose items are identified by a key. */
+/**
+ * The schema of a type's field. Defined only for a list whose items are identified by a key, and for a field that contains
+ * such a list.
+ */
 export function shapeOfField(type: string, field: string): Shape | undefined {
   return TYPES.get(type)?.get(field);
 }
@@ -137,8 +143,8 @@ type IsLost = (dropped: number, kept: number) => boolean;
 
 /**
  * Returns a function that checks whether dropping a duplicate environment variable changes the container's environment.
- * Usually it does not, because the last definition wins. But `$(NAME)` expands to the preceding definition of `NAME`, so
- * that definition must stay.
+ * Usually it does not, because the last definition wins. But another variable may use `$(NAME)`, which expands to the
+ * closest earlier definition of `NAME`. Dropping that definition would change the other variable.
  */
 function referencedVariables(env: readonly unknown[]): IsLost {
   const defined = new Map<unknown, number>();
@@ -153,7 +159,8 @@ function referencedVariables(env: readonly unknown[]): IsLost {
 }
 
 function differingItems(list: readonly unknown[], keys: readonly string[]): IsLost {
-  // Ignore the message fields: they do not affect which objects a CRD's validation rule rejects.
+  // When comparing the two items, ignore their key fields. Also ignore `message` and `messageExpression`: in a CRD's
+  // validation rule, they change only the error text, not which objects are rejected.
   const ignored = [...keys.map((key) => key.split("=")[0]), "message", "messageExpression"];
   return (dropped, kept) => {
     const item = list[dropped];

@@ -90,8 +90,8 @@ class ObjectLoader {
     const { fault: lossy } = normalised;
     if (lossy !== undefined) return () => this.#problem({ ...lossy, identity });
     const remarks = [...findings, ...normalised.findings, ...mistypedMarks(normalised.object.metadata)];
-    // A template placeholder outside `apiVersion`, `kind`, the name and the namespace is only a warning. The API server may
-    // accept the object, so it is applied, as kubectl would do.
+    // The placeholder is not in `apiVersion`, `kind`, the name or the namespace, since that is an error above. Only warn
+    // about it. The API server may accept the object, so the object is applied, as kubectl would do.
     if (placeholder !== undefined) remarks.push({ message: placeholderMessage(placeholder), path: placeholder.path });
     return this.#object(normalised, identity, remarks);
   }
@@ -103,7 +103,7 @@ class ObjectLoader {
     return {
       apiVersion: interner.intern(identity.apiVersion),
       kind: interner.intern(identity.kind),
-      // Intern the name too, because the object's labels usually repeat it.
+      // Names rarely repeat between objects, but an object's labels usually repeat its name, so share that string too.
       name: interner.intern(identity.name),
       namespace: identity.namespace === undefined ? undefined : interner.intern(identity.namespace),
       labels: interner.internRecord(textsOf(metadata.labels)),
@@ -183,7 +183,7 @@ function identityOf(object: JsonObject): ManifestIdentity | LoadError {
 }
 
 /**
- * The name and kind of a document that could not be fully identified as an object. Undefined if the name is missing or
+ * Reads the name and kind from an invalid document, whose full identity is unknown. Undefined if the name is missing or
  * contains a template placeholder.
  */
 function nameIn(value: unknown): DocumentName | undefined {

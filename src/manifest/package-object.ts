@@ -3,16 +3,17 @@ import { detach, digestOf, MODE_LABEL, PACKAGE_LABEL, parseJson } from "../objec
 import type { ManifestObject, PackageRef } from "./snapshot.ts";
 
 /**
- * Marks an object as a member of a package, and updates its labels and digest. `body` is not rewritten, because an add-on's
- * manifests can be megabytes in size.
+ * Marks an object as a member of a package, and updates its labels and digest. The labels are not written into `body`,
+ * because that would mean parsing and serialising megabytes of JSON for a large add-on. {@link treeOf} adds them when the
+ * body is parsed.
  */
 export function inPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
   return withPackage({ ...manifest, digest: detach(digestOf([manifest.digest, of.name, of.mode])) }, of);
 }
 
 /**
- * Like {@link inPackage}, but keeps the digest. Use it for objects loaded from a stored revision or a stored render, whose
- * digest already covers the package.
+ * Like {@link inPackage}, but keeps the digest. Use it for objects that were stored in the cluster, in a revision or as a
+ * package's rendered output. Their digest already includes the package's name and mode.
  */
 export function withPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
   return { ...manifest, package: of, labels: { [MODE_LABEL]: of.mode, ...manifest.labels, [PACKAGE_LABEL]: of.name } };
@@ -26,7 +27,10 @@ export function treeOf(manifest: ManifestObject): KubeObject {
     : { ...object, metadata: { ...object.metadata, labels: manifest.labels } };
 }
 
-/** The object's own namespace, or else its package's namespace. Undefined if the add-on set's default namespace applies. */
+/**
+ * The object's own namespace, or else its package's namespace. Undefined if it has neither; the default namespace then
+ * applies.
+ */
 export function namespaceOf(manifest: Pick<ManifestObject, "namespace" | "package">): string | undefined {
   return manifest.namespace ?? manifest.package?.namespace;
 }

@@ -51,18 +51,19 @@ export interface ManifestObject extends ManifestIdentity {
   /** The events in the object's `helm.sh/hook` annotation. Absent if the object is not a hook. */
   readonly hooks?: readonly string[];
   /**
-   * Set on a CRD from a Helm chart, so that the next render can skip parsing the CRD if it is unchanged. `text` is the
-   * digest of the CRD's text in Helm's output. `digest` is the object's digest right after parsing.
+   * Set on a CRD from a Helm chart. When the chart is rendered again, an unchanged CRD is then reused instead of parsed.
+   * `text` is the digest of the CRD's text in Helm's output. `digest` is the object's digest right after parsing.
    */
   readonly parsedFrom?: { readonly text: string; readonly digest: Digest };
   /**
-   * Set only in the output of a plan. `fields` lists the fields for which the chart generates a new value in each render,
-   * such as a random password. `digest` is the object's digest without those values.
+   * Set only in a plan (a preview of changes, as in `keelson plan`). `fields` lists the fields for which the chart
+   * generates a new value each time it is rendered, such as a random password. `digest` is the object's digest without
+   * those values.
    */
   readonly generated?: { readonly fields: readonly string[]; readonly digest: Digest };
   /**
    * The fields that overrides (patches to the manifest) have changed, in the order in which the overrides were merged.
-   * Absent if no override applies, and always absent in stored revisions.
+   * Absent if no override applies. Not saved in the revision history.
    */
   readonly overridden?: readonly OverriddenField[];
 }
@@ -116,11 +117,14 @@ export interface Problem {
   /** Identifies the problem across snapshots: `FILE@DIGEST`. */
   readonly key: string;
   /**
-   * Set if the object's identity is readable although the object cannot be applied. The object still counts as being in the
-   * source.
+   * The identity of the invalid object, if it could be read. Such an object cannot be applied, but it still counts as being
+   * in the source, so it is not pruned.
    */
   readonly identity: ManifestIdentity | undefined;
-  /** The object's name, if it could be read from the document. If undefined, the document may declare any object. */
+  /**
+   * The object's name and kind, if the name could be read from the invalid document. Without a name, there is no way to
+   * tell which object the document was meant to declare.
+   */
   readonly named: DocumentName | undefined;
   /** Set if an override cannot be merged: the name of the add-on whose object the override targets. */
   readonly addon?: string;
@@ -176,10 +180,7 @@ export interface Artifact {
 export interface SourceFailure {
   /** What failed and what to do. */
   readonly message: string;
-  /**
-   * The digest of the OCI artifact that the tag points to. Set only if that artifact was rejected because of its signature
-   * or its content.
-   */
+  /** Set if the newest OCI artifact was rejected because of its signature or its content: the digest of that artifact. */
   readonly rejected?: string | undefined;
 }
 
@@ -211,9 +212,9 @@ export interface ManifestSnapshot {
   readonly files: number;
   /**
    * Files that disappeared, shrank or lost an object, each with the time of its last change in monotonic milliseconds. Such
-   * a file may be only half written, and still be valid YAML if it ends between two documents. Its missing objects must
-   * therefore not be pruned until the file has been unchanged for `PrunePolicy.settleMs`. Each further write resets the
-   * file's time and produces a new snapshot. Entries expire after ten minutes.
+   * a file may be only half written: a file that is cut off between two documents is still valid YAML. The objects that are
+   * missing from it must therefore not be pruned until the file has been unchanged for `PrunePolicy.settleMs`. Each further
+   * write resets the file's time and produces a new snapshot. Entries expire after ten minutes.
    */
   readonly reduced: ReadonlyMap<string, number>;
   /** Files that exist but are empty or contain only comments. Removed files are not listed. */
@@ -235,9 +236,11 @@ export interface ManifestSnapshot {
    */
   readonly nested?: ReadonlyMap<string, SourceFile>;
   /**
-   * The snapshot of the first overrides directory (a directory of patches to the manifests), if any. That snapshot has no
-   * objects: all of its files are in `nested`, with their bytes. Its own `overrides` field points to the next such
-   * directory, and so on. Later directories take precedence.
+   * The snapshot of the first overrides directory (a directory of patches to the manifests), if any. Overrides are not
+   * parsed into `objects`: their files are in that snapshot's `nested`, as bytes.
+   *
+   * Several overrides directories form a linked list: each snapshot's `overrides` field has the next directory. Later
+   * directories take precedence.
    */
   readonly overrides?: ManifestSnapshot;
   /**
@@ -246,13 +249,13 @@ export interface ManifestSnapshot {
    */
   readonly contentDigest?: string;
   /**
-   * Like `contentDigest`, but separately for the add-ons (key `.`) and for each environment that has files. Absent if no
-   * environment has files.
+   * Like `contentDigest`, but split into parts. The key `.` has the digest of the add-ons, and each environment that has
+   * files has its own key. Absent if no environment has files.
    */
   readonly partDigests?: Readonly<Record<string, string>>;
   /**
-   * If the directory is a mounted volume: the ConfigMaps that it was built from, as `NAMESPACE/NAME`. The names come from
-   * the marker key that Keelson adds to each ConfigMap.
+   * If the directory is a mounted volume: the ConfigMaps that it was built from, as `NAMESPACE/NAME`. A volume does not
+   * show these names, so Keelson records them in an extra key of each ConfigMap that it generates.
    */
   readonly configMaps?: readonly string[];
   /** Present if the source has the folder `_environments`, or if an environment is selected. */
@@ -260,8 +263,9 @@ export interface ManifestSnapshot {
   /** Present if the files come from an OCI artifact. All nodes pull the same tag, so no node's files lag behind another's. */
   readonly artifact?: Artifact;
   /**
-   * Present while the source is unavailable or unverified. Any files in the snapshot are this node's last good copy, which
-   * may be older than what the cluster runs. The message is also in `problems`, or in `state` if there are no files.
+   * Present while the source is unavailable or fails verification. If the snapshot has files, they are this node's last
+   * good copy, which may be older than what the cluster runs. The failure's message is then also in `problems`. If the
+   * snapshot has no files, the message is in `state` instead.
    */
   readonly failure?: SourceFailure;
 }

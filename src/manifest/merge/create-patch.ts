@@ -28,8 +28,9 @@ function fieldPatch(name: string, { from, to }: Pair<unknown>, strategy: Strateg
   if (equalJson(from, to)) return [];
   if (isJsonObject(from) && isJsonObject(to) && strategy.kind === "default")
     return [[name, mappingPatch({ from, to }, strategy.type)]];
-  // If the whole list was removed, treat it as an empty list, so that the patch deletes the items one by one. If a later
-  // version of the manifest adds items to the list, the patch then leaves those items in place.
+  // If the whole list was removed, treat it as an empty list. The patch then deletes each known item instead of the whole
+  // field. This matters if the patch is applied to a later version of the manifest: items that are new in that version
+  // stay.
   const items = to ?? [];
   if (Array.isArray(from) && Array.isArray(items)) {
     if (strategy.kind === "keyed") return keyedPatch(name, { from, to: items }, strategy);
@@ -64,8 +65,8 @@ function setPatch(name: string, { from, to }: Pair<readonly unknown[]>): Entries
 }
 
 /**
- * Returns a `$setElementOrder` directive if the merged list needs one to get the order of `to`. `from` and `to` contain
- * only the items' keys. `named` has the keys of the items that appear in the patch.
+ * Returns a `$setElementOrder` directive if applying the patch would otherwise leave the list in a different order than
+ * `to`. `from` and `to` contain only the items' keys. `named` has the keys of the items that appear in the patch.
  */
 function orderEntry(name: string, { from, to }: Pair<readonly unknown[]>, named: readonly unknown[]): Entries {
   const remaining = new Set(to.map(canonicalJson));

@@ -34,8 +34,9 @@ export function matchingItem(items: readonly unknown[], wanted: PatchItem, list:
 
 /**
  * Orders a merged list as the API server does. `original` is the list before the patch, and `named` has the items in the
- * patch. Those items keep the patch's order. Any other item precedes one of them only if it did so in `original`. New items
- * therefore come as early as possible: patching `[a, b]` with `[c]` gives `[c, a, b]`.
+ * patch. The named items keep the patch's order. An item that the patch does not name comes before a named item only if it
+ * also came before that item in `original`. New items therefore come as early as possible: patching `[a, b]` with `[c]`
+ * gives `[c, a, b]`.
  */
 export function inPatchOrder(
   merged: readonly unknown[],

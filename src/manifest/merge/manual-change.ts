@@ -40,9 +40,11 @@ interface Field {
   /** The fields of all managers, which show whether a value is atomic and how a list is keyed. */
   readonly shape: FieldSet | undefined;
   /**
-   * True if Keelson created the object but never applied it, so managedFields has no Apply entry for Keelson. The API
-   * server drops some zero values, such as `false` or `""`, and only an Apply entry still lists those fields. Without that
-   * entry, a dropped value could be mistaken for a manual removal.
+   * True if Keelson created the object but never applied it, so managedFields has no Apply entry for Keelson.
+   *
+   * This matters because the API server drops some zero values, such as `false` or `""`. An Apply entry still lists such a
+   * field, which shows that no user removed it. Without an Apply entry, a missing zero value is assumed to have been
+   * dropped by the server.
    */
   readonly isCreated: boolean;
 }
@@ -130,17 +132,18 @@ function editedList(field: Field, items: readonly unknown[], shape: FieldSet): r
     const step = stepsById.get(idOf(live)) ?? "";
     const edited = editedValue(below(field, { declared, live }, (fields) => subtree(fields, step)));
     if (!isJsonObject(edited)) return [];
-    // If the manifest lacks this item, copy the item's key fields (such as `name`) from the live item. They can be missing
-    // from `edited`: if a controller added the item, that controller owns them, so they are not manual changes.
+    // If the manifest lacks this item, copy the item's key fields (such as `name`) from the live item. `edited` has only
+    // manually changed fields, so it lacks the key fields if a controller added the item and a user then edited it.
     const key = declared === undefined ? keys.map((name) => [name, fieldOf(live, name)]) : [];
     return [{ ...Object.fromEntries(key), ...edited }];
   });
 }
 
 /**
- * Whether a manifest's list item and a live list item have the same value in the field `key`. If the manifest omits the
- * field, the live value is assumed to be its default and matches, because a custom resource's defaults are unknown. The
- * exceptions are UDP and SCTP: a port's protocol defaults to TCP.
+ * Whether a manifest's list item and a live list item have the same value in the field `key`.
+ *
+ * If the manifest omits the field, the live value should be the field's default. The defaults of a custom resource are
+ * unknown, so any live value is accepted. Only UDP and SCTP are not, because a port's protocol is known to default to TCP.
  */
 function hasSameKey(declared: unknown, live: unknown, key: string): boolean {
   const [written, actual] = [fieldOf(declared, key), fieldOf(live, key)];

@@ -32,8 +32,8 @@ export interface PatchedField {
 }
 
 /**
- * The current position in the merge. `fields` collects the changed fields; it is undefined inside a value that is replaced
- * as a whole.
+ * The current position in the merge. `fields` collects the changed fields; it is undefined inside a value that the patch
+ * replaces as a whole, because such a value counts as one field.
  */
 interface Place extends Omit<PatchedField, "value"> {
   readonly strategy: Strategy;

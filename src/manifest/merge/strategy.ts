@@ -30,8 +30,9 @@ export interface KeyedList {
 }
 
 /**
- * The `patchStrategy` of a field. It is derived from the list keys that server-side apply uses, except for the special
- * cases below. A test compares the result with the API server's schema.
+ * How a strategic merge patch treats a field (its `patchStrategy`). Apart from the special cases below, a list is merged by
+ * the same keys as in server-side apply, which `keyed-lists.json` provides. A test compares the result with the API
+ * server's schema.
  */
 export function strategyOf(type: string, field: string): Strategy {
   switch (`${type}.${field}`) {

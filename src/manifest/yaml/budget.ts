@@ -29,7 +29,7 @@ export class Budget {
   #aliasedNodes = 0;
   #characters = 0;
   #depth = 0;
-  /** The greatest nesting depth reached since the innermost {@link Mark} was taken. */
+  /** The greatest nesting depth reached inside the node that is being measured, that is, since its {@link mark} call. */
   #deepest = 0;
 
   count(): void {

@@ -126,7 +126,7 @@ class Composer {
     this.#budget.count();
     const value = compose();
     const cost = this.#budget.costSince(mark);
-    // Store the anchor, unless a nested node has redefined the same name. The later definition wins.
+    // If a nested node has defined an anchor of the same name, keep that one: in YAML, the later definition wins.
     if (this.#anchors.get(name) === "open") {
       this.#anchors.set(name, { kind: this.#kind, value, isFloat: this.#isFloat, cost });
     }

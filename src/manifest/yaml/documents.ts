@@ -149,7 +149,8 @@ function invalidDocument(fault: YamlError, text: string, firstLine: number): Inv
   if (mark === undefined) {
     return { kind: "fault", code: fault.code, message: fault.message, text, firstLine, start: fault.offset };
   }
-  // Show only the placeholder's form, not its text: in a Secret, a password can look like a placeholder.
+  // Show a generic `{{ … }}` or `__NAME__` instead of the matched text. The match could be a password in a Secret that only
+  // looks like a placeholder.
   const form = mark.text.startsWith("{{") ? "{{ … }}" : "__NAME__";
   const message = `looks like an unrendered template: ${form} is left in it (${fault.message})`;
   return { kind: "fault", code: "UnrenderedTemplate", message, text, firstLine, start: mark.index };

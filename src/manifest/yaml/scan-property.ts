@@ -6,8 +6,8 @@ const ANCHOR_ENDS = "?:,]}%@`";
 const TAG_CHARACTERS = ";/?:@&=+$,.!~*'()[]";
 
 /**
- * The prefix that the tag handle `!!` stands for. A document cannot declare other prefixes: a `%TAG` directive must be
- * followed by `---`, and kubectl ends the document at that line.
+ * The prefix that the tag handle `!!` stands for. A document cannot declare other prefixes with a `%TAG` directive. A `---`
+ * line must follow a directive, and kubectl splits the file at that line, which separates the directive from its document.
  */
 const STANDARD_PREFIX = "tag:yaml.org,2002:";
 

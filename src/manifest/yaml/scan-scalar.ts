@@ -96,8 +96,8 @@ function takeFoldedBreaks(cursor: Cursor, indent: number): string {
 }
 
 /**
- * Folds line breaks: a single line feed becomes a space, and a run of line feeds loses its first one. LS and PS are
- * preserved.
+ * Joins two lines of a scalar, given the first line break between them and any further ones (`more`). A single line feed
+ * becomes a space, and N line feeds become N - 1. The Unicode line and paragraph separators (LS, PS) are preserved.
  */
 function fold(first: string, more: string): string {
   if (first !== "\n") return first + more;

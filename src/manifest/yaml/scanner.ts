@@ -36,8 +36,8 @@ const WORD_KEY = /[A-Za-z][\w./-]{0,255}(?=:[ \n])/y;
 const INDICATORS = ",[]{}#&*!|>'\"%@`";
 
 /**
- * A node that becomes a key if a `:` follows. The scanner tracks one candidate for each open flow collection, and one for
- * the block context.
+ * A node that becomes a mapping key if a `:` follows. The scanner tracks one such node for each open `[` or `{`, and one
+ * for the text outside all brackets.
  */
 interface SimpleKey {
   isPossible: boolean;
@@ -133,7 +133,8 @@ export class Scanner {
     const cursor = this.#cursor;
     if (cursor.column !== 0) return false;
     if (cursor.text.charAt(cursor.pos) === "%") {
-      // Reject directives. A directive must be followed by `---`, but kubectl ends the document at that line.
+      // Reject directives such as `%YAML`. They cannot work with kubectl: a `---` line must follow a directive, and kubectl
+      // splits the file at that line, which separates the directive from its document.
       throw cursor.fault("a directive (%) is not accepted: remove the line");
     }
     if (!cursor.isAtDocumentIndicator()) return false;
@@ -246,7 +247,10 @@ export class Scanner {
     this.#cursor.pos += 1;
   }
 
-  /** Records that the node at the cursor may turn out to be a key. The next node on the same line cannot start a key. */
+  /**
+   * Records that the node at the cursor may turn out to be a key. Later tokens of the node cannot start another key: in
+   * `&a b: c`, the key starts at `&a`, not at `b`.
+   */
   #beginNode(): void {
     this.#saveSimpleKey();
     this.#isKeyAllowed = false;

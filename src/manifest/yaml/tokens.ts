@@ -54,8 +54,8 @@ export class TokenList {
   /** Inserts a token at `index`. Needed because a key is only recognised afterwards, when the scanner reaches its `:`. */
   insert(index: number, kind: TokenKind, offset: number): void {
     this.push(kind, offset);
-    // Shift the later tokens in a loop. There are only one or two, so this is several times as fast as three `splice`
-    // calls.
+    // Move the later tokens up in a loop. Only one or two tokens need to move, so the loop is several times as fast as
+    // calling `splice` on each of the three arrays.
     for (let at = this.#kinds.length - 1; at > index; at -= 1) {
       this.#kinds[at] = this.kind(at - 1);
       this.#offsets[at] = this.offset(at - 1);
