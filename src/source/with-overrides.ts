@@ -36,8 +36,8 @@ export function overrideDirectories({ overrides }: ManifestSnapshot): readonly M
 /**
  * Combines an add-on source and an overrides source. Every snapshot contains the add-ons together with their overrides.
  * While an override is being written or removed, the changes of both sources wait and are published together. For example,
- * a user may upgrade an add-on and delete its override at once. Without the wait, the upgrade could be applied with the
- * deleted override.
+ * a user may upgrade an add-on and delete its override at once. Without the wait, the upgrade could take effect first, and
+ * the old override would be merged into the new version.
  */
 class PairedSource implements Source {
   readonly #addons: Source;

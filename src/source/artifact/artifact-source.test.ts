@@ -92,7 +92,8 @@ describe("a registry that fails", () => {
     const registry = await TestRegistry.start();
     const layer = gzipSync(tarOf([GOOD]));
     registry.pushLayer(layer);
-    // Alter the timestamp in the gzip header, which the gzip checksum does not cover.
+    // Alter the timestamp in the gzip header. The gzip checksum does not cover it, so only the layer's digest reveals the
+    // change.
     registry.intercept = onBlob((_, response) => response.end(Buffer.from(layer).fill(1, 4, 5)));
 
     expect((await registry.source().load(signal)).state).toMatchObject({ message: expect.stringContaining("altered") });

@@ -98,8 +98,8 @@ export class ArtifactSource implements Source {
   }
 
   /**
-   * The delay before the next check of the tag. Until the first artifact is available, the delay is shorter, because the
-   * node's network may still be starting.
+   * The delay before the next check of the tag. Until the first pull succeeds, the delay is shorter. Early failures may
+   * only mean that the node's network is still starting, so a quick retry is worthwhile.
    */
   #pauseMs(round: number): number {
     const { intervalMs, clock } = this.#options;

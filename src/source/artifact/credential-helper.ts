@@ -7,8 +7,8 @@ export interface HelperCall {
   readonly name: string;
   readonly server: string;
   /**
-   * The environment variables for the helper. They are not filtered, because cloud identities are configured through
-   * variables.
+   * The environment variables for the helper. They are passed on unfiltered, because the helpers of cloud providers read
+   * their login settings from environment variables.
    */
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** How long the helper may run. Default: 30,000. */

@@ -141,8 +141,8 @@ function scopeOf(key: string): Scope {
 }
 
 /**
- * Sorts the entries of a Docker config, most specific first: hosts without wildcards, then longer paths, then plain keys
- * before URLs.
+ * Sorts the entries of a Docker config, most specific first: hosts with fewer wildcards come first. Ties go to the longer
+ * path, and then to the shorter key, so `example.com` precedes `https://example.com`.
  */
 function bySpecificity<T>(entries: Readonly<Record<string, T>>): readonly { scope: Scope; value: T }[] {
   const wildcards = ({ host }: Scope): number => host.split("*").length;

@@ -98,8 +98,8 @@ export class FileTree {
 }
 
 /**
- * A `FileSystem` backed by the current tree. It reports a file's digest as the file's `identity`, so that an unchanged file
- * is not parsed again.
+ * A `FileSystem` backed by the current tree. The scan detects changes by a file's `FileStat.identity`, which here is the
+ * digest of its content. A file that is the same in a new artifact is therefore not parsed again.
  */
 export function fileSystemOf(tree: () => FileTree | undefined): FileSystem {
   const nodeAt = (path: string, isFollowing = true): Node => {

@@ -8,8 +8,9 @@ import { judge, type Signature, signaturesInBundle, type Verdict } from "./signa
 const BUNDLE = "application/vnd.dev.sigstore.bundle";
 const SIGNATURE = "dev.cosignproject.cosign/signature";
 /**
- * Matches the artifact types that are likely to be signatures. `empty` is included because a referrers index may report a
- * Sigstore bundle's config type (`application/vnd.oci.empty.v1+json`) as its artifact type.
+ * Matches the artifact types that are likely to be signatures. `empty` matches `application/vnd.oci.empty.v1+json`, the
+ * config type of a Sigstore bundle. When a registry lists the artifacts that refer to a digest, it may report that config
+ * type in place of the bundle's artifact type.
  */
 const LIKELY = /sigstore|cosign|empty|^$/;
 

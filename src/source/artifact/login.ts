@@ -34,9 +34,9 @@ export class Login {
   /** The secrets sent in the last login attempt, to be removed from messages. */
   #secrets: readonly string[] = [];
   /**
-   * Whether a 404 should trigger a login. Some registries respond to anonymous requests with 404 instead of 401. True at
-   * the start of each poll of the registry, until the first conclusive response. A temporary error, 401 or 403 is not
-   * conclusive.
+   * Whether a 404 should trigger a login. Some registries hide a private repository from anonymous requests by responding
+   * with 404 instead of 401. This flag is set at the start of each poll of the registry. It is cleared once a request ends
+   * with a response other than a temporary error, 401 or 403.
    */
   #mayBeHidden = true;
 
@@ -61,8 +61,8 @@ export class Login {
   async #sendOrLogIn(request: Request, signal: AbortSignal): Promise<Reply> {
     const isRegistry = this.#transport.isRegistry(request.url);
     if (this.#options.clock.monotonic() >= this.#grant.expiresAt) {
-      // Drop the expired token before logging in again. If the token service fails, the next request is then anonymous, and
-      // gets a new challenge.
+      // Drop the expired token before logging in again. If this login fails, the next request is then sent anonymously, and
+      // the registry's `WWW-Authenticate` header says again how to log in.
       this.#grant = ANONYMOUS;
       return this.#logIn(request, undefined, signal);
     }
@@ -97,9 +97,9 @@ export class Login {
       if (!(outcome instanceof Error || isRefusal(outcome) || outcome === refusal)) return outcome;
       outcomes.push(outcome);
     }
-    // All credentials failed. If any attempt got a response from the registry, return it instead of throwing the token
-    // service's error. The registry may reject only this type of request, such as a HEAD, so the caller can still try
-    // another type.
+    // All credentials failed, either at the token service (an error) or at the registry (a response). Prefer returning the
+    // registry's response to throwing. The registry may reject only this type of request, such as a HEAD, and a response
+    // lets the caller try another type.
     const reply = outcomes.find((each): each is Reply => !(each instanceof Error));
     if (reply === undefined) throw outcomes[0];
     return reply;
@@ -117,7 +117,8 @@ export class Login {
       if (refusal && this.#challenge?.kind === "basic" && grant.header === this.#grant.header) return refusal;
       const reply = await this.#sendWith(grant, request, signal);
       if (!isRefusal(reply)) this.#grant = grant;
-      // Retry once if the token was rejected with a different challenge, which may ask for another scope.
+      // If the registry rejected the token, its `WWW-Authenticate` header may ask for a token with other permissions
+      // (scopes). Retry once if the header asks for something new.
       if (!isRefusal(reply) || isLast || !this.#learn(reply, grant)) return reply;
     }
   }
@@ -131,9 +132,9 @@ export class Login {
     const state = (): string => JSON.stringify([{ ...this.#challenge, scope: "" }, this.#scopes]);
     const before = state();
     this.#challenge = challenge ?? this.#challenge;
-    // If the registry rejected a token, add the scope from its challenge to later token requests. The first token request
-    // asks only for pull access to the repository, as `crane` does. Put the new scope first, because some token services
-    // read only one scope.
+    // The first token request asks only for pull access to the repository, as `crane` does. If the registry rejects that
+    // token, its challenge names the permissions (the scope) that it wants. Add that scope to later token requests. Put it
+    // first, because some token services read only one scope.
     if (challenge?.kind === "bearer" && challenge.scope !== "" && refused.header !== undefined)
       this.#scopes = [...new Set([challenge.scope, ...this.#scopes])].slice(0, MAX_SCOPES);
     return state() !== before;
@@ -148,7 +149,8 @@ export class Login {
     const send = (url: URL): Promise<Reply> => transport.send({ method: "GET", url, headers: {} }, signal);
     const reply = await followRedirects(transport.urlOf("/v2/"), send);
     if (isTransient(reply)) return undefined;
-    // Ignore a challenge from another host after a redirect, because the challenge decides where the credentials are sent.
+    // If a redirect led to another host, ignore that host's challenge. A challenge names the token service that receives
+    // the credentials, so only the registry itself may provide one.
     const header = transport.isRegistry(reply.url) ? reply.headers["www-authenticate"] : undefined;
     return parseChallenge(header) ?? { kind: "basic" };
   }

@@ -93,8 +93,9 @@ export function describeArtifact(
 
 function layerOf({ digest, size, mediaType, annotations }: OciDescriptor, isOnly: boolean): Layer {
   const title = annotations["org.opencontainers.image.title"];
-  // oras puts a folder's name at the start of each path. Strip that name only if the artifact has a single layer: `oras
-  // push REF addons` pushes the add-on directory itself, while `oras push REF dns web` pushes two of its sub-folders.
+  // The `oras` CLI packs each pushed folder as one layer, and starts every path with the folder's name. With a single layer
+  // (`oras push REF addons`), that folder is the add-on directory itself, so strip its name. With several layers
+  // (`oras push REF dns web`), the folders are sub-folders of the add-on directory, so keep their names.
   if (annotations["io.deis.oras.content.unpack"] === "true")
     return { kind: "archive", digest, size, folder: isOnly ? (title ?? "") : "" };
   if (mediaType.endsWith("tar+gzip")) return { kind: "archive", digest, size, folder: "" };

@@ -23,7 +23,7 @@ export interface RegistryOptions extends LoginOptions, TransportOptions {
 /** The manifest that a tag or digest resolves to. */
 export interface Resolved {
   readonly digest: string;
-  /** The manifest's content. Absent if the caller already knows the digest, and so does not need the manifest. */
+  /** The manifest's content. Absent if `isKnown` returned true for the digest, because the caller then needs no manifest. */
   readonly manifest?: Buffer;
 }
 
@@ -91,9 +91,9 @@ export class Registry {
       const what = `${isTag ? "tag " : ""}${version} (${this.#login.describe(reply)})`;
       throw unavailable(`the registry has no ${what}: push it, or correct the reference`);
     }
-    // The GET succeeded. If the HEAD before it gave no usable result, stop using HEAD for a while. Keep using HEAD after a
-    // transient error. Also keep using it after 401 or 403, because the credentials may have been renewed between the two
-    // requests.
+    // The GET succeeded although the HEAD gave no usable result, so this registry may not support HEAD. Stop using HEAD for
+    // a while, unless its failure has another explanation: a transient error, or a 401 or 403. In the latter case, the
+    // credentials may have been renewed between the two requests.
     if (head !== undefined && !isTransient(head) && head.status !== 401 && head.status !== 403)
       this.#headFrom = clock.monotonic() + WITHOUT_HEAD_MS;
     const digest = digestOfContent(manifest);

@@ -41,8 +41,8 @@ export interface Reply {
 export const MAX_DOCUMENT_BYTES: number = 4 << 20;
 const MAX_REDIRECTS = 10;
 /**
- * The maximum number of attempts per request. GET and POST get one more attempt than in go-containerregistry. HEAD needs
- * fewer attempts, because a failed HEAD falls back to GET.
+ * The maximum number of attempts per request. GET and POST get one more attempt than in go-containerregistry, the Go
+ * library behind the `crane` CLI. HEAD needs fewer attempts, because a failed HEAD falls back to GET.
  */
 const ATTEMPTS = { GET: 4, POST: 4, HEAD: 2 } as const;
 /** The status codes to retry, as in go-containerregistry. 499 comes from nginx, and 522 from Cloudflare. */
@@ -116,9 +116,10 @@ export class Transport {
   }
 
   /**
-   * Returns the URL to request. Throws if the URL does not use TLS and plain HTTP is not allowed. If the URL points to the
-   * registry itself, its scheme is replaced with the registry's before that check. This is needed because a registry behind
-   * a TLS-terminating load balancer refers to itself with `http:`.
+   * Returns the URL to request, and throws for a plain HTTP URL unless plain HTTP is allowed.
+   *
+   * A registry behind a TLS-terminating load balancer may send `http:` URLs that point to itself. Such a URL is not
+   * rejected: it gets the scheme that is already in use for the registry.
    */
   #checked(asked: URL): URL {
     const url = this.isRegistry(asked) ? new URL(this.#registry.origin + asked.pathname + asked.search) : asked;

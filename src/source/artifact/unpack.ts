@@ -104,8 +104,8 @@ class Unpacker {
     const linked = target.startsWith("/") ? undefined : this.tree.find(`${TREE_ROOT}/${below(folder, target)}`);
     if (linked?.kind !== "file")
       throw invalid(`the link ${quote(path)} leaves the folder: replace it by a copy of its target`);
-    // Add the linked file's size to the unpacked size again, because each hard link is read and parsed as if it were a
-    // copy.
+    // This entry is a hard link. It takes no extra space, but it is read and parsed like a copy of its target. So count the
+    // target's size towards the size limit once more.
     this.#count(linked.content.size);
     return { kind: "file", content: linked.content };
   }

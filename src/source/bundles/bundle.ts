@@ -40,8 +40,8 @@ export function isPartName(name: string): boolean {
 
 /**
  * Packs files into at least `count` parts of about `partBytes` each. If the payload needs fewer parts, the remaining parts
- * contain only the header. The header has the number of parts with payload, so any one part tells a reader whether others
- * are missing.
+ * contain only the header. Every part's header states how many parts have payload, so a reader that has any one part can
+ * tell whether others are missing.
  */
 export function packBundle(files: readonly DirectoryFile[], count: number, partBytes: number): readonly Buffer[] {
   const packed = files.map(({ bytes }) => deflateRawSync(bytes));

@@ -21,8 +21,8 @@ interface Unpacked {
 
 /**
  * Wraps a file system so that a directory with bundle parts shows the bundled files and folders instead. The bundle is
- * unpacked when the directory is listed. If the bundle is incomplete, the listing fails, so that its files are not mistaken
- * for removed files.
+ * unpacked when the directory is listed. If a part is missing, the listing fails. An incomplete listing would make the
+ * missing files look as if they had been removed.
  */
 export function withBundles(inner: FileSystem): FileSystem {
   const bundles = new Map<string, Unpacked>();
@@ -70,8 +70,8 @@ function unpack(
   }: { readonly directory: string; readonly entries: readonly DirectoryEntry[]; readonly known: Unpacked | undefined },
 ): Unpacked {
   try {
-    // In a ConfigMap volume, read the parts from `..data`. The kubelet switches `..data` to the new version first, so the
-    // top-level symlinks for new keys may still be missing.
+    // In a ConfigMap volume, read the parts from `..data`. To update a volume, the kubelet first points `..data` to the new
+    // content, and only then creates top-level symlinks for new keys. In between, the top level lacks the new parts.
     const isVolume = entries.some(({ name }) => name === "..data");
     const from = isVolume ? inner.realPath(`${directory}/..data`) : directory;
     const names = (isVolume ? inner.list(from) : entries).map(({ name }) => name).filter(isPartName);
@@ -84,7 +84,8 @@ function unpack(
     const changedMs = Math.max(...stats.map((stat) => stat?.changedMs ?? 0));
     return { identity, ...treeOf(directory, unpackBundle(parts), changedMs) };
   } catch (error) {
-    // Convert ENOENT to EAGAIN. The scan would interpret ENOENT as the removal of the directory itself.
+    // A part disappeared while it was being read. Report EAGAIN instead of ENOENT, because the scan would take ENOENT to
+    // mean that the whole directory was removed.
     if (error instanceof FileError && error.errno === "ENOENT") throw new FileError("EAGAIN", error.message, error);
     throw error;
   }

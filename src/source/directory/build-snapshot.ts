@@ -92,8 +92,8 @@ function beingWritten(file: string): Problem {
 }
 
 function sortByPath(files: TrackedFile[]): readonly TrackedFile[] {
-  // Sort with plain string comparison unless a path has a character beyond U+FFFF (a surrogate pair). Without such
-  // characters, the order is the same as UTF-8 byte order, and the comparison is much faster.
+  // Paths are sorted in UTF-8 byte order. JavaScript's `<` is much faster than comparing bytes, and gives the same order
+  // unless a path has a character beyond U+FFFF (a surrogate pair).
   const isPlain = !files.some(({ path }) => SURROGATE.test(path));
   return files.sort(isPlain ? (a, b) => (a.path < b.path ? -1 : 1) : (a, b) => compareBytes(a.path, b.path));
 }

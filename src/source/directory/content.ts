@@ -5,8 +5,8 @@ import type { LoadedFile } from "./load-file.ts";
 import { isTree } from "./package-tree.ts";
 
 /**
- * The digest of a directory's files. It does not depend on the `DirectoryRole`, or on whether encrypted files can be
- * decrypted.
+ * The digest of a directory's files. The same files always give the same digest, whether or not overrides are in use
+ * (`DirectoryRole`), and whether or not encrypted files can be decrypted.
  *
  * @param files in any order
  */

@@ -88,8 +88,8 @@ describe("DirectorySource.watch", () => {
     await test.scanNow();
     const wroteAt = test.clock.monotonic();
 
-    // `reduced` records when a file last shrank, and the second write resets that time. A prune waits two seconds from the
-    // recorded time, so ConfigMap b would not be deleted yet.
+    // `reduced` has the time of the last write to a file that shrank, so the second write has reset that time. A prune
+    // waits two seconds from that time, so the missing ConfigMap b would not be deleted yet.
     expect(test.last?.reduced.get("bundle.yaml")).toBeGreaterThan(wroteAt - 25);
     fixture.put("bundle.yaml", whole);
     await test.scanNow();

@@ -57,12 +57,15 @@ export interface DirectorySourceOptions {
 const COALESCE_MS = 10;
 const MAX_COALESCE_MS = 60;
 /**
- * How long the directory is polled at a short interval after a file shrinks or disappears. If the file is restored but the
- * file notification is lost, polling still finds the file before its objects are pruned.
+ * How long the directory is polled at a short interval after a file shrinks or disappears. The file may be restored a
+ * moment later, and the notification for that may be lost. Polling then still finds the file before its objects are pruned.
  */
 const AFTER_REDUCTION_MS = 5_000;
 const AFTER_REDUCTION_POLL_MS = 200;
-/** The heartbeat deadline for reading the directory. Far longer than any real directory needs. */
+/**
+ * If reading the directory takes longer than this, the heartbeat reports the watch loop as stuck. Far longer than any real
+ * directory needs.
+ */
 const READ_WITHIN_MS = 2 * 60_000;
 /** The scan yields to the event loop each time it has loaded this many bytes of manifests. */
 const YIELD_BYTES = 256 * 1024;
@@ -265,7 +268,8 @@ export class DirectorySource implements Source {
 
   /**
    * Returns the last scan if it can be reused: no notification or other event has arrived since, and no removal is pending.
-   * A file that changed without a notification is still detected, because reading a file checks that it matches the scan.
+   * Reuse is safe even if a file changed without a notification. `loadFile` compares each file that it reads with the scan,
+   * and a mismatch forces a new scan.
    */
   #stillScanned(): { readonly scan: ScanResult; readonly now: number } | undefined {
     if (this.#scanned?.news !== this.#news || !this.#ledger.isMerelyWritten) return undefined;
@@ -277,15 +281,17 @@ export class DirectorySource implements Source {
     const notifiedAt = this.#notifiedAt;
     this.#notifiedAt = undefined;
     if (this.#selected !== this.#wanted) {
-      // The selected environments have changed. Start a new `FileLedger`, as after a restart, so that the files of the
-      // newly selected environments are not treated as just written.
+      // The selected environments have changed. The current `FileLedger` would treat the newly selected files as just
+      // written, and wait for them to stop changing. Start a new ledger, which loads old files immediately, as after a
+      // restart.
       [this.#selected, this.#ledger, this.#shownRevision] = [this.#wanted, this.#newLedger(), -1];
     }
     const role = this.#selected.length > 0 ? "overridden" : this.#options.role;
     const scan = scanDirectory(this.#fileSystem, this.root, { role, environments: this.#selected });
     const now = this.#clock.monotonic();
     this.#scanMs = now - before;
-    // Use `notifiedAt` as the time of the last change, because any later change would have caused another notification.
+    // Date the changes to the latest file notification (`notifiedAt`) instead of to this scan. No file can have changed
+    // since then, or there would have been another notification.
     this.#ledger.observe(scan, { now, changedAt: notifiedAt ?? now, wall: this.#clock.now() });
     if (this.#mustReread) this.#ledger.distrust(now);
     this.#mustReread = false;
@@ -309,8 +315,8 @@ export class DirectorySource implements Source {
    * Records the scan results that the `FileLedger` does not track: ignored files, mounts, environments and ConfigMap names.
    */
   #noteSurroundings({ ignored, mounts: found, environments, configMaps }: ScanResult): void {
-    // While any file change is pending, keep listing the mount points that have disappeared. The files of such a mount stay
-    // in snapshots until they have been missing for the settle time, so the mount must stay listed too.
+    // While any file change is pending, keep listing the mount points that have disappeared. A file's removal takes effect
+    // only after a delay, so snapshots still have the files of such a mount. They must list the mount for just as long.
     const mounts = this.#ledger.unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
     const isSame = isSameList(
       [ignored, [...mounts], environments, configMaps],

@@ -3,7 +3,7 @@ import { ENVIRONMENTS_FOLDER, isEnvironmentPath } from "./file-rules.ts";
 
 /**
  * Returns a snapshot in which the files of the selected environments are listed under `environments` instead of among the
- * add-ons. Pure.
+ * add-ons. Does not modify its input.
  */
 export function withEnvironments(
   whole: ManifestSnapshot,
@@ -14,8 +14,8 @@ export function withEnvironments(
   return {
     ...whole,
     ...filesOf(whole, (path) => (isEnvironmentPath(path) ? undefined : path)),
-    // Keep the environments' files in `ignored` and `unsettled`, because lint lists every ignored file, and a prune must
-    // wait for every file that is being written.
+    // Keep the environments' files in these two top-level lists. `keelson lint` shows every file in `ignored`, and a prune
+    // must wait for every file in `unsettled` (the files that are being written).
     ignored: whole.ignored,
     unsettled: whole.unsettled,
     environments: { available, selected: selected.map((name) => ({ name, directory: folderOf(whole, name) })) },

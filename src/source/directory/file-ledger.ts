@@ -6,10 +6,10 @@ import type { ScannedFile, ScanResult } from "./scan.ts";
 /** How long a file that shrank, disappeared or lost an object stays listed in {@link FileLedger.reduced}, in milliseconds. */
 const REMEMBER_REDUCED_MS = 600_000;
 /**
- * The limit for two waits:
- * - A removed file's objects stay in snapshots while another file is being written, because they may be moving to that
- *   file. If the settle time is longer than this limit, the settle time applies.
- * - All changes wait while a file in `_environments` is changing.
+ * The maximum duration of two kinds of wait:
+ * - While any file is being written, a removed file's objects stay in snapshots, because they may be moving to the written
+ *   file. If `settleMs` is longer than this constant, it is the maximum instead.
+ * - While a file in `_environments` is changing, the changes to all other files wait too.
  */
 const VANISH_PATIENCE_MS = 10_000;
 
@@ -31,7 +31,10 @@ export interface TrackedFile {
   readonly path: string;
   /** The result of the last scan; undefined if the file was absent. */
   readonly seen: ScannedFile | undefined;
-  /** The file's published content, which snapshots use; undefined if no content has been published yet. */
+  /**
+   * The content that snapshots show for this file. It lags behind `seen` during a write. Undefined until the file is first
+   * loaded.
+   */
   readonly shown: LoadedFile | undefined;
 }
 
@@ -64,8 +67,8 @@ interface Entry extends TrackedFile {
 export class FileLedger {
   readonly #settleMs: number;
   /**
-   * How long a file that shrank or disappeared must stay unchanged before the change takes effect. Also used for the root
-   * directory, which may still be empty when it reappears.
+   * How long a file that shrank or disappeared must stay unchanged before the change takes effect. The same delay applies
+   * when the root directory disappears or reappears, because a recreated directory may still be empty.
    */
   readonly #shrinkSettleMs: number;
   /** Like `#shrinkSettleMs`, but for the files in `_environments`. */
@@ -150,7 +153,7 @@ export class FileLedger {
     return latest;
   }
 
-  /** Returns the time of the oldest change among those that took effect since the last call of this method. */
+  /** Returns the time of the oldest change that has taken effect since the previous call, and resets that time. */
   takeOldestChange(): number | undefined {
     const oldest = this.#oldestChange;
     this.#oldestChange = undefined;
@@ -163,8 +166,9 @@ export class FileLedger {
     const isFirst = this.#state === undefined;
     this.#observeState(scan.state, time.now);
     if (scan.state.kind === "missing") return;
-    // At the first scan, treat the newest directory timestamp as the time of a content change. If a file was removed just
-    // before startup, its directory's timestamp is the only evidence.
+    // A prune waits for some time after the last content change, even if that change happened before startup. A file that
+    // was removed before startup leaves only one trace: its directory's timestamp. So at the first scan, count the newest
+    // directory timestamp as a content change.
     if (isFirst) this.#noteContent("", time.now - Math.max(0, time.wall - newestDirectory(scan)));
     for (const file of scan.files.values()) this.#observeFile(file, time, isFirst);
     for (const entry of this.#entries.values()) {
@@ -236,8 +240,9 @@ export class FileLedger {
   }
 
   /**
-   * Records whether the root directory is readable. The first state takes effect immediately. A later change must last for
-   * `#shrinkSettleMs`, because a root that is a symlink is briefly missing if it is deleted and then recreated.
+   * Records whether the root directory is readable. The first state takes effect immediately. A later state takes effect
+   * only after it has lasted for `#shrinkSettleMs`. This hides brief gaps, such as when the root is a symlink that is
+   * deleted and recreated.
    */
   #observeState(state: SnapshotState, now: number): void {
     if (this.#state === undefined) this.#show(state);
@@ -279,8 +284,8 @@ export class FileLedger {
 
   #update(entry: Entry, seen: ScannedFile | undefined, now: number): void {
     const isSame = entry.seen?.identity === seen?.identity && entry.seen?.kind === seen?.kind;
-    // Update `seen` even if the file is unchanged. Its `readPath` changes if the file was moved and a symlink now points to
-    // the new location.
+    // Update `seen` even if the content is unchanged, because the path to open (`readPath`) may have changed. That happens
+    // if the file was moved, and a symlink to the new location took its place.
     entry.seen = seen;
     if (isSame) return;
     entry.since = now;

@@ -45,8 +45,8 @@ export function ruleFor(name: string): NameRule {
 }
 
 /**
- * The marker key that records a ConfigMap's name in its volume. If the content is split over further ConfigMaps (`NAME-2`
- * to `NAME-8`), the key stands for those too.
+ * The name of the empty key that records a ConfigMap's own name, so that the name shows up as a file in a mounted volume.
+ * Large content is split over further ConfigMaps, `NAME-2` to `NAME-8`, and the key for `NAME` represents those too.
  */
 export function originKey(namespace: string, name: string): string {
   return `${namespace}.${name}.keelson-configmaps`;
@@ -87,7 +87,8 @@ export function isLeftByEditor(name: string): boolean {
  *
  * - `addons`: an add-on directory. The scan reads its manifests and packages.
  * - `overridden`: an add-on directory that has overrides. The scan also tracks all files of every package, because an
- *   override may add patches, and kustomize then needs those files.
+ *   override may add kustomize patches to any package. Such a package is then rendered by kustomize, which needs the
+ *   package's files.
  * - `overrides`: a directory of overrides. Its files are kept as bytes, not parsed.
  */
 export type DirectoryRole = "addons" | "overridden" | "overrides";

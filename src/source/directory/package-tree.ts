@@ -12,8 +12,8 @@ export const MAX_PACKAGE_BYTES: number = 50 * 1024 * 1024;
 const MAX_ENTRIES = 20_000;
 
 /**
- * All files of a package that Helm or kustomize renders. They are tracked as a single entry, so that their changes take
- * effect together.
+ * All files of a package that Helm or kustomize renders. The scan reports them as if they were a single file, so that
+ * changes to several of them take effect together.
  */
 export interface ScannedTree {
   readonly files: readonly { readonly path: string; readonly readPath: string; readonly stat: FileStat }[];
@@ -47,8 +47,8 @@ export type PackageFiles = ReadonlyMap<string, PackageFile>;
 interface LoadedTree extends SourceFile {
   readonly members: PackageFiles;
   /**
-   * Whether Helm or kustomize renders the package. If false, the package's manifests are also listed as separate snapshot
-   * entries.
+   * Whether Helm or kustomize renders the package. If false, the package has plain manifests, and the snapshot also has a
+   * separate entry for each of those files.
    */
   readonly isRendered: boolean;
   readonly identity: string;

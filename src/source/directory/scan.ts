@@ -174,8 +174,8 @@ class Scan {
     if (this.#seenDirectories.has(seenAs)) return;
     this.#seenDirectories.add(seenAs);
     const listsEnvironments = path === ENVIRONMENTS_FOLDER && this.#role !== "overrides";
-    // Ignore the timestamp of `_environments` itself. Adding or removing an environment that is not selected must not count
-    // as a change.
+    // Ignore the timestamp of `_environments` itself. It changes whenever any environment is added or removed, but only the
+    // selected environments may count as a change.
     this.#targets.set(real, { inode: stat.inode, changedMs: listsEnvironments ? 0 : stat.changedMs, names: undefined });
     if (this.#mountPoints.has(real)) this.#mounts.add(path);
     // Report an empty directory with a manifest's name as unreadable, so that it does not count as a removed file.
@@ -197,8 +197,9 @@ class Scan {
   }
 
   /**
-   * The scan lists each file only once, and tracks the visited files by key. This returns the key's prefix for `path`. Each
-   * environment has its own prefix, so a file that several environments share through symlinks is listed in each of them.
+   * The prefix of the key under which the scan remembers that it has visited `path`. The scan lists a file once per key.
+   * Each environment has its own prefix, so a file that several environments share through symlinks is listed in each of
+   * them.
    */
   #scopeOf(path: string): string {
     return isEnvironmentPath(path) ? `${path.split("/", 2)[1]}/` : "";

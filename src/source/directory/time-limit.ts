@@ -2,7 +2,7 @@ import { createContext, Script } from "node:vm";
 
 interface Runner {
   readonly script: Script;
-  /** The globals of the script. */
+  /** The global variables of `script`. The script only calls `work`. */
   readonly context: { work: (() => void) | undefined };
 }
 
@@ -23,20 +23,22 @@ function isTimeout(error: unknown): boolean {
 export type Limited<T> = { readonly kind: "done"; readonly value: T } | { readonly kind: "ended" };
 
 /**
- * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. It is above 1 so that, on an idle machine,
- * the work has exceeded the CPU limit by the time it times out. No second attempt is then needed.
+ * The wall-clock timeout of the first attempt, as a multiple of the CPU limit. Even on an idle machine, work gets slightly
+ * less CPU time than wall-clock time. With this margin, work that times out has also exceeded the CPU limit, so no second
+ * attempt is needed.
  */
 const FIRST_ATTEMPT = 1.25;
 /**
- * The maximum factor by which the timeout grows between attempts. Without this cap, the work could use far too much CPU
- * time if a busy machine becomes idle.
+ * The maximum factor by which the timeout grows between attempts. The busier the machine was during one attempt, the longer
+ * the next timeout. If the machine then becomes idle, an uncapped timeout would let the work use far too much CPU time.
  */
 const MAX_GROWTH = 4;
 
 /**
- * Aborts work that uses too much CPU time, even inside a regular expression, where no deadline check can run. V8 supports
- * only wall-clock timeouts, and on a busy machine such a timeout can expire before the work has used its CPU time. In that
- * case the work is restarted with a longer timeout, so it must be synchronous and repeatable.
+ * Aborts work that uses too much CPU time. It uses V8's script timeout, which can interrupt even a regular expression.
+ *
+ * That timeout measures wall-clock time, so on a busy machine it can expire while the work is still below the CPU limit.
+ * The work is then restarted with a longer timeout. The work must therefore be synchronous and safe to repeat.
  */
 export class TimeLimit {
   readonly #ms: number;

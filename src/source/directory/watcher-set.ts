@@ -77,8 +77,9 @@ export class WatcherSet {
 
   #onEvent(directory: string, name: string | undefined): void {
     const names = this.#watchers.get(directory)?.names;
-    // inotify reports a directory's deletion under the directory's own name, and ends the watch. Drop the watcher now: a
-    // new directory can get the same inode, so `sync` would not notice the replacement.
+    // When a watched directory is deleted, inotify sends an event with the directory's own name, and ends the watch. Drop
+    // the dead watcher now. `sync` recognises a replaced directory only by its inode, and a new directory can get the same
+    // inode.
     const mayBeDeleted = name === basename(directory);
     if (mayBeDeleted) this.#drop(directory);
     if (mayBeDeleted || names === undefined || name === undefined || names.has(name)) this.#callbacks.onChange();

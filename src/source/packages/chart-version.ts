@@ -43,8 +43,8 @@ export function chartOfPackage(found: FoundPackage): ChartVersion | undefined {
 }
 
 /**
- * The name and version of the chart in an archive. For a damaged archive, returns undefined instead of throwing, so that
- * `derive` caches the result and reads the archive only once.
+ * The name and version of the chart in an archive. For a damaged archive, returns undefined instead of throwing.
+ * `PackageFile.derive` caches results but not errors, so throwing would make every call read the archive again.
  */
 function ofArchive(bytes: Uint8Array): ChartVersion | undefined {
   try {

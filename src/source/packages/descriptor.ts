@@ -44,7 +44,10 @@ export interface Descriptor {
    * here because merging an override removes null fields from `spec.values`.
    */
   readonly unsetValues?: JsonObject;
-  /** The merged values files of `spec.valuesFrom`. Set after they have been read from the cluster. */
+  /**
+   * The chart values from the `spec.valuesFrom` entries without a `targetPath`, merged. Set after they have been read from
+   * the cluster.
+   */
   readonly clusterValues?: JsonObject;
   /** The values of the `spec.valuesFrom` entries that have a `targetPath`. */
   readonly clusterTargets?: readonly Target[];

@@ -55,11 +55,11 @@ export type DescriptorEditor = (
 ) => Descriptor | { readonly problems: readonly Problem[] };
 
 /**
- * Finds the packages in a snapshot, sorted by folder. Each file needed for rendering is read once, to compute the
- * package's input digest.
+ * Finds the packages in a snapshot, sorted by folder. Each file needed for rendering is read once, to compute the package's
+ * input digest, which shows whether the package must be rendered again.
  *
- * @param known names of the packages that have a stored render, keyed by folder. Each of these folders remains a package
- *   as long as it has files, even if its descriptor is missing or invalid.
+ * @param known names of the packages whose rendered output is stored in the cluster, keyed by folder. Each of these folders
+ *   remains a package as long as it has files, even if its descriptor is missing or invalid.
  */
 export function findPackages(
   snapshot: ManifestSnapshot,
@@ -78,8 +78,8 @@ export function findPackages(
 
 /**
  * For an invalid package, adds the digests of all its files to the `input` digest. Every edit in the folder then counts as
- * a change, even if the package's errors stay the same. Such an edit must be noticed, because it may have moved an object
- * from another add-on into this package.
+ * a change, even if the package's errors stay the same. Such an edit matters for pruning: an object that disappeared from
+ * another add-on may have been moved into this package.
  */
 function withFilesAsInput(found: FoundPackage, { nested }: ManifestSnapshot): FoundPackage {
   if (found.kind !== "invalid") return found;
@@ -116,12 +116,13 @@ function packageIn(
   }
   const descriptor = edit(parsed.descriptor, file.bytes);
   if ("problems" in descriptor) return invalid(folder, parsed.descriptor.metadata.name, descriptor.problems);
-  // Use the package's whole file tree if the descriptor needs Helm or kustomize, either before or after `edit`. The
-  // unedited descriptor matters because the directory scan used it: if it needs Helm or kustomize, the scan did not parse
-  // the package's manifests.
+  // Use the package's whole file tree if the descriptor needs Helm or kustomize, either before or after `edit` applied the
+  // overrides. The original descriptor counts too, because the directory scan saw only that version. If the original needs
+  // Helm or kustomize, the scan did not parse the package's manifests, so only the file tree is available.
   const isTreeNeeded = [parsed.descriptor, descriptor].some(needsPrograms) && descriptor.spec.mode !== "Unmanaged";
-  // Fail if an override adds patches or images to a package of plain manifests, but the scan did not collect the files that
-  // kustomize needs. The scan collects them only if there is an overrides directory or a selected environment.
+  // An override can add patches or images to a package of plain manifests. kustomize must then render the package, and
+  // needs its whole file tree. The scan collects that tree only if there is an overrides directory or a selected
+  // environment. Fail if the tree was not collected.
   if (
     isTreeNeeded &&
     !needsPrograms(parsed.descriptor) &&

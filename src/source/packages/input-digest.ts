@@ -22,8 +22,8 @@ export interface InputDigests {
    */
   readonly input: Digest;
   /**
-   * Covers the descriptor and every byte of the package's files. Earlier Keelson releases store and compare only this
-   * digest.
+   * Covers the descriptor and every byte of the package's files. Needed for compatibility: earlier Keelson releases know
+   * only this digest, and store it in the cluster.
    */
   readonly legacyInput: Digest;
 }
@@ -51,14 +51,16 @@ export function digestsOfTree(descriptor: Descriptor, tree: PackageFiles): Input
     return { legacyInput, input: digestOf(inputsOf(descriptor, tree)) };
   } catch (error) {
     if (error instanceof FileError || !isKeelsonError(error)) throw error;
-    // Fall back to the legacy digest. The render fails with the same error, and reports it.
+    // The inputs are invalid, for example because a values file does not parse. Fall back to the digest of the raw bytes.
+    // The error need not be reported here: rendering the package fails with the same error, and reports it.
     return { legacyInput, input: legacyInput };
   }
 }
 
 /**
- * The input digest of a package, including its `valuesFrom` values. It uses the merged values, so moving a value, for
- * example from a values file to a ConfigMap, does not change it. Undefined if the inputs cannot be read.
+ * The input digest of a package, including its `valuesFrom` values. The chart values are merged before they are hashed. So
+ * the digest stays the same if a value only moves, for example from a values file to a ConfigMap. Undefined if the inputs
+ * cannot be read.
  */
 export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Digest | undefined {
   try {

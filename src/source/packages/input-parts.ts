@@ -8,7 +8,10 @@ import type { ValidPackage } from "./find-packages.ts";
 import { mergedInputOf } from "./input-digest.ts";
 import { valueLeaves } from "./value-sources.ts";
 
-/** Digests of a chart's input. They are stored in the same Secret as the chart's render. */
+/**
+ * Digests of a chart's input, which is the data that rendering reads. They are stored in the same Secret as the chart's
+ * rendered output.
+ */
 export interface InputParts {
   /** The digest of everything in the chart's render input except the chart values. */
   readonly rest: string;
@@ -22,7 +25,9 @@ export interface ValueChange {
   readonly change: "added" | "changed" | "removed";
 }
 
-/** The size limit for the value digests, because a package's stored record has to fit into one Secret. */
+/**
+ * The size limit for the value digests, because they have to fit into one Secret together with the chart's rendered output.
+ */
 const MAX_BYTES = 150_000;
 
 /**

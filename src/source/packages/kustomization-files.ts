@@ -21,8 +21,8 @@ const PLUGIN_PATH_FIELDS = ["path", "paths", "files", "envs", "env", "targetFile
 export type Reading = "yaml" | "text";
 
 /**
- * The files that kustomize reads for a kustomization file. Every path is checked in advance, because kustomize has no offline
- * mode and follows `../` out of the package.
+ * The files that kustomize reads for a kustomization file. Every path is checked before kustomize runs, because kustomize
+ * itself would download remote paths and follow `../` out of the package.
  *
  * @throws KeelsonError for a path that is remote, missing, empty or outside the package
  */
@@ -53,8 +53,8 @@ export function kustomizationFiles(tree: PackageFiles, root: string): ReadonlyMa
   };
   const read = ({ file, field, written }: Reference, path: string | undefined, isPlugin: boolean): void => {
     if (path !== undefined) add(path, field.includes("Generator") ? "text" : "yaml");
-    // If a plugin's configuration refers to files, treat every file of the package as an input. Those paths cannot be
-    // resolved here, because they are relative to whichever kustomization uses the plugin.
+    // A kustomize plugin's configuration may refer to files. Those paths are relative to whichever kustomization uses the
+    // plugin, so they cannot be resolved here. To be safe, assume that kustomize reads every file of the package.
     if (isPlugin && namesFiles(file, path === undefined ? written : (tree.get(path)?.derive(copyOf) ?? "")))
       for (const each of tree.keys()) add(each, "text");
   };

@@ -16,7 +16,7 @@ export function namesObject(
     return [...tree].some(([path, file]) => /\.ya?ml$/.test(path) && file.derive(namedIn).has(`${kind} ${name}`));
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
-    // The file has changed since the snapshot, so it may name any object.
+    // A file has changed since the snapshot and cannot be checked. Assume that it names the object.
     return true;
   }
 }

@@ -19,7 +19,10 @@ const MASK = "***";
 const SENSITIVE_KEY =
   /pass(?:word|phrase|wd)?s?$|secrets?$|tokens?$|credentials?$|(?:api|access|secret|private|license|account|tls)[-_.]?key$|^auth$/i;
 const SENSITIVE_TEXT = /:\/\/[^/\s]*:[^/\s]*@|PRIVATE KEY-----/;
-/** The minimum length for a substring match when a value is compared with a secret. A shorter text must match exactly. */
+/**
+ * Chart values are compared with secrets by substring search. A text shorter than this would match by accident, so it must
+ * be equal instead.
+ */
 const MIN_PART = 4;
 
 /**

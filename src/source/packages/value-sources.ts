@@ -84,8 +84,8 @@ export function describeValueSources(found: ValidPackage, message: string): stri
     return extra === undefined ? [keys] : extra.split(", ").map((key) => [...keys, key.slice(1, -1)]);
   });
   if (!named.some(({ length }) => length > 0)) return "";
-  // Find the values that match each path in the error. If none matches, compare again without the first key of each value's
-  // path. An error in a subchart omits that key: for example, it reports `db.port` as `port`.
+  // Find the values that match each path in the error. An error from a subchart omits the subchart's key: it reports
+  // `db.port` as `port`. So if no value matches, compare again without the first key of each value's path.
   const overlaps = (keys: readonly string[], path: readonly string[]): boolean =>
     keys.length > 0 && path.length > 0 && path.every((key, at) => (keys[at] ?? key) === key);
   const values = sourcedValues(found);

@@ -13,8 +13,8 @@ export interface PackageContent {
   readonly warnings?: readonly string[] | undefined;
   readonly annotations?: DescriptorAnnotations | undefined;
   /**
-   * The package's empty template files. If a file rendered objects before it became empty, Keelson does not prune them
-   * automatically.
+   * The package's template files that are empty. If such a file produced objects before it became empty, those objects are
+   * not pruned automatically, because the file may have been emptied by accident.
    */
   readonly blank?: readonly string[] | undefined;
 }

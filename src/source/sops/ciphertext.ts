@@ -73,8 +73,9 @@ function macOf(document: Document | undefined): unknown {
 function hasCiphertext(document: Document, path: string): boolean {
   if (allowsCiphertext(contentOf(document))) return false;
   if (/^[\w.-]+=ENC\[AES256_GCM,/m.test(document.text)) return true;
-  // If the document does not parse, search its text for the SOPS marker. Skip Helm templates: they may render an object
-  // that another controller decrypts.
+  // If the document does not parse, search its text for the SOPS marker. Skip Helm templates, which usually do not parse as
+  // YAML. Ciphertext in a template can be intentional: the rendered object may be decrypted in the cluster by another
+  // controller.
   if (document.kind === "fault") return !path.includes("/templates/") && document.text.includes(MARK);
   return leavesOf(document.value).some(({ value }) => isCiphertext(value));
 }

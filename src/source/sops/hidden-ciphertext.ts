@@ -4,8 +4,8 @@ import { CIPHERTEXT_ANNOTATION, fieldOf, leavesOf } from "../../object/index.ts"
 const VALUE = /ENC\[AES256_GCM,data:[^,\s]*,iv:[^,\s]+,tag:/;
 /**
  * Search strings that find the SOPS marker `ENC[AES256_GCM,data:` inside base64 text. The marker is split into two pieces,
- * so that if a line break in the base64 text cuts one piece, the other still matches. Each piece is encoded at all three
- * base64 alignments.
+ * so that if a line break in the base64 text cuts one piece, the other still matches. Base64 encodes bytes in groups of
+ * three, so a piece has three possible encodings, depending on where it starts. All three are included.
  */
 const ENCODED = ["ENC[AES256", "GCM,data:"].flatMap((text) =>
   [0, 1, 2].map((offset) => btoa("   ".slice(0, offset) + text).slice([0, 2, 3][offset], -4)),

@@ -111,9 +111,9 @@ async function outcomeOf(
 }
 
 /**
- * Returns an error if a file still contains ciphertext after any decryption, for example a value pasted from another
- * encrypted file. Input files of Helm and kustomize are exempt: their ciphertext is an error only if it reaches the
- * rendered output.
+ * Returns an error if a file still contains ciphertext that sops did not decrypt, such as a value pasted from another
+ * encrypted file. The input files of Helm and kustomize are not checked here. Ciphertext in them is an error only if it
+ * reaches the rendered output.
  */
 function ciphertextIn(bytes: Uint8Array, use: Use): KeelsonError | undefined {
   if (use === "input" || !mayBeEncrypted(bytes)) return undefined;
@@ -142,8 +142,8 @@ function withOutcomes(loaded: LoadedFile, path: string, byPath: ReadonlyMap<stri
 }
 
 /**
- * Combines a package's file with the result of decrypting it. If decryption failed, the error is thrown only when a render
- * reads the file. This cluster may never need the file: for example, it may be a values file for another cluster.
+ * Combines a package's file with the result of decrypting it. If decryption failed, the error is not thrown until the file
+ * is read for rendering. That may never happen: for example, the file may contain the values for another cluster.
  */
 function memberOf(file: PackageFile, name: string, outcome: Outcome = "plain"): PackageFile | DecryptedFile {
   if (outcome === "plain") return file;

@@ -66,8 +66,8 @@ function confidentialIn({ plain, stored }: Decrypted): readonly unknown[] {
 }
 
 /**
- * Fields that are never masked, even though sops encrypts them by default. Other objects refer to an object by these
- * fields.
+ * Fields that are never masked in output, even though sops encrypts them by default. They cannot stay secret, because other
+ * objects use them to refer to the object.
  */
 const NOT_CONFIDENTIAL = /^(?:apiVersion|kind|metadata\.(?:name|namespace|labels\..*))$/;
 
@@ -95,7 +95,8 @@ function standInFor(document: Document): unknown {
     if (isJsonObject(value)) return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, visit(part)]));
     if (!isCiphertext(value)) return value;
     const type = /type:(\w+)\]$/.exec(String(value))?.[1];
-    // The placeholder for a string must be valid both as base64 and as an object name.
+    // An encrypted string may be a value in a Secret's `data` or an object's name. Its placeholder must therefore be valid
+    // both as base64 and as a name.
     return type === "bool"
       ? false
       : type === "int" || type === "float"
@@ -130,8 +131,8 @@ function marked(documents: readonly Decrypted[], use: Use): Uint8Array {
     if (String(kind).endsWith("List") && Array.isArray(items))
       return { ...plain, items: items.map((item, at) => mark(item, [fieldOf(stored, "items")].flat()[at])) };
     const leaves = decryptedLeaves(plain, stored).filter(({ keys }) => !/^metadata\.labels\./.test(keys.join(".")));
-    // Give each override its own annotation key. With a shared key, merging the override would overwrite the list of masked
-    // fields from the target object or from another override.
+    // Add a suffix to the annotation's key, so that each override has its own key. An override is merged into its target
+    // object. With a shared key, its list of masked fields would overwrite the target's list, or another override's.
     const suffix = use === "override" ? `-${contentDigest(leaves.map(({ keys }) => keys).join()).slice(0, 8)}` : "";
     return withMaskedLeaves(plain, leaves, MASKED_ANNOTATION + suffix);
   };

@@ -1,6 +1,7 @@
-// Replaces a package's secret values with placeholders (stand-ins), so that the package can be rendered a second time
-// without its secrets. A field that is equal in both renders does not depend on a secret, no matter how a template encodes
-// values. The placeholders are derived from the secrets, so they are confidential too.
+// Helps to find the fields of a package's rendered output that depend on secrets, so that they can be masked. The package
+// is rendered a second time, with its secret values replaced by placeholders (stand-ins). A field that is equal in both
+// outputs does not depend on a secret, no matter how a template encodes values. The placeholders are derived from the
+// secrets, so they are confidential too.
 
 import { contentDigest, readDocuments } from "../../manifest/index.ts";
 import { isJsonObject, type JsonObject, stringifyJson } from "../../object/index.ts";
@@ -31,8 +32,8 @@ export function standInText(text: string): string {
 }
 
 /**
- * Copies the package, and replaces its {@link confidentialValues} with placeholders. Only values that Helm or kustomize
- * could transform are replaced.
+ * Copies the package, and replaces its {@link confidentialValues} with placeholders. The replacement covers the inputs that
+ * Helm or kustomize could transform: the chart values and the package's decrypted files.
  */
 export function withStandIns<T extends PackageWithValues>(found: T): T {
   const secrets = new Set(confidentialValues(found));

@@ -14,7 +14,7 @@ export type ValuesObject =
 
 /**
  * The content of each optional `valuesFrom` reference, keyed by `KIND/NAME/KEY`. It is stored with the package's rendered
- * output.
+ * output, so that it can still be used if the referenced object is deleted.
  */
 export type OptionalValues = Readonly<Record<string, string>>;
 
@@ -28,8 +28,9 @@ export interface PackageWithValues extends ValidPackage {
   /** The optional references whose objects were deleted. Their last stored values are used instead. */
   readonly kept?: readonly string[];
   /**
-   * The input digest as earlier Keelson releases computed it. Those releases applied each `targetPath` in list order
-   * instead of last. Set only if that order gives Helm different values.
+   * The input digest as earlier Keelson releases computed it. Those releases applied the `valuesFrom` entries strictly in
+   * list order, whereas this release applies the entries with a `targetPath` last. Set only if the two orders give Helm
+   * different values.
    */
   readonly formerInput?: Digest;
 }
@@ -87,9 +88,9 @@ export function withClusterValues(
   }
   return {
     ...found,
-    // The input digest includes the key of each optional reference that has content. So adding such a reference triggers a
-    // render even if the merged values stay the same. That render stores the content, for use if the object is deleted
-    // later.
+    // The content of an optional reference is stored, for use if its object is deleted later. It is stored only when the
+    // package is rendered. So the input digest includes the key of each optional reference that has content. Adding such a
+    // reference then triggers rendering, even if the merged values stay the same.
     ...withAdditions(found, additions, Object.keys(optionalValues)),
     filesInput: found.input,
     clusterLayers,
@@ -100,8 +101,9 @@ export function withClusterValues(
 }
 
 /**
- * Adds the `valuesFrom` values to the descriptor and the input digest. The digest is stored in clusters, so it is computed
- * as in earlier Keelson releases: from all values merged in list order, including those with a `targetPath`.
+ * Adds the `valuesFrom` values to the descriptor and the input digest. The digest is computed from all values merged in
+ * list order, including those with a `targetPath`. This matches the digests that earlier Keelson releases stored in
+ * clusters; a different digest would make the package render again.
  */
 function withAdditions(
   { input: files, descriptor: written, tree = new Map() }: ValidPackage,
@@ -120,8 +122,9 @@ function withAdditions(
   const former = { ...written, clusterValues: inOrder };
   if (clusterTargets.length === 0 || mergedInputOf(former, tree) === mergedInputOf(descriptor, tree))
     return { input: formerInput, descriptor };
-  // `inOrder` lacks a `targetPath` value if a later values file overwrites it. Helm still gets that value, because
-  // `targetPath` values are applied last. In that case, add the `targetPath` values to the digest.
+  // The digest must change whenever Helm's values change. `inOrder` is not always enough for that: it lacks a `targetPath`
+  // value that a later values file overwrites. Helm still gets that value, because `targetPath` values are applied last. If
+  // `inOrder` lacks such a value, add the `targetPath` values to the digest.
   const isCovered = equalJson(clusterTargets.reduce(withTarget, inOrder), inOrder);
   return { input: isCovered ? formerInput : digestOf([formerInput, clusterTargets]), descriptor, formerInput };
 }
