@@ -16,8 +16,8 @@ async function backupOf({ cluster }: World): Promise<Backup> {
 }
 
 /**
- * Stops the daemons and restores keelson-system from `older`, or from a fresh backup. The restored objects have new uids
- * and no managedFields. With `onlyRecords`, restores only the Secrets that contain the packages' records.
+ * Stops the daemons and restores keelson-system from `older`, or from a fresh backup. The restored objects have new uids and
+ * no managedFields. With `onlyRecords`, restores only the Secrets in which Keelson stores the rendered packages.
  */
 export async function restoreState(world: World, older?: Backup, onlyRecords = false): Promise<void> {
   const chosen = (backup: Backup): Backup =>

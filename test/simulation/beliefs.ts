@@ -5,39 +5,42 @@ export class Beliefs {
   /** Add-ons that a user has rolled back. */
   readonly pinned: Set<string> = new Set();
   readonly paused: Set<string> = new Set();
-  /** Packages whose `keelson refresh` may still be pending, for example until a pause ends. */
+  /**
+   * Packages for which a user has run `keelson refresh`, but which Keelson may not have rendered again yet. A pause, for
+   * example, delays the refresh.
+   */
   readonly refreshing: Set<string> = new Set();
   /**
-   * Charts that were installed in a mistyped namespace. This happens in only one of the simulation's two runs. Keelson
-   * stores the mistake as a version, so the chart's version history differs between the runs.
+   * Charts that were once installed in a mistyped namespace, which happens only in the disturbed run. Keelson stores that
+   * installation as a version, so such a chart has a different version history in each run.
    */
   readonly misplaced: Set<string> = new Set();
   isSetPinned = false;
   /** True while an extra chart cannot be applied. That chart is not under test, and only one of the two runs has it. */
   hasBrokenNeighbour = false;
   /**
-   * True if earlier versions of any add-on may be missing, because the previous Keelson release has stored a revision. That
-   * release keeps only the newest revisions, as many as `--revisions` says.
+   * True if earlier versions of any add-on may have been deleted. This can happen when the previous Keelson release stores a
+   * revision, because that release keeps only the newest `--revisions` revisions.
    */
   mayLackVersions = false;
   /**
-   * Add-ons whose objects were deleted when all add-ons were rolled back together. This does not count as an uninstall, so
-   * restoring such an add-on is an upgrade.
+   * Add-ons whose objects were deleted by a rollback of all add-ons to an earlier revision. Keelson does not treat that as
+   * an uninstall. If such an add-on comes back, it is therefore upgraded and runs no install hook.
    */
   readonly deletedByRollback: Set<string> = new Set();
   /**
-   * For each add-on, the versions that Keelson rolled back automatically. An entry names the version and the replica count,
-   * which an override can change.
+   * For each add-on, the versions that Keelson rolled back automatically. Each entry includes the replica count, so the same
+   * version with another replica override is a different entry.
    */
   readonly rejected: Map<string, Set<string>> = new Map();
   /**
-   * For each add-on, the versions that consecutive edits have applied, oldest first. Some actions, such as a rollback,
-   * reset the list.
+   * For each add-on, the versions that have run one after the other, oldest first. Used to predict the target of
+   * `keelson rollback`. The list is cleared when that target becomes uncertain, for example after a rollback.
    */
   readonly lineage: Map<string, string[]> = new Map();
   /**
-   * Pairs of revision numbers that were current at the same moment in the simulation's two runs. The undisturbed run's
-   * number comes first.
+   * The revisions so far, as pairs of numbers: the undisturbed run's, then the disturbed run's. The two revisions of a pair
+   * were current at the same moment.
    */
   readonly revisions: (readonly number[])[] = [];
 

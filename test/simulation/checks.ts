@@ -39,8 +39,8 @@ function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
 }
 
 /**
- * Returns the `state` and `stage` of an add-on's status as text, for comparing the simulation's two runs. Omits details
- * that a disturbance, such as a failover, may legitimately change.
+ * Returns an add-on's `state` and `stage` from the status as text, so that the simulation's two runs can be compared. Omits
+ * the details that may rightly differ after a disturbance, such as a failover.
  */
 function comparableStatus(
   { beliefs, source, disturbed }: Simulation,
@@ -49,22 +49,25 @@ function comparableStatus(
 ): string {
   if (entry === undefined) return "not listed";
   const [isPaused, { hasTypo }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
-  // Ignore the state if a rollback of all add-ons may have removed the ConfigMap from which the chart reads its values.
+  // Ignore the state if the chart may have lost its values. With the layout `declared`, the values are in a ConfigMap that
+  // is itself an add-on, and a rollback of all add-ons may have removed that ConfigMap.
   const mayLackValues = beliefs.isSetPinned && disturbed.layoutOf(addon).values === "declared";
-  // Also ignore the state of a pinned add-on with a typo. If its files do not parse, Keelson cannot tell that a renamed
-  // folder still belongs to the same add-on.
+  // Also ignore the state of a rolled-back add-on whose files do not parse. The disturbed run may have renamed its folder,
+  // and without readable files Keelson cannot match the new folder to the add-on.
   const isUnknown = mayLackValues || (hasTypo && (beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id)));
-  // Ignore the state of a paused add-on. Keelson may need an apply to find out whether the add-on is in sync, and a pause
-  // forbids applies. Also treat `broken` as `failed`, because a kind that is no longer served can cause either state,
-  // depending on when API discovery last ran.
+  // Ignore the state of a paused add-on: Keelson may need an apply to find out whether it is in sync, and a pause forbids
+  // applies.
+  // Treat `broken` as `failed`. If a kind is no longer served, the time of the last API discovery decides which of these two
+  // states Keelson reports.
   const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state.replace("broken", "failed");
-  // If a chart has both a dependency and a render error, accept either stage. The previous leader may have reported
-  // `failed`, but a new leader reports `waiting`, because it waits for the dependency before it renders the chart.
+  // If a chart has both a dependency and a render error, treat the stages `failed` and `waiting` as equal. A leader that has
+  // tried to render the chart reports `failed`. After a failover, the new leader first waits for the dependency, and so
+  // reports `waiting`.
   const failsToRender = addon.after !== undefined && source.addons[addon.id]!.release.flaw === "render";
   if (failsToRender && (entry.stage === "waiting" || entry.stage === "failed")) return "not rendered";
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
-  // Treat the stage `failed` as `paused` during a pause. A new leader does not render a paused chart, so it cannot report a
-  // failure that the previous leader saw.
+  // During a pause, treat the stage `failed` as `paused`. After a failover, the new leader does not render a paused chart,
+  // so it never sees the failure that the previous leader reported.
   return `${state} (${isPaused && entry.stage === "failed" ? "paused" : entry.stage})`;
 }
 
@@ -139,7 +142,7 @@ function requireProgress(simulation: Simulation, [status]: Statuses): void {
   }
 }
 
-/** Runs the checks that may fail at first and pass after a longer wait. */
+/** Runs the checks that depend on Keelson having finished its work. If one fails, the caller waits and tries again. */
 export async function checkOutcome(simulation: Simulation): Promise<void> {
   const statuses = await simulation.both((world) => world.status());
   for (const { name, isBusy } of simulation.worlds)
@@ -157,9 +160,9 @@ const isUpgrade = ({ key, what }: Effect): boolean =>
   what === "succeeded" || (what !== "deleted" && /^(Secret|Deployment)\//.test(key));
 
 /**
- * Whether this is a Deployment change that happened ten minutes after the add-on's pre hook began to hang. Keelson suspends
- * changes to an add-on during a pre hook, but resumes them after ten minutes if the hook's Pod has not started. Such a
- * change can therefore happen during any simulation step.
+ * Whether this Deployment change happened because Keelson stopped waiting for a hanging pre hook. Keelson changes nothing in
+ * an add-on while its pre hook runs, but gives up waiting after ten minutes if the hook's Pod has not started. Those ten
+ * minutes can end during any later step, even a step for another add-on.
  */
 function endsWaitForHook({ cluster }: World, { key, addon, at }: Effect): boolean {
   const hook = cluster.effects.all.findLast((each) => each.addon === addon && each.what === "started");
@@ -167,7 +170,7 @@ function endsWaitForHook({ cluster }: World, { key, addon, at }: Effect): boolea
   return hangs && Math.abs(at - hook.at - 600_000) < 5_000;
 }
 
-/** Runs the checks whose failure is final, so that waiting longer cannot help. */
+/** Checks that no forbidden change has happened. Waiting cannot undo such a change, so a failure here is final. */
 export function checkEffects(simulation: Simulation): void {
   const { addons, beliefs, sources, source, touched } = simulation;
   for (const world of simulation.worlds) {
@@ -270,8 +273,8 @@ export async function observe(simulation: Simulation): Promise<void> {
 
 function noteLineage({ beliefs, source }: Simulation, id: string, running: string | undefined): void {
   const lineage = beliefs.lineage.get(id) ?? [];
-  // Detect a running version that no stored revision contains. This happens if the revisions were lost while a pause kept
-  // an earlier version running.
+  // Detect a running version that is in no stored revision, and so cannot be a rollback target. This happens if the
+  // revisions were lost while a pause kept an earlier version running.
   const isUnstored = lineage.length === 0 && beliefs.paused.has(id) && running !== stampOf(source, id);
   if (running === undefined || isUnstored || beliefs.isPinned(id) || source.addons[id]!.isRemoved)
     beliefs.lineage.delete(id);

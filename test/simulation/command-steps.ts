@@ -1,5 +1,5 @@
 // Simulation steps that run Keelson commands with side effects, or change the cluster as another client would. Each step
-// happens in both runs, undisturbed and disturbed.
+// happens in both simulated clusters: the one with disturbances, such as failovers, and the one without.
 import { CRDS, pathOf, SYSTEM } from "./cluster.ts";
 import { awaitsAdoption, wasUninstalled } from "./deletions.ts";
 import { describeEffect } from "./effects.ts";
@@ -30,8 +30,8 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
   const running = simulation.running(addon);
   if (isRemoved || hasTypo || beliefs.isHeld(addon.id) || addon.after !== undefined || lineage.at(-1) !== running)
     return undefined;
-  // Make no prediction if the previous version may have been rolled back automatically. `keelson rollback` skips such a
-  // version, even if `keelson resume` has applied it again.
+  // Make no prediction if Keelson may once have rolled the previous version back automatically. `keelson rollback` never
+  // chooses such a version as its target, even if `keelson resume` has since applied it again.
   const mayBeRejected =
     has(addon, "auto-rollback") && /image|invalid|post-/.test(releaseOf(lineage.at(-2) ?? "v0/good").flaw ?? "");
   if (running === stampOf(source, addon.id)) return mayBeRejected ? undefined : lineage.at(-2);
@@ -39,17 +39,19 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
 }
 
 async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
-  // If the chart once ran in a mistyped namespace, its version history differs between the simulation's two runs. Roll it
-  // back only if the target version is known to be newer than that mistake.
+  // A chart that once ran in a mistyped namespace has an extra version in the disturbed run, so the two runs could roll back
+  // to different versions. Continue only if the target is predictable, which means that it is newer than that mistake.
   if (simulation.beliefs.misplaced.has(addon.id) && rollbackTarget(simulation, addon) === undefined) return;
-  // Skip a pinned add-on that was once uninstalled: the revisions that contained its earlier versions may have expired.
+  // Skip a pinned add-on that was once uninstalled, because Keelson may have deleted the revisions with its earlier
+  // versions.
   if (simulation.beliefs.isPinned(addon.id) && wasUninstalled(simulation.calm, addon)) return;
-  // The earlier versions of an uninstalled add-on are lost when Keelson deletes the old revisions that contain them.
+  // Find out whether Keelson may have deleted the version to roll back to. For example, the earlier versions of an
+  // uninstalled add-on last only as long as the old revisions that contain them.
   const { beliefs, calm } = simulation;
   const mayBeExpired = beliefs.isPinned(addon.id) || beliefs.mayLackVersions || wasUninstalled(calm, addon);
   if (mayBeExpired || has(addon, "capabilities")) {
-    // Skip the rollback if a dry run finds no usable target. Only the last five versions are kept, and an old version may
-    // need an API that is gone.
+    // Skip the rollback if a dry run finds no usable target. The target may have expired, because Keelson keeps only the
+    // last five versions. It may also need an API that the cluster no longer serves.
     const previews = await simulation.both((world) => world.keelson(["rollback", world.nameOf(addon), "--dry-run"]));
     const isExpired = mayBeExpired && previews.some(({ err }) => /expired|no earlier|history has no add-on/.test(err));
     if (isExpired || previews.every(({ err }) => err.includes("no longer serves"))) return;
@@ -76,8 +78,9 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
 async function rollbackSet(simulation: Simulation, back: number): Promise<void> {
   const { beliefs, worlds, addons } = simulation;
   const revisions = beliefs.revisions.at(-2 - back);
-  // Skip the rollback while an unrelated chart cannot be applied. A later `keelson resume` applies the changes of all
-  // add-ons together, so that chart would delay the deletions of the other add-ons.
+  // Skip the rollback while the disturbed run's extra chart, which is not under test, is broken. A later `keelson resume`
+  // would apply the changes of all add-ons together. The broken chart would then delay the other add-ons' deletions, in that
+  // run only.
   if (revisions === undefined || beliefs.hasBrokenNeighbour) return;
   const revisionIn = (world: World): string => String(revisions[worlds.indexOf(world)]);
   const previews = await simulation.both((world) => world.keelson(["rollback", revisionIn(world), "--dry-run"]));
@@ -121,8 +124,8 @@ async function checkRetry(simulation: Simulation, addon: Addon, how: string): Pr
 }
 
 /**
- * Whether Keelson may not know the add-on by its current name. If a rolled-back add-on's folder is renamed and its files do
- * not parse, Keelson cannot tell that the folder belongs to that add-on.
+ * Whether Keelson may fail to recognize the add-on by its current name. This happens if a rolled-back add-on's folder was
+ * renamed while its files do not parse: Keelson then cannot match the new folder to the add-on.
  */
 function hasLostName({ source, beliefs, disturbed }: Simulation, addon: Addon): boolean {
   const isRolledBack = beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id);
@@ -153,8 +156,10 @@ async function followAdvice(simulation: Simulation, addon: Addon, pick: number):
     simulation.require(own !== undefined, "Comparison/advice", `only the undisturbed status says "${chosen.purpose}"`);
     const { args } = own ?? chosen;
     const { code, err } = await world.keelson(args);
-    // Accept some non-zero exit codes: `plan` uses them to report changes and errors, and `prune` exits with 1 until
-    // confirmed. `rollback` refuses a version that needs an API which is gone.
+    // Accept the expected non-zero exit codes:
+    // - `plan` uses them to report changes and errors.
+    // - `prune` exits with 1 until the deletion is confirmed.
+    // - `rollback` rejects a version that needs an API which the cluster no longer serves.
     const isRefused = verb === "rollback" && err.includes("no longer serves");
     const works = code === 0 || (verb === "plan" && code !== 2) || (verb === "prune" && code === 1) || isRefused;
     simulation.require(
@@ -198,8 +203,8 @@ async function drift(simulation: Simulation, addon: Addon, how: string): Promise
     beliefs.paused.has(addon.id)
   )
     return;
-  // Skip the ConfigMap if its prune is held, because Keelson does not revert drift in such an object. This can happen after
-  // all add-ons were rolled back to a revision without the ConfigMap.
+  // Skip the ConfigMap if it is waiting to be pruned, because Keelson does not revert drift in such an object. This can
+  // happen after all add-ons were rolled back to a revision without the ConfigMap.
   if ((await simulation.calm.status())?.held.objects.some(({ object }) => object.name === name)) return;
   const path = pathOf("ConfigMap", name);
   await simulation.both(({ cluster }) =>
@@ -257,8 +262,8 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
   prune: {
     weight: 3,
     play: async (simulation, addon) => {
-      // Like a real user, do not confirm the deletion if `keelson prune` prints a warning, or lists an object that has only
-      // moved to another add-on.
+      // Act like a careful user, and read the list of `keelson prune` first. Do not confirm it if it has a warning. Also do
+      // not confirm it if it lists `claim` or `settings`, because these objects move between add-ons.
       const lists = await simulation.both((world) => world.keelson(["prune", world.nameOf(addon)]));
       if (!lists.some(({ out }) => /\/(claim|settings)\b|Fix the source first/.test(out)))
         await order(simulation, addon, "prune", "--yes");
@@ -290,8 +295,9 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     play: (simulation) => {
       for (const { id } of simulation.addons.filter((each) => has(each, "capabilities"))) {
         simulation.beliefs.lineage.delete(id);
-        // The API change makes Keelson render the chart again. A paused chart may be in sync with the new render, and then
-        // the add-ons that depend on it stop waiting. So allow those add-ons to change in this step.
+        // Allow the add-ons that depend on a paused chart to change in this step. The API change makes Keelson render the
+        // chart again. If the chart's live objects match the new render, the chart is in sync, and the dependent add-ons
+        // stop waiting for it.
         const dependents = simulation.addons.filter(({ after }) => after === id && simulation.beliefs.paused.has(id));
         simulation.touch(...dependents.map((each) => each.id));
       }

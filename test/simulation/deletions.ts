@@ -17,7 +17,10 @@ interface Reported {
 /** The prune rules that delay a deletion only until every add-on is applied and healthy. */
 const WAITS_FOR_ADDONS = ["change-incomplete", "package-not-rendered", "upgrade-not-healthy", "doubtful-source"];
 
-/** Returns the outcome and prune rules of each removed object in `held`, by `Kind/name`. See docs/reference/prune.md. */
+/**
+ * Returns the outcome and the prune rules of each removed object, by `Kind/name`. `held` is the part of a status or plan
+ * that lists the objects which Keelson has not deleted yet. See docs/reference/prune.md.
+ */
 function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "outcome" | "rules">> {
   const { objects = [], waiting = [], findings = [] } = held ?? {};
   return new Map(
@@ -31,8 +34,8 @@ function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "o
 }
 
 /**
- * Whether the add-on waits for `keelson adopt`, and the status message says so. Adoption is needed if an uninstall kept the
- * add-on's password, and the chart or its values have changed since.
+ * Whether the add-on waits for `keelson adopt`, as the status `message` says. An uninstall keeps the add-on's password. If
+ * the add-on then returns with another chart or other values, a user must run `keelson adopt` first.
  */
 export function awaitsAdoption(world: World, addon: Addon, message = ""): boolean {
   const [{ effects }, { id }] = [world.cluster, addon];
@@ -67,7 +70,8 @@ export class Deletions {
     for (const { key, what, addon } of simulation.effectsIn(world)) {
       const reported = this.#reported.get(world)?.get(key);
       if (what !== "deleted" || reported === undefined || reported.outcome === "will be deleted") continue;
-      // Skip the check if the source was edited since the report, because the object may have been declared again.
+      // Skip the check if the source was edited since Keelson reported the outcome. An edit may have declared the object
+      // again, which makes the report obsolete.
       const isEdited = (source: Source): boolean =>
         addon === "" ? source !== reported.source : source.addons[addon] !== reported.source.addons[addon];
       if (simulation.sources.slice(simulation.sources.lastIndexOf(reported.source)).some(isEdited)) continue;
@@ -79,8 +83,9 @@ export class Deletions {
   }
 
   /**
-   * Checks that each object of a removed add-on is gone or has a reported outcome, and that no prune still waits once all
-   * add-ons are healthy.
+   * Once all add-ons are healthy, checks two things:
+   * - Each object of a removed add-on is gone, or the status says why it still exists.
+   * - No prune is still waiting for the add-ons to become healthy.
    */
   checkOutcomes(world: World, status: StatusReport | undefined): void {
     const simulation = this.#simulation;
@@ -108,14 +113,17 @@ export class Deletions {
     }
   }
 
-  /** Checks the objects that a plan said it would not delete: the status must later report the same outcome for each. */
+  /**
+   * Checks that the status agrees with an earlier plan about each removed object: whether it stays, needs a confirmation or
+   * will be deleted.
+   */
   async checkPlan(world: World, planned: HeldReport): Promise<void> {
     const [before, after] = [outcomesIn(planned), outcomesIn((await world.cluster.status())?.held)];
     const ids = [...MOVABLES, ...this.#simulation.addons.map(({ id }) => id)];
     for (const key of new Set([...before.keys(), ...after.keys()])) {
       if (!ids.includes(key.split(/[/-]/)[1] ?? "")) continue;
       // Skip an object whose prune waits until a package is rendered, for example because the object moved into a paused
-      // chart. The plan does not list such an object, because a plan shows the state after all waiting has ended.
+      // chart. Only the status lists such an object. A plan omits it, because a plan predicts the state after the wait.
       if (!before.has(key) && after.get(key)?.rules.includes("package-not-rendered")) continue;
       const [said, became] = [before, after].map((each) => each.get(key)?.outcome ?? "will be deleted");
       const message = `${world.name}: the plan says that ${key} ${said}, and the status that it ${became} (${after.get(key)?.rules})`;

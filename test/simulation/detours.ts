@@ -6,10 +6,16 @@ import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout, stampOf } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 
-/** The `release.note` of a temporary add-on version that Keelson must never apply. Only one of the two runs gets it. */
+/**
+ * A marker for `release.note`. It marks a temporary version of an add-on that Keelson must never apply. Only the disturbed
+ * run gets such versions.
+ */
 export const DETOUR = "detour";
 
-/** Changes an add-on in a way that must not affect its objects, and reverts the change. */
+/**
+ * In the disturbed run, makes a temporary change to an add-on, such as a typo, and reverts it. The add-on's objects must not
+ * change.
+ */
 async function detour(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine } = simulation;
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
@@ -26,18 +32,19 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
   if (pauses && (await disturbed.keelson(["pause", name])).code !== 0) return;
   if (pauses) await machine.sleep(1_000);
   await simulation.publish(disturbed, changed(source, addon.id, edit));
-  // Restore a removed add-on quickly: unless it is paused, it is uninstalled once --prune-settle has passed.
+  // With `away`, restore the removed add-on quickly. It is not paused, so Keelson would uninstall it once --prune-settle has
+  // passed.
   await machine.sleep(how === "away" ? 1_000 : 7_000);
   await simulation.publish(disturbed);
   if (!pauses) return;
-  // Unpause before --prune-settle has passed, so that a package is not rendered again yet.
+  // Wait less than --prune-settle, so that the pause ends before Keelson has rendered a restored package again.
   await machine.sleep(1_000);
   await disturbed.keelson(["unpause", name]);
 }
 
 /**
- * Puts a wrong name, namespace or mode into a chart's keelson.yaml for a while, and then corrects it. While the mode is
- * wrong, also edits the chart's values and reverts the edit. Keelson must not apply that edit.
+ * Puts a wrong name, namespace or mode into a chart's keelson.yaml for a while, and then corrects it. With a wrong mode
+ * (EnsureExists), it also edits the chart's values temporarily. Keelson must not apply that edit.
  */
 async function misdescribe(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine, addons } = simulation;
@@ -82,15 +89,15 @@ async function lend(simulation: Simulation, addon: Addon): Promise<void> {
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   const isRunning = simulation.running(addon)?.includes("/extra/") === true;
   if (!release.extra || !isRunning || isRemoved || hasTypo || beliefs.isHeld(addon.id)) return;
-  // Skip an unhealthy version that a user may have reapplied with `keelson resume`. If an object moved out of the add-on,
-  // Keelson would treat the result as a new version and roll it back again.
+  // Skip a broken version that a user may have reapplied with `keelson resume` after its automatic rollback. Moving an
+  // object out of the add-on creates a new version, which Keelson would roll back again.
   if (release.flaw !== undefined && has(addon, "auto-rollback") && !beliefs.isRejected(source, addon.id)) return;
   await withLayout(simulation, addon, { lendsExtra: true }, () => machine.sleep(9_000));
 }
 
 /**
- * Temporarily adds a Job with a TTL, as a plain manifest, to both runs of the simulation. After the Job has finished, turns
- * its folder into a package in the disturbed run only.
+ * Temporarily adds a Job with a TTL, as a plain manifest, to both runs of the simulation. After the Job has finished, the
+ * disturbed run turns the Job's folder into a package. That must not run the Job again.
  */
 async function packageJob(simulation: Simulation): Promise<void> {
   const { disturbed, beliefs } = simulation;
@@ -108,9 +115,9 @@ async function packageJob(simulation: Simulation): Promise<void> {
 }
 
 /**
- * Upgrades an add-on, rolls all add-ons back, reverts the files and runs `keelson resume`. In one of the two runs, the
- * add-on's folder or the whole directory is missing during the resume. Checks that the steps after the rollback do not
- * change the add-on.
+ * Upgrades an add-on, rolls all add-ons back, reverts the files and runs `keelson resume`. The reverted files match the
+ * running version, so nothing after the rollback may change the add-on. In the disturbed run, the add-on's folder or the
+ * whole directory is also missing during `keelson resume`.
  */
 async function undoSet(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, beliefs, disturbed, worlds, machine } = simulation;
@@ -172,7 +179,7 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
     law: "Undo",
     weight: 2,
     variants: ["name", "namespace", "mode"],
-    // Skip charts with a Job: once the Job is gone, a new render would run it again.
+    // Skip charts with a Job. The Job deletes itself when it has finished, so rendering the chart again would rerun it.
     fits: (addon) => addon.kind === "chart" && !has(addon, "job"),
     play: (simulation, addon, { how }) => misdescribe(simulation, addon, how!),
   },

@@ -1,5 +1,6 @@
-// The simulation runs twice and compares the results. Disturbances, such as failovers, are steps that happen in only one of
-// the runs. docs/reference/laws.md guarantees that they do not change the result.
+// The simulation runs the same steps in two clusters and compares the results. This file defines the disturbances: steps,
+// such as a failover, that happen in only one of the two runs. docs/reference/laws.md guarantees that they do not change the
+// result.
 import { restoreState } from "./backups.ts";
 import { pathOf, SYSTEM } from "./cluster.ts";
 import { NEIGHBOUR } from "./effects.ts";
@@ -19,9 +20,10 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
   const fresh = Math.floor(machine.now());
   const { beliefs, source: current, addons } = simulation;
   const isBroken = ["render", "slow-render", "pre-fails", "pre-hangs"].includes(how);
-  // Add no broken chart while a manifest file is unreadable or a prune is held. If an object is missing because of an
-  // unreadable file or an unrendered package, Keelson assumes that it may have moved into any add-on that has changed. Its
-  // deletion would then correctly wait for the broken chart, and the two runs would differ.
+  // Do not add a broken chart while a manifest file is unreadable or a prune is blocked. In those states an object may be
+  // missing from the source, and Keelson assumes that it may have moved into any changed add-on, including the new chart.
+  // The object's deletion would rightly wait for that chart. Only the disturbed run has the chart, so the two runs would
+  // differ.
   const isUnreadable = addons.some((each) => !isPackage(each) && current.addons[each.id]!.hasTypo);
   if (isBroken && (isUnreadable || (await disturbed.status())?.held.objects.length)) return;
   if (how === "gone") {
@@ -38,8 +40,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
       await machine.sleep(3_000);
     }
   } else if (!beliefs.isSetPinned) {
-    // Upgrade the unrelated chart only if the add-on set is not pinned. `keelson resume` applies all pending changes
-    // together, so this upgrade would no longer be independent of the add-ons under test.
+    // Upgrade the extra chart, which is not under test, only while the add-ons are not all pinned. Otherwise
+    // `keelson resume` would apply this upgrade together with the changes under test, and the upgrade could affect them.
     const addon: Addon = { id: NEIGHBOUR, kind: "chart", traits: ["pre-hooks", "crds", "generated"] };
     const release = {
       version: fresh,
@@ -56,8 +58,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
 
 function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) => Partial<Layout>): Promise<void> {
   const { disturbed, machine, source } = simulation;
-  // Change the file layout only if Keelson can still recognize the add-on by its keelson.yaml or its objects. If neither is
-  // readable, a renamed add-on would look like a new one.
+  // Change the file layout only while Keelson can recognize the add-on: by its keelson.yaml if it is a package, and
+  // otherwise by its objects. If these are unreadable or missing, a renamed add-on would look like a new one.
   const { isRemoved, hasTypo } = source.addons[addon.id]!;
   if (!hasTypo && (isPackage(addon) || !isRemoved))
     disturbed.layouts.set(addon.id, { ...disturbed.layoutOf(addon), ...change(Math.floor(machine.now() / 1000)) });
@@ -79,8 +81,8 @@ const heldIn = async (world: World): Promise<readonly string[]> =>
   (await world.status())?.held.objects.map(({ object }) => `${object.kind}/${object.name}`) ?? [];
 
 /**
- * Checks that a leader with outdated files keeps reconciling the Deployments after the other nodes have lost their files.
- * No Deployment may be newly listed as a held prune. `before` lists the prunes that were already held.
+ * Checks that the leader, whose files are outdated, keeps reconciling the Deployments after the other nodes have lost their
+ * files. The check fails if the status lists a Deployment as a blocked prune, unless it was already in `before`.
  */
 async function requireReconciled(simulation: Simulation, world: World, before: readonly string[]): Promise<void> {
   const dropped = (await heldIn(world)).filter((key) => key.startsWith("Deployment/") && !before.includes(key));
@@ -88,8 +90,8 @@ async function requireReconciled(simulation: Simulation, world: World, before: r
 }
 
 /**
- * Stops a follower node. If a node is already down, restarts that node instead and makes it the leader while it still has
- * its old files. It gets the new files later.
+ * Simulates a node that misses file updates. If all nodes are up, stops a follower. Otherwise restarts the stopped node,
+ * makes it the leader while it still has its old files, and only then gives it the new files.
  */
 async function lag(simulation: Simulation, n: number): Promise<void> {
   const { disturbed: world } = simulation;
@@ -117,11 +119,15 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
   world.deliver();
 }
 
-/** Stops the other nodes for a while, and lets a node write without holding kube-controller-manager's Lease. */
+/**
+ * Stops the other nodes for a while, and lets `node` write although it does not hold kube-controller-manager's Lease. It
+ * writes with `keelson apply --force-leader`, or as a daemon that uses Keelson's own Lease.
+ */
 async function writeAlone(simulation: Simulation, node: Node, how: "forced-apply" | "own-lease"): Promise<void> {
   const { disturbed: world } = simulation;
-  // Skip the forced apply if the node's entry in the ConfigMap `keelson-nodes` was lost while the node was down. Without
-  // the entry, Keelson treats the node as a workstation, and would apply its outdated files as a deliberate revert.
+  // The ConfigMap `keelson-nodes` has an entry for each control-plane node. Skip the forced apply if this node's entry was
+  // lost while the node was down. Keelson would then mistake the node for a user's workstation, and apply its outdated files
+  // as a deliberate revert.
   const entries = (await world.cluster.get(pathOf("ConfigMap", "keelson-nodes", SYSTEM)))?.data;
   if (how === "forced-apply" && entries?.[node.name] === undefined) return;
   const up = world.nodes.filter(({ isDown }) => !isDown);
@@ -136,8 +142,8 @@ async function writeAlone(simulation: Simulation, node: Node, how: "forced-apply
 }
 
 /**
- * Replaces the daemons by two Pods that mount the same ConfigMaps. The change reaches the first Pod's volume, that Pod stops,
- * and the second one leads for a while before its volume is updated.
+ * Delivers a source change to two daemons that run as Pods and read the add-ons from ConfigMap volumes. Only the first Pod's
+ * volume is updated at first. That Pod then stops, and the second Pod leads with its stale volume until that is updated too.
  */
 async function throughStaleVolume(simulation: Simulation): Promise<void> {
   const { disturbed: world, machine } = simulation;
@@ -161,8 +167,10 @@ async function throughStaleVolume(simulation: Simulation): Promise<void> {
 }
 
 /**
- * Gives a follower a release that the leader never gets. The change then reaches only the leader, and the follower leads for
- * a while before it gets the change too.
+ * Delivers a source change after a release that the leader has missed:
+ * 1. A follower gets a release that the leader never gets.
+ * 2. The leader gets the source change, and the follower does not.
+ * 3. The follower leads for a while, and only then gets the change too.
  */
 async function afterSkippedRelease(simulation: Simulation): Promise<void> {
   const { disturbed: world, machine } = simulation;
@@ -172,12 +180,14 @@ async function afterSkippedRelease(simulation: Simulation): Promise<void> {
   if (follower === undefined) return simulation.publish(world);
   const before = await entryOfLeader();
   world.copy(follower, { ...follower.files, "addons/base.yaml": tinyAddon("base", "skipped") });
-  // Wait for longer than one delivery may take.
+  // Keelson allows a release three minutes to reach all nodes. Wait longer than that, so that Keelson treats the follower's
+  // release as older than the leader's next change.
   await machine.sleep(200_000);
   follower.isDown = true;
   await simulation.publish(world);
   await simulation.settle();
-  // Some changes leave the leader's directory as it is, such as an edit of `valuesFrom`. The follower is then really ahead.
+  // Fail over only if the leader's directory has changed. Some changes, such as an edit of `valuesFrom`, touch no file. The
+  // follower's files are then really the newest, so it would be right to apply them.
   if ((await entryOfLeader()) !== before) {
     await world.elect(follower);
     await simulation.settle();
@@ -189,7 +199,8 @@ async function afterSkippedRelease(simulation: Simulation): Promise<void> {
 
 /** Saves a plan on the leader's node. Undefined if the plan has errors. */
 async function savePlan(world: World, machine: Machine): Promise<{ path: string; plan: Plan } | undefined> {
-  // Let the files settle first, because `keelson plan` does not wait for files that are being written.
+  // Wait until the files have been unchanged for a while, because `keelson plan` does not wait for files that are being
+  // written.
   await machine.sleep(3_000);
   const { code, out } = await world.keelson(["plan", "-o", "json"], world.leader);
   const path = world.directoryOf(world.leader, "plan.json");
@@ -220,7 +231,8 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     return async () => {
       const before = world.checkout.files;
       await world.storeValues(world.commit(addons, simulation.source));
-      // Simulate a copy that deletes nothing, and stalls before it has written some of each chart's templates.
+      // Simulate a copy that overwrites files without deleting any. It stalls for a moment, while some chart templates are
+      // not written yet.
       const isLate = (path: string): boolean => path.includes("/templates/") && (path.length + n) % 2 === 0;
       const arrived = Object.entries(world.checkout.files).filter(([path]) => !isLate(path));
       world.deliver({ ...before, ...Object.fromEntries(arrived) });
@@ -244,9 +256,9 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     };
   return async () => {
     const up = world.nodes.filter(({ isDown }) => !isDown);
-    // If the change is a revert and a node is down, publish it without stopping the daemons, so that a daemon sees the
-    // revert happen. Otherwise Keelson would treat the reverted files as outdated, because the node that is down still has
-    // the newer files.
+    // If the change is a revert and a node is down, deliver it to running daemons instead of using `keelson apply`. Keelson
+    // recognizes a revert only if a daemon sees it happen. Otherwise the reverted files look outdated, because the node that
+    // is down still has the newer files.
     const { sources, published, source } = simulation;
     const earlier = [...sources.slice(0, -1), ...[...published].filter((each) => each !== source)];
     const isRevert = earlier.some((each) => isSameSource(each, source));
@@ -262,9 +274,9 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     else if (code === 0) requireApplied(simulation, world, saved?.plan);
     requireRolledBack(simulation, world, out);
     for (const node of up) world.start(node);
-    // `keelson apply` may mistake the reverted files for outdated ones, because the ConfigMap `keelson-nodes` still says
-    // that the stopped daemons have the newer files. In that case, wait for the restarted leader to apply the revert. It
-    // does so after two checks have found no node with the newer files.
+    // `keelson apply` may reject the reverted files as outdated, because the ConfigMap `keelson-nodes` still lists the newer
+    // files for the stopped daemons. If so, wait for the restarted leader to apply the revert instead. The leader first
+    // checks twice that no node has the newer files.
     if (isRevert && err.includes("upgrade this node")) await machine.sleep(LAG_ENDS_MS);
   };
 }

@@ -13,7 +13,7 @@ export interface Effect {
   readonly addon: string;
   /** What happened. `started` and `succeeded` are used only for hooks. */
   readonly what: "created" | "updated" | "deleted" | "started" | "succeeded";
-  /** The object's stamp annotation, if any. It identifies the version of the add-on that the object came from. */
+  /** The object's stamp, if any: an annotation that names the version of the add-on that the object came from. */
   readonly stamp: string | undefined;
   readonly content: string;
   /** The simulated time in milliseconds. It is not compared between the runs. */
@@ -67,7 +67,8 @@ export class Effects {
     const before = this.#objects.get(key);
     if (isDeleted) this.#objects.delete(key);
     else this.#objects.set(key, object);
-    // Ignore the token Secret, because timers decide how often a hook recreates it. source-steps.ts checks its password.
+    // Ignore the Secret `ADDON-token`. It is a Helm hook, so each attempt to run the hooks recreates it, and the number of
+    // attempts depends on timers. source-steps.ts checks its password instead.
     if (key.endsWith("-token")) return;
     const record = (what: Effect["what"], content = ""): void => {
       this.lastAt = this.#now();

@@ -9,7 +9,10 @@ import { type Addon, changed, stampOf } from "./source.ts";
 import type { Node, World } from "./world.ts";
 
 const SELECTED = "production,eu";
-/** Adds a layer that overrides an object which does not exist. That changes the digest of every directory, but no add-on. */
+/**
+ * The selected environments plus `extra`, which overrides only an object that does not exist. Selecting `extra` changes the
+ * digest of each node's directory, but changes no add-on.
+ */
 const EXTENDED = `${SELECTED},extra`;
 const FOLDER = "addons/_environments";
 
@@ -20,7 +23,7 @@ interface Arrangement {
   /** The content of the overrides file in the environment `staging`; undefined if that environment does not exist. */
   staging: string | undefined;
   isProductionAway: boolean;
-  /** The environment that the cluster remembers. */
+  /** The comma-separated environment names that are stored in the cluster. */
   selected: string;
   /** A node that is configured for staging by mistake. */
   misconfigured: Node | undefined;
@@ -65,7 +68,7 @@ function arranged(files: Node["files"], { inEu, staging, isProductionAway }: Arr
     if (name === undefined) return [[path, text]];
     const [production, eu] = [`${FOLDER}/production/${name}`, `${FOLDER}/eu/${name}`];
     if (!inEu.has(id)) return [[production, text]];
-    // Put a conflicting value into `production`, to check that the later environment wins.
+    // Put a conflicting value into `production`, to check that `eu` wins because it comes later in `SELECTED`.
     return name === `${id}.yaml`
       ? [
           [production, replicas(id, 8)],
@@ -84,12 +87,15 @@ function arranged(files: Node["files"], { inEu, staging, isProductionAway }: Arr
 
 const arrangementOf = ({ disturbed }: Simulation): Arrangement => arrangements.get(disturbed)!;
 
-/** Removes the selected environment for a while. Nothing may be applied meanwhile, not even a new release. */
+/**
+ * Removes the folder of the environment `production` for a while. Meanwhile Keelson must apply nothing, not even a new
+ * release.
+ */
 async function productionAway(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, disturbed, machine } = simulation;
   const own = arrangementOf(simulation);
-  // Publish a new release too, unless the add-on uses `valuesFrom`. Those values are stored in the cluster, so they would
-  // take effect even while Keelson rejects the source.
+  // Publish a new release too, unless the add-on uses `valuesFrom`. The new release changes a value, and `valuesFrom` reads
+  // values from a ConfigMap. The change would then take effect even while Keelson rejects the directory.
   const release = disturbed.layoutOf(addon).values === "valuesFrom" ? undefined : source.addons[addon.id]!.release;
   own.isProductionAway = true;
   await simulation.publish(
@@ -143,7 +149,10 @@ async function applyStaging(simulation: Simulation): Promise<void> {
   simulation.require(code === 3, "Truth/environment", `apply --environment=staging exits with ${code}: ${err}`);
 }
 
-/** Adds or removes a layer of the cluster's environment, and restarts the node whose flag names the environment. */
+/**
+ * Adds `extra` to the environments that are stored in the cluster, or removes it. Then restarts the first node, the only one
+ * that sets `KEELSON_ENVIRONMENT`, with the new value.
+ */
 async function switchEnvironment(simulation: Simulation): Promise<void> {
   const [{ disturbed }, own] = [simulation, arrangementOf(simulation)];
   const [first] = disturbed.nodes;

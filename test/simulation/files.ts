@@ -48,8 +48,8 @@ const rollbackAfter = `keelson.dev/rollback-after: ${ROLLBACK_AFTER_MS / 1000}s`
 const podSpec = (image: string): string => `containers: [{name: main, image: "registry.test/${image}"}]`;
 
 /**
- * The annotations that identify an object's add-on and the add-on's version (the stamp). In a chart, the stamp includes the
- * Helm value `note`.
+ * Two annotations for an object: the id of its add-on, and its stamp (a string that identifies the add-on's version). In a
+ * chart, the stamp is a template that includes the Helm value `note`.
  */
 function marksOf(addon: Addon, source: Source): string[] {
   const { release } = source.addons[addon.id]!;
@@ -153,8 +153,8 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
     files[`overrides/${id}-values.yaml`] =
       `${descriptorHead(id)}spec:\n${inline.padEnd(80)}\n${layout.mistake === "moved-values" ? "typo: [\n" : ""}`;
   else if (layout.values === "valuesFrom" || layout.values === "declared") {
-    // Put a hash of the chart into the ConfigMap's name. When both the chart and its values change, the old chart then
-    // never sees the new values, so Keelson applies one change instead of two.
+    // Put a hash of the chart into the name of the values ConfigMap. If the chart and its values change together, the new
+    // values then go into a new ConfigMap, which the old chart does not read. So Keelson applies one change instead of two.
     const name = `${id}-${createHash("sha256").update(JSON.stringify(chart)).digest("hex").slice(0, 8)}`;
     if (layout.values === "valuesFrom") configMaps[name] = values;
     else files[`addons/values-of-${id}.yaml`] = declaredValues(name, values);
@@ -185,8 +185,8 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
   }
   const manifests = documents.filter((each) => each !== extra).join("---\n");
   if (!isPackage(addon)) {
-    // Put the typo into every document. Documents of a plain file are applied independently, and the typo must block them
-    // all.
+    // Put the typo into every YAML document. Keelson still applies the valid documents of a plain file, and the typo must
+    // block the whole add-on.
     const text =
       comment + (hasTypo ? manifests.replaceAll("metadata:\n  name", `${typo}metadata:\n  name`) : manifests);
     return {

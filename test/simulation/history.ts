@@ -11,8 +11,8 @@ export interface Step {
   /** Which variant of the action to run: one of {@link Choice.variants}. */
   readonly how?: string;
   /**
-   * A number that selects among options that are only known when the step runs, such as which earlier state of the source
-   * to restore.
+   * A random number for choices that can only be made when the step runs, such as which earlier state of the source to
+   * restore.
    */
   readonly n?: number;
   /**
@@ -41,8 +41,8 @@ export interface Choice {
   readonly hasNumber?: boolean;
   readonly changesSource?: boolean;
   /**
-   * True if running the step a second time undoes it. The generator tends to repeat such a step soon, because most other
-   * steps are skipped until it is undone.
+   * True if running the step a second time undoes it, as with pause and unpause. The generator tends to repeat such a step
+   * soon, because most other steps are skipped until it is undone.
    */
   readonly isToggle?: boolean;
   /** Whether the step applies to an add-on. Default: true for every add-on. */
@@ -61,9 +61,9 @@ export const FLAWS: readonly string[] = [
 ];
 
 /**
- * Generates a history: a random sequence of steps to simulate. It uses a random subset of the step kinds and their
- * variants, and prefers the add-on of the previous step. That makes rare combinations far more likely than uniform choices
- * would.
+ * Generates a history: a random sequence of steps to simulate. Each history uses only a random subset of the step kinds and
+ * their variants, and consecutive steps tend to act on the same add-on. Both choices make rare combinations of steps far
+ * more likely.
  */
 export function generate(seed: number, choices: Readonly<Record<string, Choice>>, length?: number): History {
   const random = new Random(seed);

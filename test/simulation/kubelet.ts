@@ -20,7 +20,7 @@ const condition = (type: string, reason: string, status = "True") => ({
 export class Kubelet {
   readonly #machine: Machine;
   readonly #report: Report;
-  /** Maps each workload's uid to the last `metadata.generation` that this kubelet has started. */
+  /** For each workload's uid, the last `metadata.generation` whose rollout this kubelet has started. */
   readonly #started: Map<string, number> = new Map();
   /** The uids of the Deployments that have ready Pods. */
   readonly #serving: Set<string> = new Set();

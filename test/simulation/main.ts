@@ -59,7 +59,8 @@ async function playAll(share: readonly History[]): Promise<Totals> {
       mkdirSync(LOGS, { recursive: true });
       writeFileSync(`${LOGS}/${history.seed}.log`, lines.join("\n"));
     }
-    // Minimizing a failure is slow, so skip it if an earlier failure had the same check and the same kind of last step.
+    // Minimize a failure only if it looks new, because minimizing is slow. It is not new if an earlier failure broke the
+    // same check after the same kind of step.
     const last = history.steps[failure.steps - 1];
     const likeness = `${failure.check} ${last?.do} ${last?.how ?? ""}`;
     if (seen.has(likeness) || values["no-shrink"] || hasLog)

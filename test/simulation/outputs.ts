@@ -63,7 +63,10 @@ export function requireApplied(simulation: Simulation, world: World, saved: Plan
   simulation.require(left.length === 0, "Prediction/saved-plan", `apply --wait exits with 0, but left ${left}`);
 }
 
-/** If `keelson apply` printed that an add-on is rolled back, checks that the version with the missing image is gone. */
+/**
+ * If `keelson apply` printed that an add-on is rolled back, checks that the add-on no longer runs the broken version, whose
+ * image is missing.
+ */
 export function requireRolledBack(simulation: Simulation, world: World, out: string): void {
   for (const { id } of simulation.addons.filter(({ id }) => !simulation.beliefs.isHeld(id))) {
     const running = world.cluster.effects.running(id) ?? "v0/good";
@@ -87,8 +90,8 @@ export async function checkPlan(
     releaseOf(world.cluster.effects.running(id) ?? "v0/good").flaw,
   ]);
   if (flaws.some((flaw) => flaw !== undefined && flaw !== "slow-hook")) return;
-  // Ignore the ConfigMaps of `valuesFrom` (their names end with a hash). The simulation does not record changes in their
-  // namespace.
+  // Keep only the objects whose changes the simulation records. That excludes the ConfigMaps of `valuesFrom`, whose names
+  // end with a hash, because they are in another namespace.
   const isObserved = (line: string): boolean =>
     new RegExp(
       `^(ConfigMap|Secret|Deployment|Job|PersistentVolumeClaim)/(claim|settings|${addons.map(({ id }) => id).join("|")})\\b`,
@@ -107,8 +110,8 @@ export async function checkPlan(
           hooks.filter((hook) => hook.includes(" Job ")).map((hook) => `Job/${hook.split(" ").at(-1)} succeeded`),
         ),
     ].filter(isObserved);
-  // True if the add-on, or any of its dependencies, is removed, invalid, pinned or paused. It then blocks the add-ons that
-  // depend on it, so their planned changes will not happen.
+  // Whether this add-on blocks the add-ons that depend on it, so that their planned changes will not happen. It does if it
+  // is removed, invalid, pinned or paused, or if its own dependency blocks it.
   const isKeptBack = (id: string): boolean => {
     const { after } = addons.find((each) => each.id === id)!;
     const { isRemoved, hasTypo } = source.addons[id]!;

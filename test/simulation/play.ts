@@ -35,8 +35,8 @@ export interface Failure {
  * How long to wait before each retry of a failed check. The invariants under test have no time limit, so a failure is
  * reported only if it remains after the last retry.
  *
- * The total must exceed five minutes. If a prune waits for a dependency, Keelson lets a user confirm it only after five
- * minutes. A restarted daemon does not wait those five minutes again.
+ * The total must exceed five minutes. That is how long a prune waits for a dependency before a user may confirm it. A
+ * restarted daemon skips this wait, so the simulation's two runs may differ for that long.
  */
 const PATIENCE_MS = [15_000, 35_000, 70_000, 200_000];
 

@@ -8,8 +8,8 @@ import { edited } from "./source-steps.ts";
 import type { World } from "./world.ts";
 
 /**
- * Delays between an upgrade's first write and the user action that races with it. They vary, because Keelson writes the
- * status and the revision at different times.
+ * Delays between an upgrade's first write and the user action that races with it. Keelson writes the status and the revision
+ * at different times after an upgrade, so the delays vary to hit each of these stages.
  */
 const DELAYS_MS = [0, 120, 500, 1_100, 2_000, 4_000];
 
@@ -24,9 +24,9 @@ async function upgradeAnd(
   act: (world: World, before: Source) => Promise<unknown>,
 ): Promise<Source> {
   const { source, machine } = simulation;
-  // In a `revert` race, the upgrade must not remove an object from an add-on that consists of plain manifests. If the
-  // revert restored the object within --prune-settle, Keelson would treat the removal as a stalled file copy, not as a new
-  // version.
+  // In a `revert` race, do not remove an object from an add-on of plain manifests. The revert could restore the object
+  // within --prune-settle. Keelson would then treat the removal as a stalled file copy, and would store no version for the
+  // later rollback to return to.
   const removes = n % 2 === 1 && (how !== "revert" || isPackage(addon));
   const next = changed(source, addon.id, { release: edited(simulation, addon, removes ? "objects" : "version") });
   simulation.sources.push(next);
@@ -105,7 +105,8 @@ const RACES: Readonly<Record<string, Race>> = {
     });
     requireOneUpgrade(simulation, addon);
   },
-  // Reverts the upgrade in the source. A rollback must then return to the upgraded version, however briefly it ran.
+  // Reverts the upgrade in the source, then runs `keelson rollback`. The rollback must return to the upgraded version,
+  // however briefly that version ran.
   revert: async (simulation, addon, step) => {
     const before = await upgradeAnd(simulation, addon, step, (world, source) => simulation.publish(world, source));
     const upgraded = simulation.source;
@@ -123,8 +124,8 @@ async function race(simulation: Simulation, addon: Addon, step: Step): Promise<v
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
   if (beliefs.isHeld(addon.id)) return;
-  // Skip the `revert` race while a prune is held. In that state, Keelson stores a revision only after the plain manifests
-  // have stopped changing, so a quickly reverted upgrade might never be stored.
+  // Skip the `revert` race while a prune is blocked. In that state, Keelson stores a revision only after the plain manifests
+  // have stopped changing. A quickly reverted upgrade might then never be stored, and the rollback could not return to it.
   const statuses = step.how === "revert" ? await Promise.all(simulation.worlds.map((world) => world.status())) : [];
   if (statuses.some((status) => status?.held.objects.length)) return;
   await RACES[step.how!]!(simulation, addon, step);

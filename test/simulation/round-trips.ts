@@ -31,7 +31,10 @@ async function emptyFile(simulation: Simulation, addon: Addon, how: string): Pro
   disturbed.deliver();
 }
 
-/** Rolls an upgrade back, reverts the files, and runs `keelson refresh` before `keelson resume`. */
+/**
+ * Upgrades an add-on, rolls it back and reverts the files. Then runs `keelson refresh` while the add-on is still pinned,
+ * followed by `keelson resume`. Checks that the refresh generates a new password.
+ */
 async function refreshUnderPin(simulation: Simulation, addon: Addon): Promise<void> {
   if (!isIdle(simulation)) return;
   const { source, beliefs, calm } = simulation;
@@ -75,7 +78,10 @@ async function returnDuringUninstall(simulation: Simulation, addon: Addon): Prom
   await change(simulation, source, addon);
 }
 
-/** Rolls a chart back and uninstalls it. The version that ran last must be able to return, with the password of its claim. */
+/**
+ * Rolls a chart back, uninstalls it, and restores the version that ran last. The uninstall keeps the chart's
+ * PersistentVolumeClaim, so the chart must come back with the same generated password.
+ */
 async function uninstallAfterRollback(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, addons, beliefs, calm } = simulation;
   if (!isIdle(simulation) || source.owners.claim !== addon.id || addons.some(({ after }) => after === addon.id)) return;
@@ -94,9 +100,10 @@ async function uninstallAfterRollback(simulation: Simulation, addon: Addon): Pro
 }
 
 /**
- * Checks that the confirmation of an abandoned uninstall cannot delete a PersistentVolumeClaim later. Pauses and removes
- * the package that contains the PVC, confirms all deletions, and then restores and unpauses the package. Then removes the
- * package again, and confirms only the deletion of objects without data. The PVC must still exist.
+ * Checks that a confirmation from a cancelled uninstall cannot delete a PersistentVolumeClaim later:
+ * 1. Pauses the package that contains the PVC, removes it, and confirms all deletions.
+ * 2. Cancels the uninstall by restoring and unpausing the package.
+ * 3. Removes the package again, and confirms only the deletion of objects without data. The PVC must still exist.
  */
 async function abandonUninstall(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, addons, calm } = simulation;

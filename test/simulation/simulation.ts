@@ -36,8 +36,8 @@ export interface SimulationOptions {
 }
 
 /**
- * How long to wait for further changes in the cluster. This is longer than Keelson takes to react to a new API, a lagging
- * node or an unhealthy upgrade.
+ * How long the cluster must stay unchanged before a step counts as finished. This is longer than Keelson takes to react to a
+ * new API, a node with outdated files or an unhealthy upgrade.
  */
 const QUIET_MS = ROLLBACK_AFTER_MS + 5_000;
 
@@ -117,8 +117,8 @@ export class Simulation {
   }
 
   /**
-   * Excludes all changes recorded so far from the comparison of the two clusters. Call it after a race, because the
-   * clusters may have reached the same state in different ways.
+   * Excludes all changes recorded so far from the comparison of the two clusters. Call it after a step in which a user's
+   * action races with an upgrade, because the clusters may have reached the same state in different ways.
    */
   compareFromHere(): void {
     for (const world of this.worlds) this.#compared.set(world, world.cluster.effects.all.length);
@@ -129,7 +129,10 @@ export class Simulation {
     return world.cluster.effects.all.slice(this.#compared.get(world));
   }
 
-  /** The version of the add-on that is running in the `calm` cluster, read from its stamp annotation. */
+  /**
+   * The version of the add-on that is running in the cluster without disturbances. It is read from an annotation on the
+   * add-on's objects: see `stampOf` in source.ts.
+   */
   running({ id }: Addon): string | undefined {
     return this.calm.cluster.effects.running(id);
   }

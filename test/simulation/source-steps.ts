@@ -36,8 +36,8 @@ export async function change(
   }
   simulation.sources.push(next);
   simulation.delivery = undefined;
-  // Run `keelson plan` in the `disturbed` cluster, unless an add-on there uses `valuesFrom`. Such values are stored in the
-  // cluster, so they take effect before a plan can be made.
+  // Choose the cluster in which to run `keelson plan`. Prefer `disturbed`, but use `calm` if an add-on in `disturbed` uses
+  // `valuesFrom`. Those values are in a ConfigMap, so a change to them takes effect before a plan can be made.
   const planned = addons.some((each) => disturbed.layoutOf(each).values === "valuesFrom") ? calm : disturbed;
   if (probe === "plan") planned.commit(addons, next);
   const plan = probe === "plan" ? await planIn(planned) : undefined;
@@ -73,8 +73,10 @@ const edit: StepKind["play"] = (simulation, addon, step) =>
   );
 
 /**
- * Changes the add-on to a broken release. If the defect is a missing image, checks that Keelson rolls the add-on back. That
- * check applies only to an add-on that was healthy and has automatic rollback enabled.
+ * Changes the add-on to a broken release. Also checks that Keelson rolls the add-on back, if all of these are true:
+ * - The defect is a missing image.
+ * - The add-on has automatic rollback enabled, and was healthy.
+ * - It is not pinned or paused, and has no dependency.
  */
 const breakRelease: StepKind["play"] = async (simulation, addon, step) => {
   const { source, beliefs } = simulation;
@@ -147,17 +149,19 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { id } = addon;
   const stamp = simulation.running(addon);
   if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id)) return;
-  // Skip an uninstalled add-on whose objects a rollback may have restored: restoring its files is a new installation. The
-  // restored version also runs after the pin has ended, if the source's version cannot be installed.
+  // Skip an add-on that was uninstalled and may be running only because a rollback recreated its objects. Restoring its
+  // files would be a new installation, not an undo. The add-on can be in this state even after its pin has ended, if the
+  // version in the source cannot be installed.
   const last = calm.cluster.effects.all.findLast(({ key }) => key === `Deployment/${id}`);
   const mayBeRestored = beliefs.isPinned(id) || (last?.what === "created" && stamp !== stampOf(source, id));
   if (wasUninstalled(calm, addon) && mayBeRestored) return;
   const release = releaseOf(stamp);
-  // Skip the undo if an object has moved between add-ons since this version was applied. Also skip it if the running
-  // version is broken, because Keelson is then still trying to apply it.
+  // Skip the undo if an object has moved between add-ons since the running version was applied, because reverting this
+  // add-on's release would not restore that version. Also skip it if the running version is broken, because Keelson is then
+  // still trying to apply it.
   if (stampOf(source, id, release) !== stamp || (release.flaw !== undefined && release.flaw !== "slow-hook")) return;
-  // Sometimes leave the newer override (the replica count) in the source. The step is still an undo, because a chart's
-  // version depends only on its files and values, not on overrides of its objects.
+  // For a pinned chart, sometimes keep the source's current replica override instead of reverting it. The step is still an
+  // undo, because a chart's version depends only on its files and values, not on overrides of its objects.
   const keepsOverride = simulation.sources.length % 2 === 0 && beliefs.pinned.has(id) && addon.kind === "chart";
   const { replicas } = keepsOverride ? source.addons[id]! : calm.cluster.effects.live(`Deployment/${id}`)!.spec;
   await change(simulation, changed(source, id, { release, replicas, isRemoved: false, hasTypo: false }), addon);
@@ -177,7 +181,8 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   simulation.touch(id);
   await simulation.settle();
   for (const world of simulation.worlds) {
-    // Check that the undo had no effect on the add-on. Allow a waiting prune to continue, and drift to be reverted.
+    // Check that the undo had no effect on the add-on. Two effects are allowed: a prune that was already waiting, and a
+    // drift repair.
     const own = simulation.effectsIn(world);
     // Also allow a post hook to run if it was interrupted earlier.
     const isPost = (effect: Effect): boolean => effect.key === `Job/${id}-post` && effect.stamp === stamp;

@@ -16,8 +16,8 @@ export const TRAITS = [
 export type Trait = (typeof TRAITS)[number];
 
 /**
- * The properties of an add-on that never change. `traits` are optional features. All of them except `auto-rollback` apply
- * only to charts.
+ * The properties of an add-on that never change. `traits` are optional features, such as hooks. `auto-rollback` works for
+ * any kind of add-on, and the other traits only for charts.
  */
 export interface Addon {
   readonly id: string;
@@ -44,7 +44,10 @@ export type Flaw =
 /** One version of an add-on in the source. docs/reference/laws.md calls this the add-on's input. */
 export interface Release {
   readonly version: number;
-  /** Arbitrary text that a step can edit. In a chart, this is a Helm value. The other fields change the chart's files. */
+  /**
+   * Arbitrary text that a step can edit. In a chart, `note` is a Helm value, so editing it leaves the chart's files
+   * unchanged. The other fields of a release do change those files.
+   */
   readonly note: string;
   /** Whether the release has an extra ConfigMap. */
   readonly extra: boolean;
@@ -70,8 +73,8 @@ export interface Source {
 }
 
 /**
- * The places where a chart's values can be stored. `declared` is like `valuesFrom`, but the ConfigMap is itself an add-on
- * in the source.
+ * The places where a chart's values can be stored. `descriptor` means inline in keelson.yaml. `valuesFrom` and `declared`
+ * both use a ConfigMap. With `declared`, that ConfigMap is itself an add-on in the source.
  */
 export const VALUE_PLACES = ["descriptor", "file", "encrypted", "valuesFrom", "declared", "override"] as const;
 
@@ -82,9 +85,12 @@ export interface Layout {
   readonly values: (typeof VALUE_PLACES)[number];
   readonly comment: string;
   /**
-   * A deliberate mistake. With `name` or `namespace`, that field is wrong in a chart's keelson.yaml. With `mode`,
-   * keelson.yaml sets the mode EnsureExists. With `override`, the add-on's override does not parse. With `label`, the mode
-   * label of a plain ConfigMap is mistyped. With `moved-values`, the override that has a chart's values is invalid YAML.
+   * A deliberate mistake:
+   * - `name`, `namespace`: that field is wrong in a chart's keelson.yaml.
+   * - `mode`: keelson.yaml sets the mode EnsureExists.
+   * - `override`: the add-on's override does not parse.
+   * - `moved-values`: a chart's values are in an override, which does not parse.
+   * - `label`: the mode label of a plain ConfigMap is mistyped.
    */
   readonly mistake?: "name" | "namespace" | "mode" | "override" | "moved-values" | "label" | undefined;
   /** If true, the chart has one more pre-upgrade hook. Unlike the other layout fields, this changes the chart's content. */

@@ -1,5 +1,5 @@
-// Simulates an upgrade of Keelson itself. The previous Keelson release may become the leader at any time, and drops any
-// fields of the stored state that it does not know.
+// Simulates an upgrade of Keelson itself. During an upgrade, a node that still runs the previous Keelson release may become
+// the leader at any time. That leader drops any fields of the stored state that it does not know.
 import { isPlain } from "./backups.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
@@ -26,8 +26,8 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   }
   await world.stop(leader);
   world.start(leader);
-  // Record that earlier versions of any add-on may have been deleted. This does not apply to "idle", because the previous
-  // Keelson release deletes old revisions only when it stores a new one.
+  // The previous Keelson release deletes old revisions when it stores a new one, so earlier versions of any add-on may be
+  // gone. With "idle" nothing was upgraded, so it stored no revision.
   if (how !== "idle") simulation.beliefs.mayLackVersions = true;
 }
 

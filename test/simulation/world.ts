@@ -45,8 +45,8 @@ export class World {
   readonly checkout: Node = { name: "checkout", files: {}, isDown: false };
   readonly layouts: Map<string, Layout> = new Map();
   /**
-   * Maps an add-on's id to its name in the status. The name may be an earlier one that a rollback has restored. Normally
-   * only removed add-ons have an entry, but every add-on has one while all add-ons are pinned to a revision.
+   * Maps an add-on's id to its name in the status, for add-ons whose name may not match the current files. These are removed
+   * add-ons and, after a rollback of the whole set, all add-ons. A rollback may restore an earlier name.
    */
   readonly removedAs: Map<string, string> = new Map();
   /** The files of extra add-ons that exist in this cluster but not in the one it is compared with. The keys are arbitrary. */
@@ -87,7 +87,7 @@ export class World {
     await this.cluster.close();
   }
 
-  /** Whether the daemons are writing too often for retries and periodic updates to be the cause. */
+  /** Whether the daemons seem stuck in a write loop: they write more often than retries and periodic updates can explain. */
   get isBusy(): boolean {
     return (this.#writes.at(-LOOP.writes) ?? -Infinity) > this.#options.machine.now() - LOOP.withinMs;
   }
@@ -163,7 +163,10 @@ export class World {
     node.files = files;
   }
 
-  /** Makes a node the leader by giving it kube-controller-manager's Lease. Keelson's leader is the holder of that Lease. */
+  /**
+   * Makes a node the leader by giving it kube-controller-manager's Lease. The Keelson daemon on the node that holds this
+   * Lease is the leader.
+   */
   async elect(node: Node): Promise<void> {
     this.leader = node;
     this.#options.log(`${node.name} leads`);
@@ -245,8 +248,8 @@ export class World {
       KEELSON_OVERRIDES: this.directoryOf(node, "overrides"),
       KEELSON_STATE_DIR: this.directoryOf(node, "state"),
       ADMISSION_CONTROLS_PATH: this.directoryOf(node, "admission-controls"),
-      // Give all nodes the same source name. It defaults to the directory's path, which is the same on all real nodes but
-      // differs between simulated ones.
+      // Give all nodes the same source name. The name defaults to the directory's path. Real nodes all use the same path,
+      // but each simulated node has its own.
       KEELSON_SOURCE: "addons",
       KEELSON_REVISIONS: String(this.#options.revisions),
       ...this.variablesOf(node),

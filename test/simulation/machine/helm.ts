@@ -80,8 +80,9 @@ export async function helm(args: readonly string[], cwd: string, around: Surroun
 }
 
 /**
- * Renders a template. Templates run synchronously, so `lookup` cannot wait for a request. Instead, this function fetches
- * the requested objects afterwards and renders again, until all of them have been fetched.
+ * Renders a template. Templates run synchronously, so Helm's `lookup` cannot wait for an API request. Instead, this function
+ * renders once, fetches the objects that `lookup` asked for, and renders again. It repeats this until no object is left to
+ * fetch.
  */
 async function execute(
   template: Template,

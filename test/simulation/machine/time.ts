@@ -49,8 +49,8 @@ export class VirtualTime {
     });
     result.catch(() => {});
     for (let [atOnce, count] = [0, 0]; ; ) {
-      // Let all pending promise callbacks run. If a promise callback calls `nextTick`, the tick fires only after all other
-      // promise callbacks. That is cheaper than a turn of the event loop.
+      // Let all pending promise callbacks run. Awaiting `nextTick` does that: if it is called from a promise callback, it
+      // fires only after all other promise callbacks. This is cheaper than waiting for a turn of the event loop.
       await (count % 500 === 0 ? realImmediate() : new Promise((resolve) => process.nextTick(resolve)));
       while (this.#timers.length > 0 && this.#timers.at(-1)?.callback === undefined) this.#timers.pop();
       const timer = this.#timers.pop();
