@@ -152,8 +152,9 @@ if (chromium.kind === "missing") {
       await page.getByRole("button", { name: "Confirm prune of 1…" }).click();
       await dialog(page).getByText("default/c").waitFor();
 
-      // Edit the broken file again, so that it also blocks the prune of `d`. The old syntax error would not block it. That
-      // error already existed while `d` was in the source, so Keelson knows that it is not the reason why `d` is missing.
+      // Edit the broken file again, so that it also blocks the prune of `d`. A broken file blocks a prune if the missing
+      // object may have moved into that file. Without this edit, the file would be older than the removal of `d`, and
+      // Keelson would rule that out.
       daemon.write("broken.yaml", "b: [\n");
       daemon.remove("old/d.yaml");
       await eventually("two are held", async () => (await daemon.get<Overview>("/overview")).held.confirmable === 2);

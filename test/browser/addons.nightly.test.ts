@@ -176,8 +176,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       expect(await page.locator(".facts").textContent()).toMatch(
         /Active version\s*tiny 1.0.0.*Pending version\s*tiny 2.0.0/s,
       );
-      // Record the kubelet's log requests so far, to check below that this user causes no new ones. The daemon has already
-      // requested the log once, to store its last lines.
+      // Record the kubelet's log requests so far, to check below that the user `someone` causes no new ones. There is
+      // already one request: the daemon has read the hook's log to store its last lines.
       const before = [...kubelet.asked];
       await signIn(page, "someone");
       await hooks.getByText("Not allowed").waitFor();
@@ -213,8 +213,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
           const { addons = [] } = JSON.parse(daemon.run("status", "-o", "json")) as StatusReport;
 
           expect([shown.length, addons.length]).toEqual([25, 25]);
-          // Ignore `failedPods`, the stored log lines of failed Pods. `keelson status` reads them with the user's
-          // permissions. The dashboard's `/addons` response does not include them.
+          // Ignore `failedPods` (the stored log lines of failed Pods), because only `keelson status` reports that field. The
+          // command reads those lines with the user's own permissions.
           const stored = addons.map((addon) => ({ ...addon, failedPods: undefined }));
           expect(shown.map(({ status }) => status)).toEqual(expect.arrayContaining(stored));
           expect(shown.find(({ path }) => path === "ingress")?.state).toBe("failed");
