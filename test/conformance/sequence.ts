@@ -7,7 +7,10 @@ import type { Call, Json } from "./target.ts";
 /** One request of a sequence. Its content may depend on the live object. */
 export interface Step {
   readonly what: string;
-  /** Whether the response contains the live object. False for a dry run, a deletion or a request to a subresource. */
+  /**
+   * Whether the response contains the object as it is now stored. False for a dry run, a deletion or a request to a
+   * subresource.
+   */
   readonly changes: boolean;
   /** Builds the request from the target server's live object. `live` is undefined if the object does not exist. */
   readonly call: (live: Json | undefined) => Call;
@@ -77,8 +80,8 @@ function objectOf(spec: KindSpec, name: string, random: Random): Json {
 }
 
 /**
- * Drops empty labels, annotations and finalizers. If a request for a custom resource includes these empty fields, whether
- * the resourceVersion changes depends on timing. The two servers' results could then not be compared.
+ * Drops empty labels, annotations and finalizers, so that the two servers' results can be compared. With these empty fields,
+ * a request for a custom resource may or may not change its resourceVersion, depending on timing.
  */
 function clean(object: Json): Json {
   for (const field of ["labels", "annotations", "finalizers"]) {

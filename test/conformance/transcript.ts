@@ -67,8 +67,9 @@ export function normalize(output: string): string {
       .replace(/(?<=\s)\d+(s|m|h|d)(\d+s)?(?=\s|$)/gm, "<age>")
       .replace(/\/tmp\/[\w.-]+\/?/g, "/tmp/<file>/")
       .replace(/^(---|\+\+\+|diff) .*$/gm, "$1")
-      // Only the real cluster has controllers. They annotate Deployments, which shifts the line numbers in a diff, and they
-      // create EndpointSlices. So ignore diff line numbers and empty endpoints.
+      // Ignore two differences that arise because only the real cluster has controllers. The controllers annotate
+      // Deployments, which shifts the line numbers in a diff. They also create EndpointSlices, which changes how empty
+      // endpoints are shown.
       .replace(/^@@ .* @@$/gm, "@@")
       .replace(/^(Endpoints:\s*)<none>$/gm, "$1")
       .replace(/(web:80 \()<none>\)/g, "$1)")
