@@ -86,8 +86,8 @@ describeWithControlPlane(
       await admin.delete(path("tuning"));
       await becomes(() => values("tuning"), ["second"]);
 
-      // Add another file before removing this one. If the directory were empty, Keelson would prune nothing without a
-      // confirmation, so the check below would prove nothing.
+      // Add another file before removing tuning.yaml, so that the directory does not become empty. With an empty directory,
+      // Keelson prunes nothing until a user confirms, so the check below would always pass.
       manager.write("other.yaml", map("other"));
       await becomes(() => values("other"), ["file"]);
       manager.process.remove("tuning.yaml");
@@ -236,8 +236,9 @@ describeWithControlPlane(
       const { start, map, values, edit } = await arrange(context);
       const env = { ADDON_MANAGER_LEADER_ELECTION: "true", HOSTNAME: "master-1" };
       const manager = start({ set: "", files: { "dns.yaml": file(map("dns")) }, env });
-      // `manager.reconciled()` would hang while `manager` is not the leader, because it waits for a marker Secret to be
-      // applied. So call `reconciled()` on a second daemon, which manages its own add-ons and does not use leader election.
+      // The test must wait before it asserts that `manager` wrote nothing. It cannot use `manager.reconciled()`, which waits
+      // for a write and so hangs while `manager` is not the leader. Instead it waits for `witness`, a second daemon with its
+      // own add-ons and no leader election.
       const witness = start({ files: { "witness.yaml": file(map("witness")) } });
       const valueAfterMarker = async (): Promise<unknown> => {
         await witness.reconciled();

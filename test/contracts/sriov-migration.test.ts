@@ -124,8 +124,8 @@ describeWithControlPlane(
       await Promise.all([operator.policiesReconciled(), operator.networksReconciled()]);
 
       expect(await contentOf(cluster, refs)).toEqual(before);
-      // Check that new edits take effect without a confirmation. This shows that the objects above stayed unchanged because
-      // they were in sync, not because Keelson was blocking changes to them.
+      // Check that new edits take effect without a user's confirmation. This proves that Keelson was not blocking changes.
+      // So the objects above stayed unchanged only because they were already in sync.
       await cluster.patch("SriovNetworkNodePolicy", "fast", { spec: { numVfs: 3 } });
       await cluster.patch("SriovNetwork", "sriovnetwork", { spec: { vlan: 43 } });
       await cluster.delete("SriovNetworkPoolConfig", "offload");
