@@ -150,7 +150,8 @@ export class ControlPlane {
   async requests(filter: { readonly user?: User | (string & {}) } = {}): Promise<readonly AuditedRequest[]> {
     const log = this.#auditLog;
     if (!log) throw new FixtureError("requests(): the control plane was started without the option auditLog");
-    // Send a marker request and wait until it is logged. The log is written in order, so it then has all earlier responses.
+    // Send a marker request and wait until it is logged. The audit log is written in order, so all earlier requests are then
+    // in the log too.
     const marker = `/version?marker=${randomUUID()}`;
     await this.#get(marker);
     const all = await eventually("the audit log has caught up", () => {
