@@ -70,7 +70,7 @@ export interface Hosts {
 
 /**
  * Returns a request handler that behaves like a registry with these `habits`. Create a separate handler for each client,
- * because a handler remembers for which requests it has already simulated a failure.
+ * because a handler simulates each temporary failure only once.
  */
 export function registryWith(habits: Habits, hosts: Hosts): (asked: Asked) => Promise<Answer> {
   const failed = new Set<string>();
