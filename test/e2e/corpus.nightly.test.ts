@@ -116,9 +116,9 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
   }
 
   /**
-   * Whether this is the first document seen for its object. The directory declares some objects twice. kube-addon-manager
-   * then applies the last document in Reconcile mode or, if there is none, the first document. The caller orders the
-   * documents so that this one comes first.
+   * Whether this is the first document seen for its object. If an object is declared twice, kube-addon-manager applies only
+   * one document: the last one in Reconcile mode or, if none has that mode, the first one. The caller sorts that document to
+   * the front, so that the others are skipped.
    */
   function isFirst(text: string, seen: Set<string>): boolean {
     const kind = /^kind: (.+)$/m.exec(text)?.[1];
@@ -202,15 +202,16 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     const second = (await keelson("apply", [])) as Report;
 
     const after = await live(ours);
-    // Expect no `apply` step in the plan. Keelson may still send a no-op apply to check whether two notations of a value
-    // are equal, but the plan does not list it.
+    // Expect no `apply` step in the report. The report omits no-op applies, which Keelson may send to find out whether two
+    // notations of a value are equal.
     expect(second.steps.filter(({ action }) => action === "apply")).toEqual([]);
     expect(moved(before, after)).toEqual([]);
     const made = (await ours.requests({ user: "keelson" })).slice(from);
     const patches = made
       .filter(({ verb, name }) => verb === "patch" && name !== "keelson-status")
       .map(({ name }) => name);
-    // Only the webhook configuration is patched. The API server rejects it, so Keelson retries it until the reconcile ends.
+    // Expect patches only for the webhook configuration. The API server rejects that object, so Keelson keeps retrying it
+    // until the reconcile ends.
     expect([...new Set(patches)].sort()).toEqual(["cloud-pvl-admission.k8s.io"]);
   });
 

@@ -66,8 +66,8 @@ it("npm installs the program, the library and its types from a git URL", { timeo
   expect(await run(project, "node", "main.js")).toMatch(/200/);
 });
 
-// A global install needs its own test. npm clones the repository and runs a nested install, which inherits --global and
-// therefore puts no build tools into the clone.
+// A global install needs its own test, because it builds differently. npm clones the repository and runs a second
+// `npm install` in the clone. That command inherits --global, so it installs no build tools into the clone.
 it("npm installs the program globally from a git URL", { timeout: 600_000 }, async () => {
   const { url, project } = await fixture();
 

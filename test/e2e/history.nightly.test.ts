@@ -96,7 +96,8 @@ describeWithControlPlane(
       const items: readonly { type: string; metadata: { name: string } }[] = JSON.parse(stdout).items;
       const names = items.map(({ metadata }) => metadata.name);
       expect(new Set(items.map(({ type }) => type))).toEqual(new Set(["keelson.dev/revision"]));
-      // Expect all three revisions, because each add-on keeps its last five versions whatever `--revisions` says.
+      // Expect Secrets for all three revisions. Keelson keeps each add-on's last five versions, even if that exceeds the
+      // limit set by `--revisions`.
       expect(names.filter((name) => name.startsWith("keelson-revision"))).toEqual(
         [1, 2, 3].map((revision) => `keelson-revision-${set}.${revision}`),
       );
@@ -173,7 +174,8 @@ describeWithControlPlane(
       expect(await contentOf(`${set}-new`)).toBeUndefined();
       const planned = await fixture.run("plan", "-o", "json");
       expect(JSON.parse(planned.out)).toMatchObject({ steps: [], hold: { revision: 1 } });
-      // The edits during the pin are recorded in a revision that changes no object.
+      // The files were edited while the add-ons were pinned. Keelson records those edits in a new revision, but does not
+      // apply them, so that revision changes no object.
       expect((await fixture.revisions(4))[3]).toMatchObject({ added: 0, changed: 0, removed: 0 });
 
       expect(await fixture.json("resume")).toMatchObject({ was: { revision: 1, reason: "2 is broken" } });

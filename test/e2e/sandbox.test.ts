@@ -218,7 +218,8 @@ describe("keelson plan --offline", () => {
 
     expect(applied.status).toBe(0);
     expect([empty.status, same.status, other.status]).toEqual([1, 0, 1]);
-    // The plan lists the MaintenanceWindow as `wait` instead of an error, because its CRD is in the same directory.
+    // The cluster does not serve the kind MaintenanceWindow yet. The directory contains its CRD, so the plan lists that
+    // object as `wait` and not as an error.
     expect(JSON.parse(empty.stdout).summary).toMatchObject({ create: 8, ensure: 1, wait: 1 });
     expect(other.stdout).toContain("ConfigMap intranet/banner (banner.yaml:2)");
     expect(other.stdout).toContain("teal");

@@ -65,8 +65,8 @@ export function applySetCases({ directory, apply, inSet, daemon, kubectl }: Fixt
 
     const id = (await parent()).metadata.labels["applyset.kubernetes.io/id"] ?? "";
     const running = daemon("as", path, "--applyset");
-    // Expect the extra field that kubectl set to be removed. Keelson has taken over kubectl's fields, and the manifests do
-    // not declare that field.
+    // Expect the field `more`, which kubectl set, to be removed. Keelson has taken over all of kubectl's fields, and its
+    // manifests do not declare `more`.
     await eventually("the members are in sync", async () => {
       expect((await get("cm", "as-a")).data).toEqual({ key: "x" });
       expect((await get("cm", "as-b")).data).toEqual({ key: "x" });
