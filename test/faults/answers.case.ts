@@ -129,8 +129,8 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
   it.concurrent("reports each object whose requests keep failing, converges the others, and converges it when the fault ends", async (context) => {
     const set = fresh("for-good");
     const through = await proxy();
-    // These faults let the API server execute the request. Keelson then sees the result in its watch, even though the
-    // response never arrives.
+    // Whether the API server executes the request despite the fault. If so, the object does not count as failing: the
+    // response never arrives, but Keelson sees the result in its watch.
     const isCarriedOut = (action: FaultAction): boolean =>
       action.kind === "truncate" || ("when" in action && action.when === "after");
     const cells = Object.keys(ANSWERS).map((fault, index) => ({ name: `${set}-${index}`, fault }));
@@ -158,8 +158,8 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
     const reported = status.objects.filter(({ state }) => state === "failed").map(({ object }) => object.name);
     expect(reported.sort()).toEqual([...failing].sort());
     expect(status.phase).toBe("degraded");
-    // Keelson may mistake a broken connection for an API server outage. Allow at most one such warning per object with a
-    // fault.
+    // Keelson may mistake a broken connection for an API server outage, and log a warning. Allow at most one such warning
+    // for each object that has a fault injected.
     expect(keelson.countInLog(/WRN: == The API server cannot be reached/)).toBeLessThanOrEqual(cells.length);
     through.restore();
     await keelson.converged(admin(), cells.length + others.length);
@@ -175,7 +175,8 @@ export function answerCases({ admin, proxy, start, writes }: ProxiedFixture): vo
     // Use a long interval, because the interval caps the delay before a retry.
     const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "60" };
     const keelson = start(context, through, { set, env, files: { "a.yaml": file(configMap(set)) } });
-    // Start timing at the last poll before the rejection, so that slow polling cannot make the retry delay seem shorter.
+    // The rejection happens between two polls. Start timing at the earlier poll, so that slow polling cannot make the retry
+    // delay seem shorter than it was.
     let refused = performance.now();
     const isRefused = (): boolean => {
       if (slow.hits === 0) refused = performance.now();

@@ -43,8 +43,8 @@ describeWithControlPlane("a cluster whose APIs, webhooks or namespaces are not r
 
   it.concurrent("delays only the custom resource whose CRD is not established", async (context) => {
     const set = fresh("crd");
-    // Create another CRD with the same short name first. The API server then stores the CRD that Keelson applies, but does
-    // not serve it.
+    // First create another CRD with the same short name. Because of this name conflict, the API server stores the CRD that
+    // Keelson applies, but does not serve its kind.
     const [rival, widget] = [`rival${set.slice(4)}`, `widget${set.slice(4)}`];
     await admin.create(CRDS, crd(rival, { shortNames: [`s${set.slice(4)}`] }));
     const definition = reconciled(crd(widget, { shortNames: [`s${set.slice(4)}`] }));

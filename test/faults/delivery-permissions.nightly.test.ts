@@ -51,8 +51,8 @@ describeWithControlPlane("least privilege for delivery", (plane) => {
     );
     await daemon.outputOf("pause", "paused");
     await daemon.end();
-    // Push an artifact that removes all add-ons except `web`, and moves the ConfigMap of `web` to another file. The plan
-    // must not report that move as a removal of `web`.
+    // Push an artifact without any of the four add-on folders. The ConfigMap `a` only moves from `web/` to a top-level file,
+    // so the plan must not report `web/` as removed.
     registry.push({ "a.yaml": file(configMap("a", "2")) });
     const planned = await daemon.outputOf("plan", `--kubeconfig=${await as("pipeline")}`, "--may-remove=old");
 

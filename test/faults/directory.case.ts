@@ -112,8 +112,8 @@ export function directoryCases({ admin, start, deleted }: LocalFixture): void {
     await eventually("the cut file has been read", async () => (await read(`${set}-a`)) === "2", PATIENT);
     keelson.write("cut.yaml", all("3"));
     keelson.remove("witness.yaml");
-    // Wait until the object of witness.yaml is pruned. witness.yaml was removed after the other file was truncated, so any
-    // prune caused by the truncation would have happened by then too.
+    // Wait until the object of witness.yaml is pruned. That file was removed after cut.yaml was truncated. So if the
+    // truncation wrongly caused a prune, that prune has happened by then too.
     await eventually(
       "the witness is deleted",
       async () => !(await admin().get(configMapPath(`${set}-witness`))),

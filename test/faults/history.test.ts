@@ -97,8 +97,8 @@ describeWithControlPlane(
       expect(contents.map((each: Content) => each.object.name)).toEqual([`${set}-a`, `${set}-b`, `${set}-c`]);
       expect(await admin.list(secrets)).toHaveLength(2);
       const check = await cli("audit", "verify");
-      // Accept a missing journal (exit code 3). If the kill came after all applies but before the first journal line, the
-      // restarted program has nothing to write.
+      // Accept a missing journal (exit code 3). The program may have been killed after it applied all objects, but before it
+      // wrote the first journal line. After the restart it then has nothing to apply, so it never creates the journal.
       if (check.code !== 3) expect(check).toMatchObject({ code: 0 });
       else expect(check.out).toContain("there is no journal");
     });

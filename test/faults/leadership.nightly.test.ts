@@ -69,9 +69,10 @@ describeWithControlPlane(
       expect(mine.filter(({ receivedAt }) => Date.parse(receivedAt) > lost + 500)).toEqual([]);
       const since = (await requestsOf("controller-manager")).slice(before);
       const lists = since.filter(({ verb, uri }) => verb === "list" || uri.includes("sendInitialEvents"));
-      // Check that the new leader did not relist the managed ConfigMaps. Ignore other list requests, which are expected: a
-      // leader reads its revisions and watches its status ConfigMap. (Other instances use that ConfigMap to check that the
-      // leader is alive.) A cluster's first leader also lists kinds that are not in the source, to find leftover objects.
+      // Check that the new leader did not relist the managed ConfigMaps. Ignore the list requests that are expected:
+      // - A leader reads its revisions.
+      // - It watches its status ConfigMap, through which other instances check that it is alive.
+      // - A cluster's first leader lists kinds that are not in the source, to find leftover objects.
       const declared = lists.filter(({ uri }) => uri.includes("/configmaps"));
       expect(declared.filter(({ uri }) => !uri.includes("keelson"))).toEqual([]);
       expect([...mine, ...theirs].filter(({ verb }) => verb === "delete")).toEqual([]);

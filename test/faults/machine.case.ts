@@ -130,7 +130,7 @@ export function machineCases({ admin, start }: LocalFixture): void {
     );
     expect(stuck).toMatch(/^\[-\]\w+ failed: .*for too long$/m);
     await keelson.untilLogged(/^ERR: == The loop source is stuck: waiting for changes, for too long/);
-    // The readiness check of the source still passes, so only the watchdog can detect the hang.
+    // The readiness probe still reports the source as ok, so only the liveness probe detects this hang.
     expect((await keelson.health("/readyz")).body).toContain("[+]source ok");
   });
 

@@ -138,8 +138,8 @@ describeWithControlPlane(
           ]),
         );
         // Create kube-controller-manager's Lease, which most clusters have. The daemon is the leader if its host holds that
-        // Lease. A restarted daemon can therefore lead at once, without first checking whether the killed instance is still
-        // alive.
+        // Lease. With the Lease, a restarted daemon leads at once. Without it, the daemon would first check whether the
+        // killed instance is still alive.
         await admin.create("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases", {
           apiVersion: "coordination.k8s.io/v1",
           kind: "Lease",

@@ -88,8 +88,8 @@ export function permissionCases({ admin, proxy, start }: ProxiedFixture): void {
     const files = { ...filesOf(set), "s.yaml": file(account, job) };
     const keelson = start(context, through, { set, files, kubectlOptions: "--request-timeout=60s" });
 
-    // The two ConfigMaps and the Service must converge. The Service must not wait for the ServiceAccount, whose requests
-    // hang, even though Services are applied in a later phase.
+    // The two ConfigMaps and the Service must converge. Keelson normally applies ServiceAccounts before Services, but here
+    // the ServiceAccount's requests hang, and the Service must not wait for them.
     await keelson.statusWhere(admin(), "three converged", ({ summary }) => summary.converged === 3);
     keelson.write("a.yaml", file(configMap(`${set}-a`, "2")));
     await eventually("a change is applied meanwhile", async () => (await value(`${set}-a`)) === "2", PATIENT);

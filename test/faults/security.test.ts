@@ -159,8 +159,8 @@ describeWithControlPlane(
       await operator.declared.disturb();
       await operator.declared.change();
 
-      // As a control, wait until the operator prunes `witness`, which has the same forged metadata but is in the operator's
-      // own namespace. This proves that pruning has run.
+      // To prove that pruning has run, wait until the operator prunes `witness`. That ConfigMap has the same forged metadata
+      // as the victim, but is in the operator's own namespace.
       await eventually("the operator has pruned the witness", async () => !(await admin.get(witness)), PATIENT);
       await untilInSync(operator);
       await expectSurvival(admin, before);

@@ -12,8 +12,8 @@ const CORDONED = "n3";
 const CURRENT = "sriovnetwork.openshift.io/current-state";
 const WRITE = /fieldManager=keelson-sriov-drain/;
 /**
- * How many writes each operator process makes before it is killed. Draining and uncordoning a node take six writes, so with
- * five each process dies at a different step of the drain.
+ * How many writes each operator process makes before it is killed. Draining and uncordoning a node take six writes. A limit
+ * of five therefore kills each process at a different step of a drain.
  */
 const EACH_LIFE = 5;
 /** The maximum number of operator processes to start. Three drains need fewer. */
@@ -63,8 +63,8 @@ describeWithControlPlane(
             const now = await answers();
             for (const [name, node] of nodes) {
               if (now.get(name) !== "DrainComplete") continue;
-              // Check for completed drains here too. A node that was already cordoned needs fewer writes, so its drain can
-              // complete before the process is killed.
+              // Also handle drains that complete while this process is still running. That can happen for a node that was
+              // already cordoned, because its drain needs fewer writes.
               seen.add(name);
               await node.finish();
             }

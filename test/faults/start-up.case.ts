@@ -17,7 +17,10 @@ const FAULTS: readonly (readonly [string, FaultAction])[] = [
   ["responses that are not JSON", { kind: "respond", status: 200, body: "<html>who are you?</html>" }],
 ];
 
-/** The daemon's startup requests. Each gets its own fault, because the first requests would use up a shared fault. */
+/**
+ * The daemon's startup requests. Each entry gets its own fault. A fault affects only a limited number of requests, so a
+ * shared fault would hit only the first entries.
+ */
 const REQUESTS: readonly FaultMatch[] = [
   { path: /\/serviceaccounts\/default$/ },
   { method: "GET", path: /\/configmaps\/keelson-status-[^/]+$/ },
@@ -55,8 +58,8 @@ export function startUpCases({ admin, proxy, start }: ProxiedFixture): void {
         env: { TEST_ADDON_CHECK_INTERVAL_SEC: "600" },
       });
       await keelson.statusWhere(admin(), "both ConfigMaps converged", ({ summary }) => summary.converged === 2);
-      // Check that each fault was hit, except the last one. Its request is a lookup by name, which the daemon skips if the
-      // watch recovers first.
+      // Check that each entry of REQUESTS hit its fault, except the last entry. That request reads one object by name, and
+      // the daemon skips it if the watch recovers first.
       expect(REQUESTS.slice(0, -1).filter((_request, at) => faults[at]!.hits === 0)).toEqual([]);
 
       await admin().create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd(kind));

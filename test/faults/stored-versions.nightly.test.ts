@@ -15,9 +15,9 @@ import {
 } from "./fixture/index.ts";
 
 /**
- * The API server rejects a CRD update that drops a version in which objects may still be stored. After the version is
- * dropped, the tests read all objects. That read would fail if any object were still stored in the dropped version, because
- * the server could no longer decode it.
+ * The API server rejects a CRD update that drops a version in which objects may still be stored. These tests check that
+ * Keelson can drop such a version safely, by reading all objects afterwards. The read would fail if an object were still
+ * stored in the dropped version, because the server could not decode it.
  */
 describeWithControlPlane("a CRD that drops a version in which objects are stored", (plane) => {
   let admin: Admin;

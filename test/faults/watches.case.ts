@@ -120,9 +120,9 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
     const files = { "a.yaml": file(...names.map((name) => configMap(name))) };
     const keelson = start(context, through, { set, env, files, kubectlOptions: "--request-timeout=120s" });
     await keelson.converged(admin(), 2);
-    // Cause drift on each object first, so that the daemon sends the GET requests that this test delays. When an object is
-    // missing from a list response, the daemon normally applies it at once. If the object has drifted before, the daemon
-    // reads it first.
+    // This test delays GET requests, so first make the daemon send some, by causing drift on each object. The daemon reads
+    // an object that is missing from a list response only if the object has drifted before. Otherwise it applies the object
+    // at once.
     for (const name of names) {
       await admin().patch(configMapPath(name), { data: { a: "drift" } });
       await keelson.untilLogged(new RegExp(`${name} configured: drift`));
@@ -166,8 +166,8 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
         "a.yaml": file(...names.slice(0, 2).map((name) => configMap(name))),
         "b.yaml": file(configMap(`${set}-left`)),
       };
-      // Use a longer resync interval, because it also caps the retry backoff. Retries every second would overload a busy
-      // machine, and every request would exceed the short timeout.
+      // Use a longer resync interval, because the interval is also the maximum delay between retries. Retries every second
+      // would overload a busy machine, and every request would then exceed the 2 s timeout below.
       const env = { TEST_ADDON_CHECK_INTERVAL_SEC: "5" };
       const keelson = start(context, through, { set, files, env, kubectlOptions: "--request-timeout=2s" });
       await keelson.converged(admin(), 3);

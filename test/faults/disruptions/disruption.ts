@@ -79,7 +79,9 @@ export async function untilMet({ name, proxy, isWatching }: Subject, count: () =
   await eventually(`${name} has hit the fault`, () => count() > before, PATIENT);
 }
 
-/** Waits until everything is in sync. Returns the last difference, or undefined if there never was one. */
+/**
+ * Waits until everything is in sync. Returns a description of what was last out of sync, or undefined if nothing ever was.
+ */
 export async function untilInSync({ name, declared }: Subject): Promise<string | undefined> {
   let last: string | undefined;
   await eventually(

@@ -56,8 +56,8 @@ export const machineDisruptions: readonly Disruption[] = [
     kind: "files",
     what: "the directory is gone",
     begin: forEach(async (subject) => {
-      // Before moving the directory, wait until the objects of previously removed files are pruned. Keelson does not treat
-      // any file as removed while the whole directory is missing.
+      // Let pending prunes finish before moving the directory away. They could not finish afterwards, because Keelson treats
+      // no file as removed while the whole directory is missing.
       await untilFollowed(subject);
       renameSync(subject.directory, `${subject.directory}.away`);
       return async () => renameSync(`${subject.directory}.away`, subject.directory);
