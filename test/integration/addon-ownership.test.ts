@@ -214,8 +214,9 @@ describeWithApiServer(
         await daemon.converged();
         const live = await admin.find(pathOf(configMap("y-a")));
         expect(live.metadata).toMatchObject({ uid, labels: { [MODE]: "Reconcile" } });
-        // Expect the field that was removed from the file to be gone. Keelson's create left an Update entry in
-        // managedFields. Keelson converted it to an Apply entry, which lets server-side apply remove the field.
+        // Expect the field that was removed from the file to be gone. Server-side apply removes a field only if an Apply
+        // entry in managedFields owns it. Keelson's create request left an Update entry, so Keelson had to convert that
+        // entry first.
         expect(live.data).toEqual({ a: "1" });
         expect(managersOf(live)).toContain("keelson.y Apply");
 

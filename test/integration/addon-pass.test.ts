@@ -91,8 +91,8 @@ describeWithApiServer(
       await admin.delete("/api/v1/namespaces/keelson-system/configmaps/keelson-status-searched");
       directory.replace(reconciled(configMap("searched")));
       const lists = async (since: number): Promise<readonly string[]> =>
-        // Ignore list requests for a single name. If the server does not support WatchList, Keelson sends one before it
-        // watches each of its own ConfigMaps.
+        // Ignore list requests that select one object by name. Keelson sends such a request before it watches one of its own
+        // ConfigMaps, if the server does not support WatchList.
         (await requests())
           .slice(since)
           .flatMap(({ verb, resource, name }) => (verb === "list" && name === "" ? [resource] : []));
@@ -257,7 +257,8 @@ describeWithApiServer(
       const { steps } = await directory.plan({ prune: { ...PRUNE, kinds: [...PRUNE.kinds, definition] } });
 
       const held = steps.filter(({ action }) => action === "hold").map(({ object: of, reason }) => [of.kind, reason]);
-      // Expect 2 ConfigMaps, because Keelson does not count kube-root-ca.crt, which every namespace has.
+      // Expect the reason to count 2 ConfigMaps in the Namespace. Keelson does not count kube-root-ca.crt, which every
+      // namespace has.
       expect(held, JSON.stringify(steps)).toContainEqual(["Namespace", expect.stringMatching(/\b2 ConfigMap/)]);
       expect(held).toContainEqual(["CustomResourceDefinition", expect.stringMatching(/\b1 Pedal/)]);
       expect(await admin.get("/api/v1/namespaces/takes")).toMatchObject({ status: { phase: "Active" } });

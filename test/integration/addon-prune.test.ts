@@ -274,8 +274,8 @@ describeWithApiServer(
       await stays(second, a, "source-was-empty");
       await second.declare(a, b);
       await second.converged();
-      // Ignore the outcome `unchanged`. The engine saw `a` while its manifest was missing, so it checks `a` with a no-op
-      // apply when the manifest returns.
+      // Ignore the outcome `unchanged`, which comes from a no-op apply. The engine could not compare `a` with its manifest
+      // while the manifest was missing, so it checks `a` with an apply when the manifest returns.
       expect(second.changes.filter(({ outcome }) => outcome !== "unchanged")).toEqual([]);
 
       // Remove `a` from the source again. This time it must be pruned, because the rule `source-was-empty` stopped

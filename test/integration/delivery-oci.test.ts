@@ -271,7 +271,8 @@ describe.skipIf(!hasPrograms("docker-registry", "flux", "crane"))("a registry wi
 
   it("is reached through a proxy, and without TLS only if that is allowed", async () => {
     const port = Number((await started({})).split(":")[1]);
-    // The proxy connects every tunnel to the registry, so the name below is never resolved.
+    // The proxy connects every tunnel to the registry, whatever host the client asks for. So the host name used below does
+    // not have to exist.
     const proxy = await listening(
       createServer().on("connect", (_, client) => {
         client.on("error", () => {}).write("HTTP/1.1 200 OK\r\n\r\n");

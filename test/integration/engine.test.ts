@@ -122,8 +122,8 @@ describeWithControlPlane(
       await second.declare(...objects);
       await second.converged();
 
-      // Expect no writes after a start from the saved state, not even for the object whose quantity the API server
-      // normalises.
+      // Expect no writes after a start from the saved state. This includes the object with a resource quantity that the API
+      // server stores in a different notation than the manifest uses.
       expect(await writesSince(before)).toEqual([]);
       expect(second.outcomesOf("s-a")).toEqual([]);
     });

@@ -64,8 +64,8 @@ describeWithApiServer("a chart beside Helm", (plane) => {
       ]);
       if (at + 1 === scenario.helmSteps && values.fail === "") await subject.byKeelson(values);
       subject.touch();
-      // If a post hook fails, compare only the objects that Helm still has, because Keelson prunes only after the post
-      // hooks succeed.
+      // If a post hook fails, compare only the objects that exist in Helm's release. Keelson's release may have more
+      // objects, because Keelson prunes only after the post hooks have succeeded.
       await agree(JSON.stringify(values), (_, isInHelm) => isInHelm || !values.fail.startsWith("post-"));
       const heir = HEIRS[seed % HEIRS.length];
       if (heir !== undefined && at === scenario.unmanagedAfter) await handBack(values, heir);

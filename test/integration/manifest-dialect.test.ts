@@ -273,8 +273,8 @@ const nameOf = (index: number): string => `t${String(index).padStart(5, "0")}`;
 
 /**
  * Matches the errors for texts that kubectl accepts but Keelson rejects on purpose: duplicate keys, and content after the
- * end of a document. A duplicate key can also cause "cannot be represented in JSON", if its first value is not valid in
- * JSON. kubectl never sees that value, because the second one overwrites it.
+ * end of a document. "Cannot be represented in JSON" can also come from a duplicate key whose first value is not valid JSON.
+ * kubectl accepts that text, because the key's second value overwrites the first.
  */
 const STRICTER = /appears twice|after the end of the document|cannot be represented in JSON/;
 

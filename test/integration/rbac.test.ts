@@ -143,8 +143,8 @@ function filesOf(ns: string): Readonly<Record<"config.yaml" | "secret.yaml" | "r
 }
 
 /**
- * The expected log line for a missing RBAC verb. Usually this is the API server's error message. For `escalate` and `bind`,
- * which that message does not name, it is Keelson's own message.
+ * The expected log line for a missing RBAC verb, usually the API server's error message. The server's message does not name
+ * the verbs `escalate` and `bind`, so for these verbs expect Keelson's own message.
  */
 function expectedLogOf({ verb, resource }: { readonly verb: string; readonly resource: string }): RegExp {
   if (verb === "escalate" || verb === "bind") return new RegExp(`requires the verb ${verb} on`);
@@ -163,8 +163,8 @@ const LATER: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the reason why a permission cannot be tested, or undefined if it can. A permission cannot be tested if, on this
- * API server, the daemon does not use it within a few seconds.
+ * Returns the reason for not testing a permission, or undefined if it is tested. The test covers only permissions that the
+ * daemon uses within a few seconds on this API server.
  */
 function reasonToSkip(permission: RbacReport["rights"][number]): string | undefined {
   const { verb, resource, names, namespace: ns } = permission;

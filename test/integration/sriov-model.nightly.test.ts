@@ -82,7 +82,7 @@ class Run {
 
   /**
    * Waits until the operator has seen every edit and the cluster matches the model. To detect that the operator has caught
-   * up, it changes a policy for the node `probe` and waits for the result.
+   * up, this method makes one last edit, to a policy for the node `probe`, and waits for that edit's result.
    */
   async converge(isOver: () => boolean = () => false): Promise<void> {
     this.#probes += 1;

@@ -28,8 +28,8 @@ data: {v: "{{ randAlphaNum 8 }}"}
 const HOOKS = hook("installed", "pre-install") + hook("upgraded", "pre-upgrade");
 const REJECTED_HOOK = (event: string) => `{{ if eq .Values.v "bad" }}\n${hook("Not_A_Name", event)}{{ end }}\n`;
 /**
- * A template for a password, as in Grafana's chart. Each use yields a new random value until `lookup` finds the Secret, so
- * the Deployment's checksum of the password is random at first too.
+ * A Helm template for a password, as in Grafana's chart. Until `lookup` finds the Secret, each use of the template yields a
+ * new random value. The Deployment uses the template for a checksum, so that checksum is random at first too.
  */
 const PASSWORD = '{{ dig "data" "p" (randAlphaNum 8 | b64enc) (lookup "v1" "Secret" .Release.Namespace "s")';
 const WORKLOAD = `---
@@ -243,7 +243,8 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
       await helm("1");
       const before = await facts();
       await keelson("adopt", `helm/${set}`);
-      // The failed hook leaves time to store what runs as a revision.
+      // Apply a version whose pre-upgrade hook fails. The upgrade stops there, which gives Keelson time to store the running
+      // Helm release as a revision.
       await apply("bad");
       await apply(v);
       for (const command of commands) {
@@ -283,7 +284,8 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
     await expect(helm("bad")).rejects.toThrow();
     const before = (await admin.find(`${core}/secrets/s`)).data;
     await keelson("adopt", "helm/texts");
-    // The failed hook leaves time to store what runs as a revision.
+    // Apply a version whose pre-upgrade hook fails. The upgrade stops there, which gives Keelson time to store the running
+    // Helm release as a revision.
     await apply("worse");
     expect(await apply("2")).toMatchObject({ code: 0 });
 

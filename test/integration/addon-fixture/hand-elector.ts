@@ -26,8 +26,8 @@ export class HandElector implements LeaderElector {
   }
 
   /**
-   * Ends leadership without notifying listeners. This simulates a Lease that has expired but whose expiry the elector has
-   * not reported yet.
+   * Ends leadership without notifying listeners. This simulates the moment after a Lease has expired, but before the elector
+   * has reported the expiry.
    */
   expire(): void {
     this.#state = { kind: "unknown", reason: "not renewed" };

@@ -73,8 +73,8 @@ export class Release {
 
   /** `helm upgrade --install` */
   async byHelm(values: Values, ...more: readonly string[]): Promise<void> {
-    // After a failed pre-install hook, uninstall so that Helm retries the hook, as Keelson does. Otherwise Helm would
-    // continue with the upgrade hooks.
+    // If the last step failed in a pre-install hook, uninstall first. Helm then installs again and retries that hook, as
+    // Keelson does. Without the uninstall, Helm would upgrade and run the upgrade hooks instead.
     if (this.#values?.fail === "pre-install") await this.#helm("uninstall", "r", "--no-hooks");
     this.#values = values;
     const folder = folderOf({ ...this.#files, "values.json": JSON.stringify(values) });
@@ -201,8 +201,9 @@ export class Release {
   }
 
   /**
-   * Marks a hook Job as complete, or as failed if it runs for the hook event named in `fail`. To tell pre hooks from post
-   * hooks, it checks the ConfigMap `marker`: during a pre hook, `marker` does not have the current step's label yet.
+   * Ends a hook Job. The Job fails if it runs for the hook event named in the value `fail`, and succeeds otherwise. A Job
+   * may run both as a pre hook and as a post hook. The ConfigMap `marker` shows which is running: it gets the current step's
+   * label only after the pre hooks.
    */
   async #finish(name: string): Promise<void> {
     const path = `/apis/batch/v1/namespaces/${this.#namespace}/jobs/${name}`;
@@ -235,8 +236,8 @@ export class Release {
   }
 
   /**
-   * Confirms the list of blocked prunes if any of them is blocked for a reason that matches `pattern`. Does not confirm the
-   * same digest twice in a row.
+   * Confirms all blocked prunes if at least one has a reason that matches `pattern`. Does not confirm the same list twice in
+   * a row.
    */
   async #confirm(pattern: RegExp): Promise<void> {
     const { held } = (await this.#daemon?.status()) ?? {};

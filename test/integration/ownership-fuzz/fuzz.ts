@@ -64,7 +64,10 @@ export interface FuzzResult {
 interface Baseline {
   readonly record: OwnedRecord;
   readonly leaves: EmptyLeaves | undefined;
-  /** Whether the unedited object counts as in sync after a restart. False if the server normalises one of its values. */
+  /**
+   * Whether Keelson would consider the unedited object in sync after a restart. Keelson then compares the object with its
+   * manifest, so this is false if the API server stores a value in another notation.
+   */
   readonly isTextEqual: boolean;
 }
 
@@ -208,9 +211,10 @@ async function judge(
 }
 
 /**
- * Repairs drift after the API server has rejected the apply, as `engine/actions/apply.ts` does. First it sends a patch that
- * replaces the parent of each rejected field. Then it applies again, and removes the patch's Update entry from
- * managedFields.
+ * Repairs drift after the API server has rejected the apply, as `engine/actions/apply.ts` does:
+ * 1. Sends a patch that replaces the parent of each rejected field.
+ * 2. Applies the object again.
+ * 3. Removes the Update entry that the patch left in managedFields.
  */
 async function replaceParents(
   api: Api,

@@ -57,8 +57,10 @@ export class Model {
   }
 
   /**
-   * Whether every config daemon can finish. False if a NIC rejects a policy's MTU, or if the pool is invalid and so allows
-   * no drain. Also false if a policy is invalid: the node then keeps that policy's previous MTU, which the NIC may reject.
+   * Whether every config daemon can finish configuring its node. False in these cases:
+   * - A NIC rejects a policy's MTU.
+   * - The pool is invalid, and so allows no drain.
+   * - A policy is invalid. The node then keeps that policy's previous MTU, which the NIC may reject.
    */
   get canSettle(): boolean {
     return this.#failing.size + this.#invalidPolicies.size === 0 && !this.#isPoolInvalid;

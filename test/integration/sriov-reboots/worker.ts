@@ -40,8 +40,8 @@ export class Worker {
   staysDown = false;
   isDown = false;
   /**
-   * Whether the node counts against the pool's limit of disrupted nodes. True from a disruption that needs a drain until
-   * the config daemon has finished.
+   * Whether the node counts against the pool's limit of disrupted nodes. Becomes true at a reboot or VF change that needs a
+   * drain, and stays true until the config daemon has finished.
    */
   isDisrupted = false;
   onIncident: (incident: Incident) => void = () => {};
@@ -54,7 +54,10 @@ export class Worker {
   #isTriggered = true;
   /** Whether `disableDrain` was set at any time since the node was last idle. */
   #wasDisabled = false;
-  /** What the config daemon had requested when it last got DrainComplete, and whether the node was really drained then. */
+  /**
+   * Describes the last drain for which the config daemon got DrainComplete: the daemon's request, and whether the node was
+   * really drained.
+   */
   #grant = { request: "Idle", isDrained: false };
   /** The node state's generation at the time the config daemon last requested Idle. */
   #finishedGeneration = 0;
@@ -106,8 +109,8 @@ export class Worker {
   }
 
   /**
-   * Kills the config daemon. Does nothing and returns false if the daemon has written only the first of its two
-   * annotations. The real daemon cannot recover from a kill at that point, no matter which operator manages it.
+   * Kills the config daemon, unless it has written only the first of its two annotations. In that case, returns false. The
+   * real daemon cannot recover from a kill between these two writes, with Keelson or with the upstream operator.
    */
   killDaemon(): boolean {
     if (this.#isAnnotating) return false;
@@ -206,17 +209,17 @@ export class Worker {
 
   #judge(kind: Disruption, { metadata: { annotations, generation } }: Loose): void {
     const { request, isDrained } = this.#grant;
-    // Detect a known flaw in upstream's protocol. If a daemon finishes a sync and already has a newer spec, it starts the
-    // next sync at once and acts on the previous drain's DrainComplete. No operator can prevent this, because the operator
-    // has no time to write between the two syncs.
+    // Detect a known flaw in upstream's protocol. A daemon that already has a newer spec starts its next sync right after
+    // the previous one. It then mistakes the previous drain's DrainComplete for a new one. No operator can prevent this,
+    // because there is no time to reset the annotation between the two syncs.
     const isReused =
       isDrained &&
       annotations[DESIRED_ANNOTATION] === "Idle" &&
       annotations[CURRENT_ANNOTATION] === "DrainComplete" &&
       generation <= this.#finishedGeneration;
-    // A Pod is a victim if it should have been evicted by now. That is always so if it has a VF, and otherwise only if the
-    // daemon requested a reboot. A plain drain leaves Pods without VFs running. The daemon cannot change its request during
-    // a drain, so it may reboot the node while those Pods still run.
+    // A victim is a Pod that should have been evicted by now: any Pod with a VF, or any Pod at all if the node reboots after
+    // the daemon requested Reboot_Required. Other reboots may hit Pods without VFs. A plain drain leaves those Pods running,
+    // and the daemon cannot change its request during a drain.
     const victims = this.#pods.filter(
       (pod) => pod.startsWith("vf-") || (kind === "reboot" && request === "Reboot_Required"),
     );

@@ -169,8 +169,8 @@ export class World {
   #onNode({ metadata }: Loose): void {
     if (metadata.labels.daemon === "yes") this.#left.delete(metadata.name);
     for (const worker of this.workers) {
-      // Stop counting a node as disrupted once it is uncordoned and no longer matches the config's selector. A node that is
-      // down still counts, unless its node state is gone.
+      // Stop counting a node as disrupted once it is uncordoned and no longer matches the config's selector. The exception
+      // is a node that is down: it counts for as long as its node state exists.
       if (!worker.isSelected && !worker.isCordoned && (worker.state === undefined || !worker.isDown))
         worker.isDisrupted = false;
     }
