@@ -6,7 +6,10 @@ import { type Addon, manifestOf } from "./addon.ts";
 /** The state that the files declare for one object. */
 export type Declaration =
   | { readonly kind: "declared"; readonly addon: Addon }
-  /** An invalid file names the object. `wasSeen` is true if Keelson read the file while it was still valid. */
+  /**
+   * The object appears only in an invalid document. `wasSeen` is true if Keelson read that document while it was still
+   * valid.
+   */
   | { readonly kind: "unclear"; readonly wasSeen: boolean }
   | { readonly kind: "nothing" };
 
@@ -60,8 +63,8 @@ export class Directory {
   }
 
   /**
-   * Writes a file atomically, as editors and configuration management do. If `addons` is empty, the file counts as
-   * corrupted, so the objects that it used to declare do not count as removed.
+   * Writes a file atomically, as editors and configuration management do. An empty `addons` gives an empty file, which
+   * counts as corrupted. The objects that were in the file then do not count as removed.
    */
   write(path: string, addons: readonly Addon[]): void {
     if (addons.length === 0) {
@@ -101,8 +104,8 @@ export class Directory {
   }
 
   /**
-   * Records that Keelson has read the directory. Once a valid document declares an object, invalid documents that name the
-   * object no longer protect it from pruning.
+   * Records that Keelson has read the directory. An invalid document normally protects its object from pruning. That
+   * protection ends once Keelson has seen a valid document for the same object.
    */
   seen(): void {
     for (const path of this.paths)
@@ -137,8 +140,8 @@ export class Directory {
       rmSync(this.root, { recursive: true });
       renameSync(copy, this.root);
       this.#files.clear();
-      // Reset `wasSeen`, because Keelson has read other files since these were saved, and has forgotten these documents. A
-      // restored invalid document therefore does not protect its object from a prune.
+      // Reset `wasSeen`: Keelson has read newer files since these were saved, and no longer remembers the saved documents.
+      // So a restored invalid document does not protect its object from a prune.
       for (const [path, documents] of files)
         this.#files.set(
           path,

@@ -40,7 +40,7 @@ class Addon {
   readonly live = new Map<string, string | undefined>();
   /** Objects that must not exist. */
   readonly gone = new Set<string>();
-  /** Objects whose prune has been held before. Their prune may be held again while any add-on is invalid. */
+  /** Objects whose prune Keelson has blocked ("held") before. It may block their prune again while any add-on is invalid. */
   readonly wasHeld = new Set<string>();
   #release = 0;
 

@@ -7,7 +7,7 @@ type Demand =
   | { readonly kind: "as declared"; readonly mode: Mode; readonly value: string }
   /** The object must not be deleted. */
   | { readonly kind: "stays" }
-  /** The object must be deleted, or its prune must be listed as held. */
+  /** The object must be deleted, or the status must list its prune as blocked ("held"). */
   | { readonly kind: "goes" }
   /** The input is ambiguous, so both outcomes are correct. */
   | { readonly kind: "either" };
@@ -15,8 +15,8 @@ type Demand =
 /** The model's knowledge about one object. */
 interface Known {
   /**
-   * The uid of the object that must not be deleted. Undefined if the uid is unknown, or if the model has since allowed the
-   * object's deletion.
+   * The uid that the object must keep. Undefined if the uid is unknown, or if the model has since allowed the object's
+   * deletion.
    */
   uid: string | undefined;
   maker: "add-on" | "person" | "either";
@@ -31,7 +31,7 @@ interface Known {
 /** The observed state of the cluster. */
 export interface Seen {
   readonly objects: ReadonlyMap<string, Live>;
-  /** The keys of the objects whose prune is held, according to Keelson's status. */
+  /** The keys of the objects whose prune is blocked ("held"), according to Keelson's status. */
   readonly listed: ReadonlySet<string>;
 }
 

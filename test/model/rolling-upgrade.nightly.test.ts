@@ -7,9 +7,11 @@ import { ROUNDS_MS, sideBySide } from "./side-by-side.ts";
 import { stepsOf } from "./steps.ts";
 
 /**
- * The random operations for each phase of a rolling upgrade. `before`: all nodes have the same files. `release`: only the
- * first node gets the changes. `lagging`: the node with the older files is the leader. `after`: the upgrade is complete or
- * reverted.
+ * The random operations for each phase of a rolling upgrade:
+ * - `before`: all nodes have the same files.
+ * - `release`: only the first node gets the changes.
+ * - `lagging`: the node with the older files is the leader.
+ * - `after`: the upgrade is complete or reverted.
  */
 const parts = fc.record({
   before: stepsOf(4),
@@ -22,7 +24,8 @@ const parts = fc.record({
 });
 
 /**
- * A step that makes the directory declare an object. Keelson does not treat an empty directory as a release of the add-ons.
+ * A step that keeps the directory from being empty. The test needs an old release to upgrade from, and Keelson does not
+ * treat an empty directory as a release.
  */
 const A_RELEASE = ["the CRD gets a file of its own", 0] as const;
 
@@ -65,7 +68,8 @@ describeWithControlPlane(
         await each(async (sequence, { after }) => {
           sequence.changeNode();
           await sequence.take(after);
-          // Deliver these changes to the other node too. If they revert the release, its copy would count as the newer one.
+          // Copy the `after` changes to the second node too. They may happen to revert the release. The second node would
+          // then still have the release's files, and Keelson would treat those files as the newer ones.
           sequence.changeNode();
           sequence.upgrade();
           sequence.changeNode();

@@ -116,9 +116,8 @@ export class Sequence {
   /**
    * Corrupts one file on the node that {@link addNode} added, and returns a function that restores the file.
    *
-   * Keelson recognizes that node's files as older only if they declare an outdated object: one that was since changed or
-   * removed on the first node. So at least one file with such an object must stay intact. Does nothing if that is
-   * impossible.
+   * Keelson must still be able to tell that this node's files are older. For that, an intact file must declare an object
+   * that was since changed or removed on the first node. If no such file would be left, this method corrupts nothing.
    */
   breakFile(seed: number): () => void {
     const random = new Random(seed);
@@ -239,8 +238,8 @@ function environmentOf(name: string): Readonly<Record<string, string>> {
 }
 
 /**
- * Restarts the daemon, as a kubelet would, if it was killed by a SIGHUP that arrived early in its startup. Throws if the
- * daemon exited for any other reason.
+ * Restarts the daemon, as a kubelet would, if SIGHUP has killed it. That can happen early in the daemon's startup. Throws if
+ * the daemon exited for any other reason.
  */
 async function supervise(daemon: KeelsonProcess): Promise<void> {
   daemon.signal("SIGCONT");

@@ -11,8 +11,8 @@ export type Each<Parts> = (run: (sequence: Sequence, parts: Parts) => Promise<vo
 /** The number of test sequences that run concurrently and share each cluster-wide event, such as an etcd restore. */
 const WIDTH = 8;
 /**
- * How many times the scenario runs. fast-check shrinks a failure only if this is 1, so rerun a failing seed with a single
- * round.
+ * How many times the scenario runs. fast-check minimizes (shrinks) a failing input only if there is a single round, so rerun
+ * a failing seed with one round.
  */
 const ROUNDS = Math.ceil(Number(process.env.KEELSON_MODEL_SEQUENCES ?? "100") / 50);
 const ROUND_MS = 90_000;
