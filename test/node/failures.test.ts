@@ -9,8 +9,8 @@ import { describeWithNodes } from "./describe-with-nodes.ts";
 
 const KEELSON = `KEELSON_HELM=${PROGRAMS.helm} ${join(repositoryRoot, "bin/keelson")}`;
 /**
- * A failing script, and the log line that it prints. The script computes that line, so a test cannot match it in the
- * manifest by mistake.
+ * A failing script, and the log line that it prints. The script computes "42", so the log line does not appear in the
+ * manifest. A test that finds the line must therefore have read the Pod's log.
  */
 const [FAIL, LOG_LINE] = ["echo no table $((6 * 7)); exit 3", "no table 42"];
 const DAEMON_SET = { kind: "DaemonSet", spec: { updateStrategy: { rollingUpdate: { maxUnavailable: 2 } } } };
@@ -83,8 +83,8 @@ describeWithNodes("releases that fail on real kubelets", 2, (cluster) => {
 
     await until("all is ready", async () => (await status()).phase === "converged");
     for (const name of ["db", "late", "net"]) await until(`${name} is healthy`, () => healthy(name));
-    // Disconnect node-2 now, because the Kubernetes controllers take about a minute to notice a lost node. Then wait until
-    // node-1 holds all Leases.
+    // Disconnect node-2 during the setup, because the Kubernetes controllers take about a minute to notice a lost node. Then
+    // wait until node-1 holds all Leases.
     await cluster().connect("node-2", false);
     await until("node-1 leads", async () => {
       const path = "jsonpath={.items[*].spec.holderIdentity}";
