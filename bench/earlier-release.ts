@@ -10,7 +10,10 @@ import type { Settings } from "./options.ts";
 /** One value for this build, and one for the earlier release. */
 export type Both<T> = Readonly<Record<"own" | "earlier", T>>;
 
-/** Measures both builds `rounds` times. They take turns to go first, so that a change in the machine's speed cancels out. */
+/**
+ * Measures both builds `rounds` times. The builds take turns to run first, so that a change in the machine's speed affects
+ * both equally.
+ */
 export async function alternate<T>(
   { earlier, rounds, progress }: Pick<Settings, "earlier" | "rounds" | "progress">,
   measure: (program: string) => Promise<T>,

@@ -9,8 +9,8 @@ import { seededRandom } from "./statistics.ts";
 const DEFINITIONS = [10, 50, 0, 22, 20, 0, 19, 15, 0, 14, 12, 0, 10, 8, 0, 6, 40, 30, 0, 6, 4, 0, 3, 3];
 const LARGEST = { fields: 1200, components: 15 };
 /**
- * A chart with more CRDs than this puts them in a subchart. Helm stores a chart's own files in a Secret, and more CRDs
- * would exceed the Secret's size limit. Subcharts are not stored there.
+ * The maximum number of CRDs in a chart's own files. A chart with more CRDs puts them in a subchart. Helm stores a chart's
+ * own files in a Secret, which has a size limit, but does not store the files of subcharts.
  */
 const MAX_OWN_DEFINITIONS = 25;
 

@@ -53,7 +53,7 @@ export function writesByObject(requests: readonly AuditedRequest[]): ReadonlyMap
   return writes;
 }
 
-/** Kinds that define other APIs. Keelson is expected to list them without a label selector. */
+/** CRDs and APIServices, which add APIs to the cluster. Keelson is expected to list them without a label selector. */
 const SERVED_KINDS: ReadonlySet<string> = new Set(["customresourcedefinitions", "apiservices"]);
 
 /** The highest number of list requests for any one kind, and the kinds that were listed without a label selector. */

@@ -141,8 +141,8 @@ function withProbe(helm: string, path: string, folder: string): string {
 }
 
 /**
- * Whether the chart has an admission webhook for Services. Without a kubelet, the webhook has no backend and would reject
- * the Services of every chart that is installed later.
+ * Whether the chart has an admission webhook for Services. The benchmark's cluster runs no Pods, so nothing serves that
+ * webhook. The API server would then reject the Services of every chart that is installed later.
  */
 function guardsServices(helm: string, path: string): boolean {
   const output = execFileSync(helm, ["template", path], { encoding: "utf8", maxBuffer: 2 ** 26, stdio: "pipe" });

@@ -19,7 +19,7 @@ interface Times {
   readonly edits: readonly number[];
 }
 
-/** Counts Keelson's API writes and child processes (Helm runs) during a period in which both should be zero. */
+/** Keelson's API writes and child processes (Helm runs), counted during a period in which Keelson should need neither. */
 interface Needless {
   readonly writes: number;
   readonly children: number;
@@ -78,8 +78,8 @@ export async function measureCharts(settings: Settings): Promise<readonly Sectio
 async function measureHelm(fixture: Fixture, load: Charts): Promise<Times> {
   const loop = [...load.charts.keys()].map((name) => helmUpgrade(fixture, load, [name, 0]));
   const first = await runPass(loop);
-  // Delete the validating webhooks. They have no backend, so they would reject Helm's updates, and Helm updates every
-  // object. The next Helm run recreates them.
+  // Delete the validating webhooks before running Helm again. Helm updates every object, and the API server would reject
+  // those updates because no Pod serves the webhooks. Helm then recreates the webhooks.
   await fixture.client.send({
     method: "DELETE",
     path: "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",

@@ -54,7 +54,8 @@ export async function measureDelivery(settings: Settings): Promise<readonly Sect
       const start = (path: string, more = {}) =>
         Daemon.start({ fixture, directory: path, intervalSeconds: 1, environment: more });
       settings.progress("delivery: installing, and restarting with the directory");
-      // Install the objects first, so that they exist when each measured daemon starts. All use the same source name.
+      // Install the objects first, so that they exist when each measured daemon starts. Give all daemons the same
+      // KEELSON_SOURCE, so that Keelson treats the directory and the artifact as one source.
       await (await idle(await start(directory, { KEELSON_SOURCE: "bench" }), 2)).stop();
       const onDisk = (): Promise<Daemon> => start(directory, { KEELSON_SOURCE: "bench" });
       const following = (): Promise<Daemon> => start(reference, { ...environment, KEELSON_SOURCE: "bench" });

@@ -6,8 +6,8 @@ const ELSE = "someone else's";
 
 /**
  * Measures the baseline for drift repair: the benchmark itself watches for an edit, and reverts it with an immediate apply.
- * Returns the milliseconds from the edit's response until the watch reports the restored object. Pass only EnsureExists
- * ConfigMaps, so that the daemon does not revert the edit too.
+ * Returns the milliseconds from the edit's response until the watch reports the restored object. `object` must be an
+ * EnsureExists ConfigMap. The daemon ignores edits in that mode, so only the benchmark reverts the edit.
  */
 export async function measureFloor({ fixture, view }: Session, object: LoadObject): Promise<number | undefined> {
   const desired = settingOf(object);

@@ -18,7 +18,7 @@ export interface Outcome {
   failure: string | undefined;
 }
 
-/** With more objects than this, the fixed targets for reapplying unchanged manifests are not checked. */
+/** The targets for reapplying unchanged manifests are fixed numbers, so they are checked only up to this many objects. */
 const MAIN_SIZE = 500;
 
 export function applySection(outcomes: readonly Outcome[], size: number): Section {

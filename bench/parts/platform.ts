@@ -89,8 +89,8 @@ async function measureDaemons(fixture: Access, load: Charts): Promise<Section> {
       await daemon.untilIdle();
       return daemon.cpuSeconds() - before;
     };
-    // After switching builds, run the daemon once without measuring, so that the measured daemon starts from state that the
-    // same build stored.
+    // After switching between this build and the earlier release, run the daemon once without measuring. The measured daemon
+    // then finds its own build's stored state in the cluster, and not the other build's.
     if (program !== lastProgram) await withIdleDaemon(fixture, { load, program }, edit);
     lastProgram = program;
     return withIdleDaemon(fixture, { load, program }, async (daemon) => ({

@@ -15,8 +15,8 @@ const MINUTE_S = 60;
 /** How long a fault lasts after Keelson first encounters it. */
 const LASTS_MS = 5_000;
 /**
- * The timeout for recovery. It is long enough for two runs of kube-addon-manager's one-minute loop. A program that has not
- * recovered by then never will.
+ * The timeout for recovery. It is long enough for two runs of kube-addon-manager's one-minute loop. A program that takes
+ * longer is assumed never to recover.
  */
 const GIVE_UP_MS = 150_000;
 /** Unsets the short timings that the test fixture uses, so that Keelson runs with its defaults. */

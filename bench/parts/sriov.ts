@@ -23,9 +23,8 @@ const CONFIG = pathTo("Config", "default", NAMESPACE);
 const WRITES = ["create", "update", "patch", "delete"];
 const ROUNDS = 5;
 /**
- * The number of times that the benchmark deletes each operand (an object that the operator deploys). The operator would
- * treat a fifth deletion as a conflict with another controller, and the SriovOperatorConfig would not be Ready for ten
- * minutes.
+ * How often the benchmark deletes each operand (an object that the operator deploys). The operator would treat a fifth
+ * deletion as a conflict with another controller. It would then report the SriovOperatorConfig as not Ready for ten minutes.
  */
 const DELETIONS = 4;
 const RENDERS = 50;
