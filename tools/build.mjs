@@ -19,7 +19,10 @@ import { thirdParty } from "./third-party.mjs";
 // Limits that catch an unexpectedly large dependency. The daemon's bundle stays in memory, so its limit is the tightest.
 const MAX_KIB = { "daemon.cjs": 1150, other: 2000 };
 
-/** Modules that get a file of their own if they are loaded with import(). They must share no classes or state with the rest. */
+/**
+ * Modules that are bundled into separate files if they are loaded with import(). Such a file gets its own copy of the code
+ * that it imports, so these modules must share no classes or state with the main bundle.
+ */
 const APART = {
   "src/apiserver/index.ts": "apiserver.cjs",
   "src/metrics/index.ts": "metrics.cjs",

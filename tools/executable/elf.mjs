@@ -1,10 +1,12 @@
 // Adds a blob to a 64-bit little-endian ELF binary as a note, which is where Node.js looks for a single executable
 // application.
 //
-// Parts that the loader does not map (symbols and section headers) are dropped. The program header table has no room for
-// two more entries, so it moves into the new segment at the end of the file. Older kernels assume that the table is mapped
-// like the first segment, with the same difference between memory address and file offset. So the new segment must keep
-// that difference.
+// Parts that the loader does not map (symbols and section headers) are dropped. The note goes into a new segment at the end
+// of the file. The segment and the note each need an entry in the program header table. The table has no room for them, so
+// it moves into the new segment too.
+//
+// Older kernels compute the table's memory address from its file offset, using the first segment's difference between
+// address and offset. So the new segment must have the same difference.
 
 const LOAD = 1;
 const NOTE = 4;
