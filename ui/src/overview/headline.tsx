@@ -83,9 +83,9 @@ const DECLARED: readonly Part[] = [
 const HEALTHY: readonly Part[] = [["notReady", "warn", "not ready", "not-ready"]];
 
 /**
- * Shows one of the states "In sync" and "Healthy". `isTrue` says whether the add-ons as a whole are in that state, and
- * `number` counts the objects that are. `isTrue` can be false even if `number` includes every object, for example while an
- * add-on's new version is failing or waiting.
+ * Shows one of the two summaries, "In sync" or "Healthy". `number` counts the objects in that state, and `isTrue` says
+ * whether the add-ons as a whole are in it. The two can disagree: every object may be in sync while an add-on's new version
+ * is failing or waiting.
  */
 function Fact(props: {
   readonly label: string;

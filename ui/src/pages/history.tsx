@@ -91,8 +91,8 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
   const asked = Number(store.route.value.params.get("revision") ?? newest.revision);
   const chosen = revisions.find(({ revision }) => revision === asked) ?? newest;
   const active = newest.revision;
-  // Choose the rollback button's target: the selected revision. If that is the active one, use the default rollback target
-  // that the daemon reports.
+  // The rollback button returns to the selected revision. If the active revision is selected, the button uses the daemon's
+  // default rollback target instead.
   const back = chosen === newest ? history.previous : chosen.revision;
   const before = revisions[revisions.indexOf(chosen) + 1];
   return (
