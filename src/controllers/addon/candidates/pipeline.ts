@@ -204,11 +204,9 @@ export class Pipeline {
    * already named are ignored. See `ReadOverrides.doubted`.
    */
   invalidOverrideOf(addon: string): string | undefined {
-    const objects = (): readonly ManifestObject[] =>
-      this.#current?.packages.find(({ name }) => name === addon)?.objects ?? [];
     return this.#overrides?.invalidFileFor(() => [
-      `Addon ${addon}`,
-      ...objects().map(({ kind, name }) => `${kind} ${name}`),
+      { kind: "Addon", name: addon },
+      ...(this.#current?.packages.find(({ name }) => name === addon)?.objects ?? []),
     ]);
   }
 
@@ -284,15 +282,13 @@ export class Pipeline {
     // Only packages that follow the source can be in an upgrade. Skip a package if it is pinned or this node's files are
     // outdated: it runs a stored revision, so its earlier overrides were not applied.
     const following = packages.filter(({ name }) => this.#ports.isFollowing?.(name) !== false);
-    const before = this.#applied ?? {
-      objects:
-        this.#overrides?.mergeInto(
-          following.flatMap(({ objects }) => objects),
-          "stored",
-        ) ?? [],
-      packages,
-    };
-    return { ...snapshot, objects: withEarlierOverrides({ objects: snapshot.objects, packages: following }, before) };
+    const stored = (): readonly ManifestObject[] =>
+      this.#overrides?.mergeInto(
+        following.flatMap(({ objects }) => objects),
+        "stored",
+      ) ?? [];
+    const before = this.#applied ?? { objects: stored, packages };
+    return { ...snapshot, objects: withEarlierOverrides(snapshot.objects, following, before) };
   }
 
   #publish(before: ManifestSnapshot | undefined): void {
@@ -309,7 +305,7 @@ export class Pipeline {
     };
     // Remember the merged objects, so that a package keeps these overrides during its next upgrade. A one-shot command skips
     // this, and uses the overrides that are stored in the cluster instead.
-    if (!this.#ports.isSinglePass) this.#applied = { objects: snapshot.objects, packages };
+    if (!this.#ports.isSinglePass) this.#applied = { objects: () => snapshot.objects, packages };
     const labelled = desiredAddons(snapshot, applySet);
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");
     const addons = { ...labelled, input: { ...labelled.input, isEmptyMeant } };

@@ -5,24 +5,34 @@ import type { PackageView } from "./package-view.ts";
 
 /** Objects with their overrides, and the packages at that time. */
 export interface Merged {
-  readonly objects: readonly ManifestObject[];
+  /** A function, because merging is costly and only needed during an upgrade. */
+  readonly objects: () => readonly ManifestObject[];
   readonly packages: readonly PackageView[];
 }
 
 /**
- * Returns the objects of `now`, except that a package that is being upgraded keeps its overrides from `before`. The package
+ * Returns `objects`, except that a package that is being upgraded keeps its overrides from `before`. The package
  * gets the new overrides once its new version becomes active, fails, or has to wait for a pause or a dependency.
  */
-export function withEarlierOverrides(now: Merged, before: Merged): readonly ManifestObject[] {
+export function withEarlierOverrides(
+  objects: readonly ManifestObject[],
+  packages: readonly PackageView[],
+  before: Merged,
+): readonly ManifestObject[] {
   const isUpgrading = ({ name, input, rendered, state, waitsFor }: PackageView): boolean =>
     rendered !== input &&
     (state === "rendering" || (state === "progressing" && waitsFor === undefined)) &&
     before.packages.some((each) => each.name === name && each.rendered === rendered);
-  const names = new Set(now.packages.filter(isUpgrading).map(({ name }) => name));
-  if (names.size === 0) return now.objects;
+  const names = new Set(packages.filter(isUpgrading).map(({ name }) => name));
+  if (names.size === 0) return objects;
   const isOfUpgrade = (object: ManifestObject): boolean => names.has(object.package?.name ?? "");
-  const earlier = new Map(before.objects.filter(isOfUpgrade).map((object) => [keyOf(object), object]));
-  return now.objects.map((object) => {
+  const earlier = new Map(
+    before
+      .objects()
+      .filter(isOfUpgrade)
+      .map((object) => [keyOf(object), object]),
+  );
+  return objects.map((object) => {
     const old = isOfUpgrade(object) ? earlier.get(keyOf(object)) : undefined;
     return old !== undefined && (old.overridden ?? object.overridden) !== undefined ? old : object;
   });

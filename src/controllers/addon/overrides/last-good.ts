@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { ManifestSnapshot, Problem } from "../../../manifest/index.ts";
 import { compareBytes, isInFolder } from "../../../source/index.ts";
 import { keyOf, type Layer, placeOf } from "./layers.ts";
-import { type Override, overrideProblem, targetKey } from "./override.ts";
+import { kindAndName, type Override, overrideProblem, targetKey } from "./override.ts";
 import { type OverrideFile, parseOverrides } from "./parse.ts";
 
 /** The override files that take effect together. */
@@ -81,7 +81,7 @@ function doubtedIn(
     for (const [path, { bytes }] of directory?.nested ?? []) {
       const file = join(root, path);
       if (bytes === undefined || !problems.some((problem) => problem.file === file)) continue;
-      const known = files.get(keyOf(id, path))?.overrides.map(({ kind, name }) => `${kind} ${name}`) ?? [];
+      const known = files.get(keyOf(id, path))?.overrides.map(kindAndName) ?? [];
       for (const target of targetsIn(bytes)) if (!known.includes(target)) doubted.set(target, file);
     }
   return doubted;
@@ -102,7 +102,7 @@ function targetsIn(bytes: Uint8Array): readonly string[] {
     .flatMap((text) =>
       [...new Set(valuesOf("kind", text))]
         .slice(0, MAX_KINDS)
-        .flatMap((kind) => valuesOf("name", text).map((name) => `${kind} ${name}`)),
+        .flatMap((kind) => valuesOf("name", text).map((name) => kindAndName({ kind, name }))),
     );
 }
 

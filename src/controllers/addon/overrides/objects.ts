@@ -6,6 +6,7 @@ import {
   describeTarget,
   isDisabledBy,
   isForAddon,
+  kindAndName,
   mergedOf,
   type Override,
   overrideProblem,
@@ -68,7 +69,7 @@ export function overrideObjects(
  * is fixed.
  */
 function doubtOf(target: ManifestObject, { doubted }: ObjectsContext): Problem | undefined {
-  const file = doubted?.get(`${target.kind} ${target.name}`);
+  const file = doubted?.get(kindAndName(target));
   if (file === undefined || target.package !== undefined) return undefined;
   return overrideProblem({ file }, `${describeTarget(target)} is left unchanged until this file is fixed`);
 }

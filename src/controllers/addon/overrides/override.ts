@@ -91,3 +91,8 @@ export function* fieldsOf(
     yield* fieldsOf(value, path);
   }
 }
+
+/** Identifies an override's target by kind and name, which is all that can be read from a file that does not parse. */
+export function kindAndName({ kind, name }: Pick<Override, "kind" | "name">): string {
+  return `${kind} ${name}`;
+}

@@ -13,7 +13,7 @@ import { digestOfPatches, earlierDigests, withDigestOf } from "./digests.ts";
 import { type ActiveFiles, isBeingWritten, type ReadOverrides, readOverrides } from "./last-good.ts";
 import { environmentLayer, fileOf, isLocal, type Layer, layersOf, placeOf } from "./layers.ts";
 import { type MergeCache, overrideObjects } from "./objects.ts";
-import { isForAddon, overrideProblem } from "./override.ts";
+import { isForAddon, kindAndName, type Override, overrideProblem } from "./override.ts";
 import { parseOverrides } from "./parse.ts";
 
 /** The dependencies of an {@link OverrideStage}. */
@@ -119,10 +119,10 @@ export class OverrideStage {
     return this.#taken?.read.overrides.filter((each) => isForAddon(each) && each.name === addon) ?? [];
   }
 
-  /** Finds an invalid override file in which one of these targets (`KIND NAME`) is new. See `ReadOverrides.doubted`. */
-  invalidFileFor(targets: () => readonly string[]): string | undefined {
+  /** Finds an invalid override file in which one of these targets is new. See `ReadOverrides.doubted`. */
+  invalidFileFor(targets: () => readonly Pick<Override, "kind" | "name">[]): string | undefined {
     const doubted = this.#taken?.read.doubted;
-    return doubted?.size ? targets().flatMap((target) => doubted.get(target) ?? [])[0] : undefined;
+    return doubted?.size ? targets().flatMap((target) => doubted.get(kindAndName(target)) ?? [])[0] : undefined;
   }
 
   /**
