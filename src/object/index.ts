@@ -63,6 +63,7 @@ export {
   takeOver,
   trackingReliable,
   unionFields,
+  unionOf,
   withGivenUp,
   withoutLeaks,
 } from "./managed-fields/index.ts";

@@ -17,7 +17,7 @@ export { entryOf, type ManagerOperation, managersOf, ownsField, ownsLabel, track
 export { type DriftedField, type DriftKind, explainDrift, type FieldOwner } from "./explain-drift.ts";
 export { fieldOwners, type OwnedField, type OwnedFields } from "./field-owners.ts";
 export { fieldPathsOf } from "./field-paths.ts";
-export { type FieldSet, isLeaf, itemFields, type Ownership, shapeOf, subtree, unionFields } from "./fields.ts";
+export { type FieldSet, isLeaf, itemFields, type Ownership, shapeOf, subtree, unionFields, unionOf } from "./fields.ts";
 export { type GivingUp, giveUpPatch, withGivenUp } from "./give-up.ts";
 export { keepersOf } from "./keeper.ts";
 export { leakPatch, withoutLeaks } from "./leak-patch.ts";

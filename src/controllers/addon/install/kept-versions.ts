@@ -27,16 +27,16 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
     render?.chart === undefined || render.id !== undefined ? render : { ...render, id: renderId(render) };
   const record = { ...changed, active: identified(changed.active), next: identified(changed.next) };
   const isKept = (render: Pick<Render, "id" | "input">): boolean =>
-    [record.active, record.next].some((each) => each !== undefined && isSame(each, render));
+    [record.active, record.next].some((each) => isSameRender(render, each));
   const [replaced, dropped] = [before.active, before.next].map((render) =>
     render?.chart === undefined || isKept(render) ? undefined : render,
   );
   const added = replaced && context.asEarlier(replaced);
-  const all = [...(before.earlier ?? []).filter((each) => !(added && isSame(each, added))), added ?? []].flat();
+  const all = [...(before.earlier ?? []).filter((each) => !isSameRender(each, added)), added ?? []].flat();
   // The list is trimmed from the front. Move the render that runs during a rollback to the end, so that it is kept even
   // after many failed upgrades.
   const earlier = all
-    .filter((each) => record.active === undefined || !isSame(each, record.active))
+    .filter((each) => !isSameRender(each, record.active))
     .toSorted((a, b) => Number(a.id === context.runningId) - Number(b.id === context.runningId))
     .slice(-MAX_EARLIER);
   const failure = (dropped?.progress ?? before.run)?.failure?.message;
@@ -53,8 +53,9 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
   };
 }
 
-function isSame(a: Pick<Render, "id" | "input">, b: Pick<Render, "id" | "input">): boolean {
-  return a.id === b.id && a.input === b.input;
+/** Whether two renders have the same objects and the same input. */
+export function isSameRender(a: Pick<Render, "id" | "input">, b: Pick<Render, "id" | "input"> | undefined): boolean {
+  return a.input === b?.input && a.id === b.id;
 }
 
 /**

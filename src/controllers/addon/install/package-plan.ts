@@ -4,11 +4,12 @@ import { type Digest, formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
 import { inputKey } from "../versions/digests.ts";
+import { isSameRender } from "./kept-versions.ts";
 import { identityOf, missingFrom } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
 import { passwordsLeftBy } from "./passwords.ts";
 import { mergedOf, synced } from "./record-sync.ts";
-import { afterHooks, hookNames, hooksOf, isRemoval, isSkipped, latestOf, postEventOf } from "./records.ts";
+import { afterHooks, hookNames, hooksToRun, isRemoval, latestOf, postEventOf } from "./records.ts";
 
 /** The steps that reconciling a chart would run, apart from applying its objects. */
 export interface PackagePlan {
@@ -76,8 +77,8 @@ function changeOf(
   const before = isMigrating ? previewed.active : record.active;
   const action = render.isUpgrade === true ? "upgrade" : "install";
   // Include the Secrets among the hooks that will run, because running a hook replaces its object.
-  const secrets = eventsOf(previewed).flatMap((event) => (isSkipped(render, event) ? [] : hooksOf(render, event)));
-  const written = [...render.objects, ...new Set(secrets.filter(({ kind }) => kind === "Secret"))];
+  const hooks = eventsOf(previewed).flatMap((event) => hooksToRun(render, event));
+  const written = [...render.objects, ...new Set(hooks.filter(({ kind }) => kind === "Secret"))];
   const replaced = generatedIn(
     written,
     (object, field) => render.isEnsureExists !== true && hasField(before, object, field),
@@ -101,7 +102,7 @@ function changeOf(
 function isUnchanged(record: PackageRecord, previewed: PackageRecord): boolean {
   const { run, active } = previewed;
   const isStored = [record.active, ...(record.earlier ?? [])].some(
-    (each) => each?.id !== undefined && each.id === active?.id && each.input === active.input,
+    (each) => each?.id !== undefined && isSameRender(each, active),
   );
   return run === undefined && (previewed === record || (isStored && record.isInstalled));
 }
@@ -124,7 +125,7 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
   const active = latest && staying.length > 0 ? { ...latest, objects: [...latest.objects, ...staying] } : latest;
   // After a revert, the new active render is also still listed in `earlier`. Remove it from that list, as storing the record
   // would. Otherwise the revert would look unfinished, and the plan would keep the pinned revision.
-  const earlier = previewed.earlier?.filter(({ id, input }) => id !== active?.id || input !== active?.input);
+  const earlier = previewed.earlier?.filter((each) => !isSameRender(each, active));
   const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);
   return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords } };
 }

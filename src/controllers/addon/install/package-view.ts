@@ -23,7 +23,7 @@ import {
   returnsToChosen,
   type Situation,
 } from "./next-step.ts";
-import { identityOf } from "./object-identity.ts";
+import { identityOf, missingFrom } from "./object-identity.ts";
 import { passwordsLeftBy, passwordsOf } from "./passwords.ts";
 import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
 import { hookNames, hookRefs, hooksOf, isFromProgram, latestOf } from "./records.ts";
@@ -244,8 +244,7 @@ function isHookOf(render: Render | undefined, { kind, namespace, name }: ObjectR
 }
 
 function hasNew(objects: readonly ManifestObject[], active: Render | undefined): boolean {
-  const known = new Set(active?.objects.map(identityOf));
-  return objects.some((object) => !known.has(identityOf(object)));
+  return missingFrom(active?.objects ?? [], objects).length > 0;
 }
 
 function problemsOf(found: FoundPackage, { record, situation, error }: PackageState): readonly Problem[] {

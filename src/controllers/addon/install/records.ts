@@ -44,11 +44,14 @@ export function hooksOf(render: Render | undefined, event: HookEvent): readonly 
     );
 }
 
+/** The hooks of an event in Helm's order; none if they are skipped. */
+export function hooksToRun(render: Render | undefined, event: HookEvent): readonly ManifestObject[] {
+  return isSkipped(render, event) ? [] : hooksOf(render, event);
+}
+
 /** Names the hooks of these events for a message, in the order in which they run: `pre-upgrade Job migrate`. */
 export function hookNames(render: Render | undefined, events: readonly HookEvent[]): readonly string[] {
-  return events
-    .filter((event) => !isSkipped(render, event))
-    .flatMap((event) => hooksOf(render, event).map(({ kind, name }) => `${event} ${kind} ${name}`));
+  return events.flatMap((event) => hooksToRun(render, event).map(({ kind, name }) => `${event} ${kind} ${name}`));
 }
 
 /** The newest render of a record. Its hooks are the ones that run. */

@@ -13,6 +13,7 @@ import {
   MODE_LABEL,
   subtree,
   unionFields,
+  unionOf,
 } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { APPLYSET_PART_OF_LABEL, addonIdentity, namesOf } from "../state/identity.ts";
@@ -144,7 +145,7 @@ async function dryRunOf(
 
 /** The fields of these entries. A key that was applied in a Secret's `stringData` is stored in `data`. */
 function fieldsOf(entries: readonly ManagedFieldsEntry[]): FieldSet {
-  const all = entries.map(({ fieldsV1 = {} }) => fieldsV1).reduce(unionFields, {});
+  const all = unionOf(entries.map(({ fieldsV1 = {} }) => fieldsV1));
   const keys = subtree(all, "f:stringData");
   return keys === undefined ? all : unionFields(all, { "f:data": keys });
 }
