@@ -5,13 +5,14 @@ import {
   HOOKS_FIRST,
   isData,
   isHeld,
+  isWorkload,
   type LiveRecord,
   type ObjectRow,
   type ObjectStatus,
 } from "../../../engine/index.ts";
 import type { HookRun } from "../../../history/index.ts";
-import { addonOf, namespaceOf } from "../../../manifest/index.ts";
-import { holdsData, type ObjectRef, refKey } from "../../../object/index.ts";
+import { addonOf, type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
+import { groupVersionKindOf, holdsData, type ObjectRef, refKey } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import type { Decided } from "../versions/desired.ts";
 
@@ -32,6 +33,8 @@ export interface LiveObjects {
    * some become ready only after the hooks have run.
    */
   isReadyFor(name: string, run: HookRun): boolean;
+  /** Whether these objects of the package include workloads, and other add-ons now declare all of those. */
+  haveWorkloadsMoved(name: string, objects?: readonly ManifestObject[]): boolean;
   /** Whether a user has confirmed the removal of a package that has delete hooks. */
   isRemovalConfirmed(name: string): boolean;
   /**
@@ -82,6 +85,13 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       (run.event.startsWith("pre-") ||
         (enforced()?.decisions.of(name).version.kind === "source" && !isDelayed(name, engine.desired))) &&
       [...engine.objects].every((row) => row.desired?.manifest.package?.name !== name || isDone(row, run, engine)),
+    haveWorkloadsMoved(name, objects = []) {
+      const owners = objects.flatMap((object) => {
+        const ref = { ...groupVersionKindOf(object), namespace: namespaceOf(object) ?? "", name: object.name };
+        return isWorkload(ref) ? [engine.desired.objects.get(refKey(ref))?.manifest] : [];
+      });
+      return owners.length > 0 && owners.every((each) => each !== undefined && addonOf(each) !== name);
+    },
     isRemovalConfirmed(name) {
       const all = statuses(name);
       // The removal counts as confirmed only once none of the package's prunes is held. Ignore a temporary hold on a

@@ -23,6 +23,8 @@ export interface Situation {
    * - Pruning is on.
    */
   readonly isRemoved?: boolean;
+  /** True if the package is missing from the source, but its workloads keep running in other add-ons, as after a rename. */
+  readonly hasSuccessor?: boolean;
   /**
    * What must happen before changed files are rendered: dependencies must become ready, or an invalid override must be
    * fixed.
@@ -215,15 +217,19 @@ export function isOrphaned({ isOrphaning }: PackageRecord, { found }: Situation)
   return found === undefined ? isOrphaning === true : isUnmanaged(found);
 }
 
-/** Whether removing the package would run hooks. */
-export function hasDeleteHooks({ active, isUninstalled }: PackageRecord): boolean {
-  return isUninstalled !== true && (hasHooks(active, "pre-delete") || hasHooks(active, "post-delete"));
+/** Whether removing the package would run hooks. None run if it has a successor, whose data they could destroy. */
+export function hasDeleteHooks({ active, isUninstalled }: PackageRecord, { hasSuccessor }: Situation): boolean {
+  return (
+    isUninstalled !== true &&
+    hasSuccessor !== true &&
+    (hasHooks(active, "pre-delete") || hasHooks(active, "post-delete"))
+  );
 }
 
 function removalStep(record: PackageRecord, situation: Situation, live: LiveObjects): PackageStep | undefined {
   const { name, run } = record;
   if (run !== undefined && isRemoval(run)) return isDue(record, situation, live) ? { kind: "hook", run } : undefined;
-  if (hasDeleteHooks(record) && live.isRemovalConfirmed(name)) return { kind: "uninstall" };
+  if (hasDeleteHooks(record, situation) && live.isRemovalConfirmed(name)) return { kind: "uninstall" };
   if (situation.isRemoved !== true || situation.isPaused || !live.isUninstalled(name)) return undefined;
   return record.isUninstalled === true && keepsRender(record, live) ? undefined : { kind: "forget" };
 }

@@ -157,10 +157,11 @@ function yieldsUntil({ record: { run }, situation: { now, isFollowing }, error }
 }
 
 /** Why the prune of a package's removed objects is held; undefined if it is not. Pure. */
-export function holdOf({ record, situation: { found, isFollowing }, error }: PackageState): RemovalHold | undefined {
-  const { name, active, run } = record;
+export function holdOf({ record, situation, error }: PackageState): RemovalHold | undefined {
+  const [{ name, active, run }, { found, isFollowing }] = [record, situation];
   if (found === undefined) {
-    if (record.isOrphaning === true || !hasDeleteHooks(record) || run?.event === "post-delete") return undefined;
+    if (record.isOrphaning === true || !hasDeleteHooks(record, situation) || run?.event === "post-delete")
+      return undefined;
     const failure = error ?? run?.failure?.message;
     const hooks = hookNames(active, DELETE_EVENTS);
     return {

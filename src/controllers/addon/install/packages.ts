@@ -381,6 +381,7 @@ export class Packages {
       isBeingWritten: found !== undefined && this.#changing.isBeingWritten(found, record && latestOf(record)),
       isArriving: this.#changing.isArriving(name),
       isRemoved: found === undefined && this.#ports.isRemoved(name),
+      hasSuccessor: found === undefined && this.#ports.live.haveWorkloadsMoved(name, record?.active?.objects),
       isPaused: this.#ports.live.isPaused(name),
       awaited: found?.kind === "valid" ? this.#ports.awaitedBy(found) : undefined,
       isListed: found !== undefined && this.#folders.get(name) === found.folder,
