@@ -47,7 +47,7 @@ interface Attempt {
   tree: KubeObject;
   readonly isAdopted: boolean;
   /** The uid that the object must have; undefined if it may be created. */
-  readonly uid: string | undefined;
+  uid: string | undefined;
   /** The resourceVersion that the first write requires. Undefined if any version will do, and after the first write. */
   onlyAt: string | undefined;
   readonly mayRecreate: boolean;
@@ -173,9 +173,9 @@ async function recreateInstead(attempt: Attempt): Promise<WriteResult> {
   const result = await sendDroppingNulls(initial ?? attempt.tree, (tree) =>
     recreate(cluster, desired, { tree, signal }),
   );
-  return initial === undefined
-    ? result
-    : { ...result, object: (await giveUp({ ...attempt, uid: undefined, onlyAt: undefined })) ?? result.object };
+  // Later patches go to the new object, which has none of the old one's fields.
+  [attempt.uid, attempt.onlyAt, attempt.orphaned.length] = [result.object.metadata.uid, undefined, 0];
+  return initial === undefined ? result : { ...result, object: (await giveUp(attempt)) ?? result.object };
 }
 
 /** Whether the object was replaced by one with a different uid. */
