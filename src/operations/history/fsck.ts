@@ -13,6 +13,7 @@ import {
   MODE_LABEL,
   migrateApiVersion,
   type ObjectRef,
+  PART_OF_LABEL,
   refKey,
   refOf,
   releasePatch,
@@ -167,7 +168,8 @@ async function preferredKinds(client: KubeClient, signal: AbortSignal): Promise<
 function isMarked(object: KubeObject, identity: SetIdentity): boolean {
   const { labels = {}, annotations = {} } = object.metadata;
   if (labels[MODE_LABEL] !== undefined || annotations[APPLIED_ANNOTATION] !== undefined) return true;
-  return isAppliedBy(object, identity);
+  // Keelson's own state, such as the backup of a Helm release, belongs to no add-on.
+  return labels[PART_OF_LABEL] !== "keelson" && isAppliedBy(object, identity);
 }
 
 /** Finds packages that are installed according to the status ConfigMap or the live objects, but have no stored render. */
