@@ -151,6 +151,22 @@ describeWithControlPlane("the take-over of a chart", (plane) => {
     ]);
   });
 
+  it("is finished by one saved plan, and leaves nothing for fsck to report", async () => {
+    const dropped = `{{ if eq .Values.v "1" }}\n${configMap("dropped", "1")}{{ end }}\n`;
+    const { helm, write, keelson, apply, value, root } = fixture("planned", APP + dropped);
+    await helm("1");
+    write("2");
+    await keelson("adopt", "helm/planned", root);
+    const folder = folderOf({ "plan.json": (await keelson("plan", root, "--settle=0s", "-o", "json")).out });
+
+    const applied = await keelson("apply", "--plan", join(folder, "plan.json"), "--force-leader", "--settle=0s");
+
+    expect([applied.code, await value("a"), await value("dropped")]).toEqual([0, "2", "1"]);
+    await apply("2");
+    expect(await value("dropped")).toBeUndefined();
+    expect((await keelson("fsck", root, "--settle=0s")).out).not.toContain("leaked");
+  });
+
   it("is no removal while it fails midway, and then continues", async () => {
     const { helm, apply, facts, hasRelease, keelson } = fixture("midway", APP);
     await helm("1");

@@ -10,7 +10,7 @@ import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";
  */
 export type BoundPlan = Pick<PlanReport, "set" | "path" | "cluster" | "desired" | "steps" | "environment"> & {
   readonly overridesPaths?: readonly string[];
-  /** The saved plan's packages, not validated. Only {@link hooksIn} and {@link changedInputs} read this field. */
+  /** The saved plan's packages, not validated. Only this file reads them. */
   readonly packages?: unknown;
 };
 
@@ -190,17 +190,25 @@ export function stalePlan(from: string, moved: readonly string[]): KeelsonError 
  * - `execute` if the plan lists the step, and the object is still at the version that the plan recorded.
  * - `execute` if the step creates an object that the plan showed as waiting, such as a custom resource waiting for its CRD.
  * - `leave` (skip) if the plan showed the step as a no-op, or as rejected by the API server.
+ * - `exempt` (run without preconditions) if the step applies an object of a chart that the plan takes over. The take-over
+ *   itself changes these objects, so their planned versions no longer exist. Their unplanned deletions are skipped.
  * - `refuse` otherwise. Such a step means that the object changed after the saved plan was checked against the cluster.
  */
 export function admitPlanned(
   plan: BoundPlan,
   /** The keys of the objects that had a step when the saved plan was compared with the cluster. */
   compared: ReadonlySet<string>,
-): (step: Step) => "execute" | "leave" | "refuse" {
+  addonOf: (key: string) => string | undefined,
+): (step: Step) => "execute" | "exempt" | "leave" | "refuse" {
+  const takenOver = listOf(plan.packages).flatMap((each) =>
+    fieldOf(each, "action") === "migrate" ? [fieldOf(each, "name")] : [],
+  );
   const planned = new Map<string, StepReport>(plan.steps.map((step) => [refKey(step.object), step]));
   return (step) => {
     const of = planned.get(step.key);
-    if (of === undefined) return compared.has(step.key) ? "leave" : "refuse";
+    const isTakenOver = takenOver.includes(addonOf(step.key));
+    if (isTakenOver && "desired" in step) return "exempt";
+    if (of === undefined) return isTakenOver || compared.has(step.key) ? "leave" : "refuse";
     if (of.action === "wait") return isCreationOf(of, step) ? "execute" : "refuse";
     if (!isWrite(of.action)) return "leave";
     if (isSameStep(of, step)) return "execute";
