@@ -96,6 +96,7 @@ export async function renderChart(
 ): Promise<RenderedChart> {
   const values = chartValues(found);
   const loaded = await loadChart(found, workspace);
+  rejectBackups(loaded);
   const args = [
     ...(await placeInput({ ...found, ...loaded, values }, workspace)),
     ...(isUpgrade ? ["--is-upgrade"] : []),
@@ -137,6 +138,17 @@ export async function renderChart(
   const blank = [...loaded.files].filter(([, bytes]) => isBlankFile(bytes)).map(([path]) => `${origin}/${path}`);
   const promised = [...crds.shown].filter(isApplied);
   return { objects, chart: loaded.chart, blank, traits: { readsCluster, usesRevision, looksUp, promised } };
+}
+
+/**
+ * Rejects an unpacked chart with a backup of a template, as `sed -i.bak` or a merge leaves it. Helm would render the backup
+ * too: its objects would replace the edited ones, and its hooks would run as well.
+ */
+function rejectBackups({ archive, base, files }: LoadedChart): void {
+  const backup = [...files.keys()].find((path) => /^(?:charts\/[^/]+\/)*templates\/.*\.(?:bak|orig)$/.test(path));
+  if (archive !== undefined || backup === undefined) return;
+  const message = `${posix.join(base, backup)} is a backup that Helm would render: delete it, or list it in .helmignore`;
+  throw new KeelsonError("InvalidTemplate", message);
 }
 
 /** Reads a package's chart. Runs Helm only to pull an OCI chart that is not yet cached in the state directory. */

@@ -100,6 +100,14 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", () => {
     expect(objects[0]?.package?.isChart).toBe(true);
   });
 
+  it.each(["bak", "orig"])("rejects a template's .%s file, unless .helmignore lists it", async (suffix) => {
+    const files = { ...chartOf(configMap("a", "new")), [`chart/templates/z.yaml.${suffix}`]: configMap("a", "old") };
+
+    await expect(render(CHART, files)).rejects.toThrow(`chart/templates/z.yaml.${suffix} is a backup`);
+    const { objects } = await render(CHART, { ...files, "chart/.helmignore": `*.${suffix}\n` });
+    expect(objects.map(({ body }) => JSON.parse(body).data)).toEqual([{ v: "new" }]);
+  });
+
   it("warns of an annotation of Keelson that has no effect", async () => {
     const { warnings } = await render(CHART, chartOf(configMap("a", "1", "keelson.dev/ready-when: conditon=Ready")));
 
