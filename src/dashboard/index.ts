@@ -17,6 +17,7 @@ export type { Addon, AddonDetail } from "./api/addon-types.ts";
 export type { Revisions } from "./api/history-types.ts";
 export type { ObjectDetail, ObjectRowView } from "./api/object-types.ts";
 export type { Overview } from "./api/overview-types.ts";
+export type { Preview } from "./api/ports.ts";
 export type { SriovStatus } from "./api/sriov-types.ts";
 export {
   type Appearance,
@@ -31,4 +32,3 @@ export type { DashboardAddress } from "./forward/dashboard-front.ts";
 export { openDashboard } from "./forward/open-dashboard.ts";
 export type { DashboardOptions } from "./views/dashboard.ts";
 export { Dashboard } from "./views/dashboard.ts";
-export type { Preview } from "./views/previews.ts";

@@ -82,11 +82,15 @@ if (chromium.kind === "missing") {
       expect(daemon.run("history")).toContain("rollback to 1 by admin (dashboard), as claimed: the new one crashes");
       await eventually("the journal names the user", () => audit().includes("rollback to 1 by admin (dashboard)"));
 
-      daemon.write("b.yaml", configMap("b", { v: "9" }));
+      daemon.write("b.yaml", configMap("b", { v: "8" }));
       await eventually(
         "the changed file waits for the resume",
         async () => ((await daemon.get<Overview>("/overview")).hold?.waiting ?? 0) === 2,
       );
+      const digest = async () => (await daemon.get<{ digest: string }>('/preview?request={"kind":"resume"}')).digest;
+      const before = await digest();
+      daemon.write("b.yaml", configMap("b", { v: "9" }));
+      await eventually("another edit of that file outdates the preview", async () => (await digest()) !== before);
       await page.getByRole("button", { name: "Resume…" }).click();
       await dialog(page).getByText("default/b").waitFor();
       await dialog(page).getByRole("button", { name: "Resume" }).click();

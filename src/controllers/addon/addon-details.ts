@@ -1,5 +1,6 @@
 import type { HookEvent } from "../../history/index.ts";
-import { groupVersionKindOf } from "../../object/index.ts";
+import { addonOf } from "../../manifest/index.ts";
+import { digestOf, groupVersionKindOf } from "../../object/index.ts";
 import { pendingChanges, valuesOfAddon } from "./addon-preview.ts";
 import type { PackageState } from "./install/package-view.ts";
 import { hooksOf, isSkipped, latestOf } from "./install/records.ts";
@@ -28,6 +29,16 @@ export function addonDetails(parts: SetParts, addon: string): AddonDetails {
     pending: () => pendingChanges(parts, addon),
     dependencies: pipeline.current?.rules.dependencies ?? [],
   };
+}
+
+/** See `AddonView.sourceDigest`. */
+export function digestOfSource({ pipeline }: SetParts, addon: string | undefined): string {
+  const { packages = [], addons } = pipeline.current ?? {};
+  const isMeant = (name: string): boolean => addon === undefined || name === addon;
+  return digestOf([
+    packages.flatMap(({ name, input }) => (isMeant(name) ? input : [])),
+    addons?.input.declared.flatMap(({ manifest }) => (isMeant(addonOf(manifest)) ? manifest.digest : [])) ?? [],
+  ]);
 }
 
 function hookReports({ record, error }: PackageState, event: HookEvent): readonly HookReport[] {

@@ -17,7 +17,7 @@ import {
   untilAnswered,
 } from "../../runtime/index.ts";
 import type { Source } from "../../source/index.ts";
-import { addonDetails } from "./addon-details.ts";
+import { addonDetails, digestOfSource } from "./addon-details.ts";
 import { type AdmissionOptions, applyAdmissionControls } from "./admission.ts";
 import { holdBackEntry } from "./journal-entries.ts";
 import { AddonLoop, type LoopListener } from "./loop.ts";
@@ -204,6 +204,7 @@ export class AddonController {
       leader: this.#ports.elector.state,
       revision: revisions?.newest,
       status: () => loop.status({ isComplete: true }),
+      sourceDigest: (addon) => digestOfSource(loop.parts, addon),
       details: (addon) => addonDetails(loop.parts, addon),
     };
   }

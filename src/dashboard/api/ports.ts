@@ -59,10 +59,16 @@ export interface Actor {
 /** The dashboard's actions. The caller must have authorized the user. These methods check whether the action is possible. */
 export interface DashboardActions {
   /** Returns the effects of an action, or why it is not possible. Writes nothing. */
-  preview(request: ActionRequest, actor: Actor): Promise<Omit<ActionPreview, "digest">>;
+  preview(request: ActionRequest, actor: Actor): Promise<Preview>;
   /**
    * Runs the action, and records the user in the audit journal. Rejects with `Refused` or `NotFound` if the action is not
    * possible.
    */
   act(request: ActionRequest, actor: Actor): Promise<ActionResult>;
+}
+
+/** The effects of an action. */
+export interface Preview extends Omit<ActionPreview, "digest"> {
+  /** A digest of the files that the action would apply. It is not shown, but a change of it makes the preview outdated. */
+  readonly source?: string;
 }

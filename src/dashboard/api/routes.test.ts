@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { KeelsonError } from "../../errors/index.ts";
 import { type Answer, type Ask, ask, ServerFixture } from "../../http/server-fixture.case.ts";
 import type { ActionPreview, ActionRequest } from "./action-types.ts";
-import type { DashboardActions, DashboardSource } from "./ports.ts";
+import type { DashboardActions, DashboardSource, Preview } from "./ports.ts";
 import { dashboardRoutes } from "./routes.ts";
 
 const fixture = new ServerFixture();
@@ -25,12 +25,13 @@ afterEach(() => fixture.close());
 
 class Actions implements DashboardActions {
   summary = "Two objects change.";
+  source = "first";
   refused: string | undefined;
   readonly done: (readonly [ActionRequest, string])[] = [];
 
-  async preview(): Promise<Omit<ActionPreview, "digest">> {
-    const { summary, refused } = this;
-    return { summary, steps: [], more: 0, warnings: [], ...(refused === undefined ? {} : { refused }) };
+  async preview(): Promise<Preview> {
+    const { summary, source, refused } = this;
+    return { summary, source, steps: [], more: 0, warnings: [], ...(refused === undefined ? {} : { refused }) };
   }
   async act(request: ActionRequest, { user }: { readonly user: string }): Promise<{ readonly message: string }> {
     this.done.push([request, user]);
@@ -135,6 +136,7 @@ describe("actions", () => {
 
   it.each([
     ["something else would happen by now", (actions: Actions) => (actions.summary = "Nine objects are deleted."), 409],
+    ["the files that they would apply have changed", (actions: Actions) => (actions.source = "second"), 409],
     ["it cannot be done any more", (actions: Actions) => (actions.refused = "No revision is pinned."), 409],
   ])("are rejected if %s", async (_, change, status) => {
     const actions = new Actions();

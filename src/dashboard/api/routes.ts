@@ -129,9 +129,9 @@ async function previewOf(
   asked: ActionRequest,
   request: RouteRequest,
 ): Promise<ActionPreview> {
-  const preview = await actions.preview(asked, actorOf(request));
-  const { kind } = asked;
-  return { ...preview, digest: digestOf([kind, preview.summary, preview.steps, preview.more, preview.refused ?? ""]) };
+  const { source = "", ...preview } = await actions.preview(asked, actorOf(request));
+  const { summary, steps, more, refused = "" } = preview;
+  return { ...preview, digest: digestOf([asked.kind, summary, steps, more, refused, source]) };
 }
 
 async function requesterOf(request: RouteRequest): Promise<Me> {

@@ -17,17 +17,16 @@ import type { RollbackTarget } from "../../operations/index.ts";
 import { requestResume, requestRetry, requestRollback, revisionOfAddon } from "../../operations/index.ts";
 import type { ActionRequest, ActionResult } from "../api/action-types.ts";
 import type { PauseTargetView } from "../api/control-types.ts";
-import type { Actor, DashboardActions } from "../api/ports.ts";
-import { controlOf } from "./control.ts";
+import type { Actor, DashboardActions, Preview } from "../api/ports.ts";
 import type { DashboardHistory } from "./history.ts";
 import {
   confirmedNow,
-  type Preview,
   previewPause,
   previewPrune,
   previewResume,
   previewRetry,
   previewRollback,
+  previewUnpause,
   refusal,
 } from "./previews.ts";
 import { shortText } from "./texts.ts";
@@ -64,12 +63,18 @@ export class DashboardControls implements DashboardActions {
       case "rollback":
         return this.#previewRollback(view, request, signal);
       case "resume":
-        return previewResume(resumed(view.status(), request.addon));
+        return { ...previewResume(resumed(view.status(), request.addon)), source: view.sourceDigest(request.addon) };
       case "retry":
         return previewRetry(view.status().addons?.find(({ name }) => name === request.addon));
       case "pause":
-      case "unpause":
-        return previewPause(view, request, isPaused(view, request.target));
+        return previewPause(view, request.target);
+      case "unpause": {
+        const { target } = request;
+        return {
+          ...previewUnpause(view, target),
+          source: view.sourceDigest(target.kind === "addon" ? target.addon : undefined),
+        };
+      }
       default:
         return assertNever(request);
     }
@@ -160,10 +165,6 @@ export class DashboardControls implements DashboardActions {
 
 function resumed({ hold, suspended, pins = [] }: StatusReport, addon: string | undefined): PinReport | undefined {
   return addon === undefined ? (hold ?? suspended) : pins.find((pin) => pin.addon === addon);
-}
-
-function isPaused(view: AddonView, target: PauseTargetView): boolean {
-  return controlOf(view.status()).pauses.some((pause) => JSON.stringify(pause.target) === JSON.stringify(target));
 }
 
 function targetOf(target: PauseTargetView): ControlTarget {

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { type AddonView, heldDigest } from "../../controllers/addon/index.ts";
 import { engineStatus, kept } from "../../controllers/addon/samples.case.ts";
 import type { RevisionDiff } from "../api/history-types.ts";
-import { previewPrune, previewResume, previewRollback } from "./previews.ts";
+import { previewPrune, previewResume, previewRollback, previewUnpause } from "./previews.ts";
 import { nameOf } from "./rows.ts";
 
 const name = (kind: string, of: string) => ({ group: "", kind, namespace: "default", name: of });
@@ -92,4 +92,23 @@ it("shows every deletion of a long rollback, and counts the changes that it leav
 
   expect(steps[0]).toMatchObject({ action: "delete", object: nameOf(CRD) });
   expect(steps.length + more).toBe(606);
+});
+
+it("shows the deletions and the upgrade that wait for the end of an add-on's pause", () => {
+  const paused = { rule: "paused", effect: "wait", message: "" } as const;
+  const removed = [
+    kept("deleted", { addon: "db", findings: [paused] }),
+    kept("protected", { addon: "db", findings: [paused, { rule: "data", effect: "confirm", message: "" }] }),
+    kept("other", { addon: "web", findings: [paused] }),
+  ];
+  const view = {
+    engine: { status: () => engineStatus({ kept: removed }), desired: { objects: new Map() } },
+    status: () => ({ pauses: [{ addon: "db", by: "alice" }], addons: [{ name: "db", stage: "paused" }] }),
+  } as unknown as AddonView;
+
+  const { summary, steps, warnings } = previewUnpause(view, { kind: "addon", addon: "db" });
+
+  expect(summary).toContain("1 object:");
+  expect(steps).toMatchObject([{ action: "delete", object: { name: "deleted" } }]);
+  expect(warnings[0]).toContain("Its upgrade can run hooks");
 });

@@ -11,17 +11,16 @@ import {
   shortDigestOf,
   shownIn,
 } from "../../controllers/addon/index.ts";
-import { describeRef, type ObjectRef } from "../../object/index.ts";
-import type { ActionPreview, ActionRequest, PlannedStep } from "../api/action-types.ts";
+import type { Kept, Waiting } from "../../engine/index.ts";
+import { describeRef, equalJson, type ObjectRef } from "../../object/index.ts";
+import type { PlannedStep } from "../api/action-types.ts";
 import type { PauseTargetView } from "../api/control-types.ts";
 import type { RevisionDiff } from "../api/history-types.ts";
-import { isTargeted } from "./control.ts";
+import type { Preview } from "../api/ports.ts";
+import { controlOf, isTargeted } from "./control.ts";
 import { reasonViews } from "./removal-reasons.ts";
 import { nameOf } from "./rows.ts";
 import { shortText } from "./texts.ts";
-
-/** The effects of an action. */
-export type Preview = Omit<ActionPreview, "digest">;
 
 const MAX_STEPS = 200;
 const GUARDED = "The usual prune safety rules apply to these deletions.";
@@ -114,10 +113,7 @@ export function previewResume(hold: PinReport | undefined): Preview {
   });
   const total = added + changed + removed;
   const summary = `${hold.addon ?? "The set"} is unpinned from revision ${hold.revision} and follows the directory again: ${counted(total, "object differs", "objects differ")}.`;
-  const unknown = packages.map(
-    (name) =>
-      `The files of ${name} have changed and are not rendered yet, so its objects will differ from this list. Its upgrade can run hooks and replace generated values.`,
-  );
+  const unknown = packages.map(unrendered);
   return { ...previewOf(summary, steps, [...unknown, ...warningsOf(steps)]), more: Math.max(0, total - steps.length) };
 }
 
@@ -130,23 +126,48 @@ export function previewRetry(addon: { readonly name: string } | undefined): Prev
   return previewOf(summary, [], []);
 }
 
-/** Previews a pause or an unpause. Pure. */
-export function previewPause(
-  view: Pick<AddonView, "engine">,
-  request: ActionRequest & { readonly kind: "pause" | "unpause" },
-  isPaused: boolean,
-): Preview {
-  const { target } = request;
+/** Previews a pause. Pure. */
+export function previewPause(view: Pick<AddonView, "engine">, target: PauseTargetView): Preview {
   const number = numberOf(view, target);
-  if (request.kind === "unpause" && !isPaused) return refusal("It is not paused.");
-  if (request.kind === "pause" && number === 0)
-    return refusal("The directory declares no such add-on, file or object.");
+  if (number === 0) return refusal("The directory declares no such add-on, file or object.");
   const objects = counted(number, "object", "objects");
-  const summary =
-    request.kind === "unpause"
-      ? `${objects}: drift is reverted and changed manifests are applied immediately.`
-      : `${objects}: nothing is written until the pause expires. Drift is reported, and changed manifests wait.`;
-  return previewOf(summary, [], []);
+  return previewOf(
+    `${objects}: nothing is written until the pause expires. Drift is reported, and changed manifests wait.`,
+    [],
+    [],
+  );
+}
+
+/** Previews the end of a pause, with the deletions and the upgrade that wait for it. Pure. */
+export function previewUnpause(view: Pick<AddonView, "engine" | "status">, target: PauseTargetView): Preview {
+  const status = view.status();
+  if (!controlOf(status).pauses.some((pause) => equalJson(pause.target, target))) return refusal("It is not paused.");
+  const { kept, waiting } = view.engine.status();
+  const steps = [...kept, ...waiting]
+    .filter((removal) => waitsForPause(removal, target))
+    .map(({ live }) => stepOf("delete", live.ref, "not in the directory"));
+  const upgrades = (status.addons ?? []).flatMap(({ name, stage }) =>
+    stage === "paused" && target.kind === "addon" && target.addon === name ? unrendered(name) : [],
+  );
+  const objects = counted(numberOf(view, target) + steps.length, "object", "objects");
+  const summary = `${objects}: drift is reverted and changed manifests are applied immediately.`;
+  return previewOf(summary, steps, [...upgrades, ...warningsOf(steps)]);
+}
+
+/**
+ * Whether a removed object can be deleted without a confirmation once this pause ends. The file of a removed object is not
+ * known here, so for a paused file every paused deletion counts.
+ */
+function waitsForPause({ live, addon, findings = [] }: Kept | Waiting, target: PauseTargetView): boolean {
+  const isOfTarget =
+    target.kind === "object" ? target.key === live.key : target.kind === "file" || target.addon === addon;
+  return (
+    isOfTarget && findings.some(({ rule }) => rule === "paused") && findings.every(({ effect }) => effect === "wait")
+  );
+}
+
+function unrendered(name: string): string {
+  return `The files of ${name} have changed and are not rendered yet, so its objects will differ from this list. Its upgrade can run hooks and replace generated values.`;
 }
 
 function numberOf({ engine }: Pick<AddonView, "engine">, target: PauseTargetView): number {

@@ -23,5 +23,7 @@ export interface AddonView {
   readonly revision: number | undefined;
   /** Computes the status with all add-ons and files. This iterates over all objects. */
   status(): StatusReport;
+  /** A digest of what the source declares for an add-on, or for all add-ons. It covers changes that are not rendered yet. */
+  sourceDigest(addon?: string): string;
   readonly details: (addon: string) => AddonDetails;
 }
