@@ -122,13 +122,16 @@ export class LostState {
    * number. Numbering starts over.
    */
   async #renumbered({ newest }: Loss, { signal }: Term): Promise<number | undefined> {
-    const { store, revisions, engine, healthy, rollback } = this.#loop.parts;
-    if (newest === undefined || revisions === undefined) return undefined;
-    if ((await store.list(signal)).some(({ revision, time }) => revision === newest.revision && time === newest.time))
-      return undefined;
+    const { store, revisions, engine, healthy, rollback, records } = this.#loop.parts;
+    // `newest` is also unknown if this leader has not stored a revision yet, for example because a render is slow.
+    const hadRevisions = newest !== undefined || healthy.size + records.revisions.length > 0;
+    if (!hadRevisions || revisions === undefined) return undefined;
+    const isKnown = ({ revision, time }: RevisionSummary): boolean =>
+      newest === undefined || (revision === newest.revision && time === newest.time);
+    if ((await store.list(signal)).some(isKnown)) return undefined;
     const before = [...healthy];
     healthy.clear();
-    await revisions.flush(signal);
+    await revisions.storeAgain(signal);
     const revision = revisions.revisionOf(engine.desired);
     if (revision === undefined) return NO_REVISION;
     // If an add-on still runs its last healthy version, the new revision contains that version. Record the new revision as

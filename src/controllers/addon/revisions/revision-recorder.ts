@@ -181,7 +181,12 @@ export class RevisionRecorder {
    * waiting for pending work. Rejects if the write fails.
    */
   flush(signal: AbortSignal, isLast = false): Promise<void> {
-    return this.#flushes.run(() => this.#flush(signal, isLast), signal);
+    return this.#flushes.run(() => this.#flush(signal, { isLast }), signal);
+  }
+
+  /** Stores a revision after the history was deleted. Does not wait for renders, because pins need this revision. */
+  storeAgain(signal: AbortSignal): Promise<void> {
+    return this.#flushes.run(() => this.#flush(signal, { isLost: true }), signal);
   }
 
   /** True if no further revision is needed until the desired set changes. */
@@ -226,7 +231,7 @@ export class RevisionRecorder {
     return !isLast && clock.monotonic() < this.#waitingSince + RENDERS_WITHIN_MS.later;
   }
 
-  async #flush(signal: AbortSignal, isLast: boolean): Promise<void> {
+  async #flush(signal: AbortSignal, { isLast = false, isLost = false }): Promise<void> {
     const [{ desired }, decided] = [this.#ports.engine, this.#ports.enforced()];
     this.#seen = desired;
     // Store no revision if the directory is missing. Only its packages stay desired, so the revision would lack all other
@@ -234,8 +239,8 @@ export class RevisionRecorder {
     if (desired.objects.size === 0 || desired.isEmpty || decided === undefined) return;
     // Store no revision while an add-on's active version cannot be read, or while a render is pending. The desired objects
     // would not match what runs in the cluster.
-    if (decided.decisions.some(({ version }) => version.kind === "unknown") || this.#awaitsRenders(decided, isLast))
-      return;
+    if (decided.decisions.some(({ version }) => version.kind === "unknown")) return;
+    if (!isLost && this.#awaitsRenders(decided, isLast)) return;
     const before = this.#settled?.desired === desired ? this.#settled.hidden : undefined;
     if (before !== undefined && this.#isFinal) return;
     const hidden = this.#hiddenWhereApplied(isLast);
