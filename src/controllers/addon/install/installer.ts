@@ -80,6 +80,8 @@ export class Installer {
   get previewed(): PackageRecord {
     const record = this.#valid(this.#preview)?.record ?? this.#record;
     const { run } = record;
+    // If the package is back in the source, its remaining delete hooks do not run.
+    if (isRemoval(run) && this.#ports.situation().found !== undefined) return { ...record, run: undefined };
     if (run?.failure === undefined || isBackingOff(run, this.#ports.situation())) return record;
     return { ...record, run: { ...run, failure: undefined } };
   }
