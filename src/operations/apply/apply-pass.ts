@@ -82,7 +82,7 @@ export function applyPass(ports: PassPorts, options: ApplyPassOptions, stop: Abo
     const admit: OpenOptions["admit"] = (step) =>
       step.kind !== "delete" || deletable?.has(step.live.uid) ? "execute" : "refuse";
     const opened = await openLoop(ports, { ...options, mode, inputs, ...(deletable && { admit }) }, signal);
-    const report = await execute(opened, { ports, options, signal });
+    const report = await execute(opened, { ports, options, signal, stop });
     return { ...report, problems: [...refused, ...report.problems] };
   });
 }
@@ -110,7 +110,7 @@ export function applyPlannedPass(
     const moved = changesSince(plan, await reportPlan(opened, options, { client: ports.client, signal }));
     if (moved.length > 0) throw stalePlan(planFrom, moved);
     for (const { key } of opened.parts.engine.plan().steps) compared.add(key);
-    return execute(opened, { ports, options: { ...options, isBound: true }, signal });
+    return execute(opened, { ports, options: { ...options, isBound: true }, signal, stop });
   });
 }
 
@@ -186,11 +186,13 @@ interface Execution {
   readonly ports: PassPorts;
   readonly options: ApplyPassOptions & Pick<OpenOptions, "isBound">;
   readonly signal: AbortSignal;
+  /** Aborts on Ctrl-C. `signal` also aborts if another instance takes the set over. */
+  readonly stop: AbortSignal;
 }
 
 async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyReport> {
   const { loop, parts, changes } = opened;
-  const { ports, options, signal } = execution;
+  const { ports, options, signal, stop } = execution;
   const { client, clock, log } = ports;
   const { waitMs, isBound = false, onProgress } = options;
   const [term, changeLog] = [{ client, signal }, new ChangeLog(log)];
@@ -214,7 +216,11 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
   };
   const isIdle = untilIdle(parts, term, { ...idle, applied: () => countApplied(changes) });
   const progress = onProgress && setInterval(() => onProgress(loop.status().addons ?? []), PROGRESS_EVERY_MS);
-  await loop.run(term, signal, isIdle).finally(() => clearInterval(progress));
+  await loop.run(term, signal, isIdle).finally(async () => {
+    clearInterval(progress);
+    // After Ctrl-C, store how far the run got. Otherwise `wait` and `rollback` would rely on an outdated status.
+    if (stop.aborted) await loop.end({ client, signal: AbortSignal.timeout(RELEASE_WITHIN_MS) });
+  });
   await finish(opened, options, term);
   return reportApply(opened, { planned, awaitsReadiness: waitMs !== undefined, log });
 }

@@ -1,0 +1,61 @@
+import { renameSync } from "node:fs";
+import { describe, expect, it, vi } from "vitest";
+import { chartOf, configMap, type Files, folderOf, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { cluster } from "./environments.case.ts";
+import * as operations from "./operations.ts";
+import { runCli } from "./test-host.case.ts";
+
+const db = (event: string, v: string): Files => {
+  // The test cluster has no controllers, so this Job never finishes.
+  const job = `---
+{apiVersion: batch/v1, kind: Job, metadata: {name: hook, annotations: {helm.sh/hook: ${event}}},
+  spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: example.test/a}]}}}}
+`;
+  const chart = Object.entries(chartOf(configMap("app", v) + job)).map(([path, text]) => [`db/${path}`, text]);
+  return {
+    ...Object.fromEntries(chart),
+    "db/keelson.yaml":
+      "apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: db, namespace: default}\nspec: {chart: chart}\n",
+    "other.yaml":
+      "{apiVersion: v1, kind: ConfigMap, metadata: {name: other, labels: {addonmanager.kubernetes.io/mode: Reconcile}}}\n",
+  };
+};
+
+async function installed(event: string) {
+  const made = await cluster(db(event, "one"));
+  await made.run("apply DIR");
+  /** Runs `keelson apply`, and presses Ctrl-C as soon as `condition` passes. */
+  const interrupt = async (condition: () => Promise<unknown>) => {
+    const stop = new AbortController();
+    const ran = runCli(["apply", made.root], { operations, environment: made.environment, signal: stop.signal });
+    await vi.waitFor(condition, { interval: 1, timeout: 30_000 });
+    stop.abort();
+    await ran;
+  };
+  return { ...made, interrupt };
+}
+
+describe.skipIf(LACKS_PROGRAMS)("an interrupted apply", { timeout: 60_000 }, () => {
+  it("leaves a status that shows its unfinished upgrade", async () => {
+    const { run, write, data, interrupt } = await installed("post-upgrade");
+    write(db("post-upgrade", "two"));
+
+    await interrupt(async () => expect(await data("app")).toEqual({ v: "two" }));
+
+    expect((await run("wait db --timeout=1s")).code).not.toBe(0);
+    expect((await run("rollback db --dry-run")).out).toContain("+ one");
+  });
+
+  it("leaves no delete hook to plan once the package is back", async () => {
+    const { root, run, client, interrupt } = await installed("pre-delete");
+    const away = `${folderOf()}/db`;
+    renameSync(`${root}/db`, away);
+    await run("apply DIR");
+    await run("prune db --yes");
+    await interrupt(() => client.raw("GET", "/apis/batch/v1/namespaces/default/jobs/hook"));
+
+    renameSync(away, `${root}/db`);
+
+    expect(await run("plan DIR")).toMatchObject({ code: 0 });
+  });
+});
