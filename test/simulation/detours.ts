@@ -1,3 +1,4 @@
+import { renderName } from "../../src/history/index.ts";
 import { isPlain } from "./backups.ts";
 import { describeEffect } from "./effects.ts";
 import { MISTYPED_NAMESPACE, TASK, taskFiles } from "./files.ts";
@@ -40,6 +41,29 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
   // Wait less than --prune-settle, so that the pause ends before Keelson has rendered a restored package again.
   await machine.sleep(1_000);
   await disturbed.keelson(["unpause", name]);
+}
+
+/**
+ * In the disturbed run, edits a chart and kills the leader once it has stored the new render, before it applies any object.
+ * The edit is reverted while no daemon leads, so the add-on's objects must not change.
+ */
+async function revertAfterKill(simulation: Simulation, addon: Addon): Promise<void> {
+  const { source, disturbed: world, machine, beliefs } = simulation;
+  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
+  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  // A real control plane does not report writes, so the leader could not be killed in time.
+  if (beliefs.isHeld(addon.id) || !machine.reportsWrites) return;
+  const { leader } = world;
+  const record = `/secrets/${renderName("", world.nameOf(addon))}`;
+  world.onWrite = (node, path) => {
+    if (node === leader && path.split("?")[0]!.endsWith(record)) world.kill(leader);
+  };
+  await simulation.publish(world, changed(source, addon.id, { release: { ...release, note: DETOUR } }));
+  await machine.sleep(7_000);
+  await simulation.publish(world);
+  await machine.sleep(1_000);
+  world.onWrite = undefined;
+  world.start(leader);
 }
 
 /**
@@ -174,6 +198,13 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
     variants: ["typo", "render", "pre-fails", "pre-hangs", "paused-edit", "paused-away", "away"],
     fits: fitsFlaw,
     play: (simulation, addon, { how }) => detour(simulation, addon, how!),
+  },
+  "revert-after-kill": {
+    law: "Undo",
+    weight: 2,
+    // Skip charts with a pre-upgrade hook, which would rightly run before the render is stored as active.
+    fits: (addon) => addon.kind === "chart" && !has(addon, "pre-hooks"),
+    play: revertAfterKill,
   },
   misdescribe: {
     law: "Undo",

@@ -57,7 +57,7 @@ export class World {
   readonly prunes: string[] = [];
   leader: Node;
   /** Called after each write request of a daemon. */
-  onWrite: ((node: Node) => void) | undefined;
+  onWrite: ((node: Node, path: string) => void) | undefined;
   /** Hooks with which a test can change the files of each commit, and the environment variables of each process. */
   arrange: (files: Node["files"]) => Node["files"] = (files) => files;
   variablesOf: (node: Node) => Record<string, string> = () => ({});
@@ -180,10 +180,10 @@ export class World {
     if (node.daemon !== undefined) return;
     const { log, machine } = this.#options;
     const stop = new AbortController();
-    const { kubeconfig, cut } = this.cluster.plane.route(() => {
+    const { kubeconfig, cut } = this.cluster.plane.route((path) => {
       if (stop.signal.aborted) return;
       this.#writes = [...this.#writes.slice(1 - LOOP.writes), machine.now()];
-      this.onWrite?.(node);
+      this.onWrite?.(node, path);
     });
     const print = (text: string): void => void (stop.signal.aborted || log(`${node.name}: ${text.trimEnd()}`));
     const environment = { ...this.#environment(node), KUBECONFIG: kubeconfig, ...variables };

@@ -15,7 +15,7 @@ export interface Route {
 /** An empty cluster. */
 export interface Plane {
   /** Opens a connection to the cluster for one process. `onWrite` is called after each write request on it. */
-  route(onWrite?: () => void): Route;
+  route(onWrite?: (path: string) => void): Route;
   close(): Promise<void>;
 }
 
@@ -24,6 +24,8 @@ export interface Machine {
   readonly program: Program;
   /** The previous release of Keelson. Undefined if this machine cannot run it. */
   readonly previous?: Program | undefined;
+  /** Whether `Plane.route` calls `onWrite`. */
+  readonly reportsWrites?: boolean;
   /** An empty folder. */
   readonly root: string;
   /** Environment variables for every process. */

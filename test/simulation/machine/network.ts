@@ -106,10 +106,10 @@ export class VirtualNetwork {
   /**
    * Opens another port for the server at `port`. `onWrite` is called after each write request that arrives on the new port.
    */
-  alias(port: number, onWrite: () => void): number {
-    const alias = new EventEmitter().on("request", (request: { method: string }, response: Connection) => {
+  alias(port: number, onWrite: (path: string) => void): number {
+    const alias = new EventEmitter().on("request", (request: { method: string; url: string }, response: Connection) => {
       this.#servers.get(port)?.emit("request", request, response);
-      if (request.method !== "GET") this.#time.after(0, onWrite);
+      if (request.method !== "GET") this.#time.after(0, () => onWrite(request.url));
     });
     this.#servers.set(++this.#lastPort, alias);
     return this.#lastPort;

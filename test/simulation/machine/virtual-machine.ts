@@ -46,6 +46,7 @@ function cached(work: (input: Buffer, options: object) => Buffer): typeof work {
 
 /** An in-memory machine. Its behavior is fully determined by a random seed. */
 export class VirtualMachine implements Machine {
+  readonly reportsWrites = true;
   readonly root = "/machine";
   readonly environment: Readonly<Record<string, string>> = { TMPDIR: "/tmp", USER: "admin" };
   readonly program: Program;

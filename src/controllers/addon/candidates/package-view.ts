@@ -70,7 +70,10 @@ export interface PackageView extends PackageContent {
   readonly stage?: string | undefined;
   /** The Kubernetes object, such as a Job, of the Helm hook that has started. */
   readonly hook?: ObjectRef | undefined;
-  /** Drift is not reverted until this time, because a `pre-*` Helm hook is running. Milliseconds since the epoch. */
+  /**
+   * The objects are not written until this time, because a `pre-*` Helm hook is running or a revert is being checked.
+   * Milliseconds since the epoch.
+   */
   readonly yieldsUntil?: number | undefined;
   readonly chart?: ChartVersion | undefined;
   /** The chart version that is not active yet, because it waits for its `pre-*` hooks or has not been rendered. */
