@@ -160,9 +160,8 @@ const isUpgrade = ({ key, what }: Effect): boolean =>
   what === "succeeded" || (what !== "deleted" && /^(Secret|Deployment)\//.test(key));
 
 /**
- * Whether this Deployment change happened because Keelson stopped waiting for a hanging pre hook. Keelson changes nothing in
- * an add-on while its pre hook runs, but gives up waiting after ten minutes if the hook's Pod has not started. Those ten
- * minutes can end during any later step, even a step for another add-on.
+ * Whether this Deployment changed because a pre hook timed out. Keelson blocks an add-on's changes during the hook, but only
+ * for ten minutes if the hook's Pod never starts. That time can run out while the simulation is changing another add-on.
  */
 function endsWaitForHook({ cluster }: World, { key, addon, at }: Effect): boolean {
   const hook = cluster.effects.all.findLast((each) => each.addon === addon && each.what === "started");

@@ -289,7 +289,7 @@ export class SetParts {
     });
   }
 
-  /** Passes the packages' new state to the engine. Runs a pass even if no object changed: that state may unblock a prune. */
+  /** Sends the packages' new state to the engine. Reconciles even if no object changed: that state may unblock a prune. */
   #updatePackages(): void {
     this.pipeline
       .update()

@@ -13,7 +13,7 @@ import type { SavedState } from "./state/saved-state.ts";
 
 /** The settings for managing one set of add-ons. */
 export interface SetOptions {
-  /** The directory, for messages. */
+  /** The source directory's path, as shown in messages. */
   readonly path: string;
   /** A name for the source, if its path is not stable; default: the path. */
   readonly source?: string | undefined;

@@ -16,7 +16,7 @@ export interface Rune {
   readonly size: number;
 }
 
-/** Whether the code unit represents an invalid UTF-8 byte. */
+/** Whether this UTF-16 code unit is a placeholder (U+DC80 to U+DCFF) for a byte that is not valid UTF-8. */
 export function isStrayByte(code: number): boolean {
   return code >= 0xdc80 && code <= 0xdcff;
 }

@@ -9,7 +9,7 @@ import { fieldOf } from "../../object/index.ts";
 import { commandSource, type OperationIo } from "../../setup/index.ts";
 import { type FoundPackage, findPackages } from "../../source/index.ts";
 
-/** The packages of a directory, with the overrides of one environment or one `--overrides` directory applied. */
+/** The source's packages after merging the overrides of one environment, or of one `--overrides` directory. */
 export interface Variant {
   /** Undefined for an `--overrides` directory. */
   readonly environment: string | undefined;

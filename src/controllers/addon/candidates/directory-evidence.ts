@@ -39,7 +39,7 @@ export class DirectoryEvidence implements RemovalSource {
   readonly inventory: Inventory = new Inventory();
   readonly #ports: EvidencePorts;
   readonly #memory: SourceMemory;
-  /** The errors and other facts of the active source snapshot and of each newer one, by snapshot sequence number. */
+  /** What the prune rules need to know, such as errors, about the active snapshot and newer ones. Keyed by sequence number. */
   readonly #facts: Map<number, SourceFacts> = new Map();
   #snapshot: ManifestSnapshot | undefined;
   /**

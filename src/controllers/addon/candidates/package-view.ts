@@ -28,7 +28,7 @@ export interface PackageView extends PackageContent {
   readonly succeededJobs?: readonly string[] | undefined;
   /**
    * Input digests (see `inputKey`): `rendered` for the active version, and `files` for the current files. An automatic
-   * rollback stores one of them, so that the failed version is not installed again.
+   * rollback stores the failed version's digest, so that it is not installed again.
    */
   readonly keys?: { readonly rendered: Digest | undefined; readonly files: Digest };
   /**

@@ -23,8 +23,8 @@ const PARALLEL_READS = 8;
 const READS_WITHIN_MS = 10_000;
 
 /**
- * Keeps each object with `keelson.dev/after` at its applied version until its dependencies are ready. The engine keeps
- * reconciling the applied version, so drift is still reverted during the wait.
+ * If an object has the annotation `keelson.dev/after`, delays its updates until its dependencies are ready. Meanwhile, the
+ * engine still reverts drift to the manifest that it applied last.
  */
 export class ObjectGate {
   readonly #ports: ObjectGatePorts;

@@ -20,7 +20,7 @@ import { type HookOutcome, hasSucceeded, type Place, untilOutcome } from "./hook
 const ATTEMPT_ANNOTATION = HOOK_ATTEMPT_ANNOTATION;
 /** Keeps a Job with `ttlSecondsAfterFinished` from being deleted before the hook's result is stored. */
 const FINALIZER = "keelson.dev/hook-result";
-/** The field manager of hook objects. No add-on set uses it, so hook objects are neither reconciled nor pruned. */
+/** The field manager of hook objects. It differs from the add-ons' managers, so hook objects are not reconciled or pruned. */
 const FIELD_MANAGER = HOOK_MANAGER;
 const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
 /**

@@ -147,7 +147,7 @@ export class OperandReporter implements EngineListener {
       this.event(ready.reason === "Applying" ? "Normal" : "Warning", "NotReady", `${ready.reason}: ${ready.message}`);
   }
 
-  /** Records an Event on the config. */
+  /** Records an Event on the SriovOperatorConfig. */
   event(type: "Normal" | "Warning", reason: string, note: string): void {
     const config = this.#options.config();
     if (config === undefined) return;
