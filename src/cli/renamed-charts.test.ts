@@ -7,6 +7,11 @@ const workload = (name: string) => `---
   template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: example.test/a}]}}}}
 `;
 
+const JOB = `---
+{apiVersion: batch/v1, kind: Job, metadata: {name: first}, spec: {template: {spec: {restartPolicy: Never,
+  containers: [{name: a, image: example.test/a}]}}}}
+`;
+
 function chart(name: string, template: string) {
   const files = chartOf(template + configMap("cleanup", "ran", "helm.sh/hook: pre-delete"));
   return {
@@ -20,7 +25,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that is renamed and upgraded in one cha
     { keeps: "its workload", next: "server", offersHooks: false, dropped: undefined },
     { keeps: "no workload", next: "other", offersHooks: true, dropped: { v: "1" } },
   ])("and keeps $keeps, offers its delete hooks: $offersHooks", async ({ next, offersHooks, dropped }) => {
-    const { run, write, data } = await cluster(chart("db", workload("server") + configMap("dropped", "1")));
+    const { run, write, data } = await cluster(chart("db", workload("server") + JOB + configMap("dropped", "1")));
     await run("apply DIR");
 
     write(chart("database", workload(next)));

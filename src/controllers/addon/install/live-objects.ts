@@ -33,7 +33,7 @@ export interface LiveObjects {
    * some become ready only after the hooks have run.
    */
   isReadyFor(name: string, run: HookRun): boolean;
-  /** Whether these objects of the package include workloads, and other add-ons now declare all of those. */
+  /** Whether these objects of the package include workloads other than Jobs, and other add-ons now declare all of those. */
   haveWorkloadsMoved(name: string, objects?: readonly ManifestObject[]): boolean;
   /** Whether a user has confirmed the removal of a package that has delete hooks. */
   isRemovalConfirmed(name: string): boolean;
@@ -88,7 +88,7 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
     haveWorkloadsMoved(name, objects = []) {
       const owners = objects.flatMap((object) => {
         const ref = { ...groupVersionKindOf(object), namespace: namespaceOf(object) ?? "", name: object.name };
-        return isWorkload(ref) ? [engine.desired.objects.get(refKey(ref))?.manifest] : [];
+        return isWorkload(ref) && ref.kind !== "Job" ? [engine.desired.objects.get(refKey(ref))?.manifest] : [];
       });
       return owners.length > 0 && owners.every((each) => each !== undefined && addonOf(each) !== name);
     },
