@@ -6,7 +6,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { takeRelease } from "./helm-release.ts";
 import { advanceHooks, forget } from "./hook-steps.ts";
 import { withHistory } from "./kept-versions.ts";
-import { type RecordPorts, renderedRecord, syncedRecord, verifiedRecord } from "./next-record.ts";
+import { type RecordPorts, renderedRecord, returnedRecord, syncedRecord, verifiedRecord } from "./next-record.ts";
 import {
   folderStep,
   isBackingOff,
@@ -56,6 +56,7 @@ export class Installer {
    * and the package is rendered again, the result thus still matches the plan.
    */
   #isPlanned = false;
+  #noReturnTo: string | undefined;
 
   constructor(record: PackageRecord, ports: InstallerPorts) {
     this.#record = record;
@@ -74,6 +75,11 @@ export class Installer {
 
   get record(): PackageRecord {
     return this.#record;
+  }
+
+  /** The input for which the step `return` has found no running render, since the record last changed. */
+  get noReturnTo(): string | undefined {
+    return this.#noReturnTo;
   }
 
   /** The record that a plan has rendered, if there is one; otherwise the stored record. */
@@ -198,6 +204,11 @@ export class Installer {
     switch (step.kind) {
       case "render":
         return save(this.#valid(this.#preview)?.record ?? (await renderedRecord(record, step.found, context)));
+      case "return": {
+        const returned = await returnedRecord(record, step.found, context);
+        this.#noReturnTo = step.found.input;
+        return returned && save(returned);
+      }
       case "rerender":
         return save({
           ...record,
@@ -243,7 +254,7 @@ export class Installer {
       this.#isSaving = false;
     }
     this.#record = record ?? { name, isInstalled: false };
-    this.#failure = undefined;
+    [this.#failure, this.#noReturnTo] = [undefined, undefined];
   }
 
   #fail(step: PackageStep, inputs: string, error: unknown): void {

@@ -78,7 +78,7 @@ export async function verifiedRecord(record: PackageRecord, context: ChangeConte
  * Handles files that were reverted to a stored version. If that version is still running or partly installed, returns a
  * record that continues with it instead of upgrading. Otherwise returns undefined.
  */
-async function returnedRecord(
+export async function returnedRecord(
   record: PackageRecord,
   found: AliasedPackage,
   { ports, term }: ChangeContext,

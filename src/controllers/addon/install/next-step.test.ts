@@ -80,8 +80,16 @@ const ROWS: readonly Row[] = [
     step: "render",
   },
   {
+    name: "an older input is compared with the cluster without waiting for dependencies",
+    record: ROLLED_BACK.record,
+    awaited: "cni",
+    obstacle: "dependency",
+    step: "return",
+  },
+  {
     name: "an older input that does not run is an upgrade",
     record: ROLLED_BACK.record,
+    cannotReturn: true,
     awaited: "cni",
     obstacle: "dependency",
   },

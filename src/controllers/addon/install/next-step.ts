@@ -45,6 +45,8 @@ export interface Situation {
    */
   readonly barred: readonly Digest[];
   readonly isPaused: boolean;
+  /** True if the step `return` has found that no earlier render of these files still runs. */
+  readonly cannotReturn?: boolean;
   /** True if the status ConfigMap lists the package with its current folder. */
   readonly isListed: boolean;
   readonly requests: PackageRequests;
@@ -60,9 +62,9 @@ export interface Situation {
 export type PackageStep =
   /**
    * `render`: a user changed the package. `rerender`: the cluster's version or APIs changed. `sync`: the change needs no
-   * render.
+   * render. `return`: see {@link mayReturn}.
    */
-  | { readonly kind: "render" | "rerender" | "sync"; readonly found: AliasedPackage }
+  | { readonly kind: "render" | "rerender" | "sync" | "return"; readonly found: AliasedPackage }
   | { readonly kind: "hook"; readonly run: HookRun }
   | { readonly kind: "verify" | "migrate" | "orphan" | "uninstall" | "forget" };
 
@@ -107,7 +109,9 @@ export function folderStep(record: PackageRecord, { found, isListed }: Situation
 function renderStep(record: PackageRecord, found: AliasedPackage, situation: Situation): PackageStep | undefined {
   const [{ active, run }, { isBeingWritten, isListed, capabilities, running }] = [record, situation];
   if (isBeingWritten) return undefined;
-  if (obstacleOf(record, situation) !== undefined) return folderStep(record, situation);
+  // The step `render` checks for a return too, but it has to wait for dependencies.
+  if (obstacleOf(record, situation) !== undefined)
+    return mayReturn(record, situation) ? { kind: "return", found } : folderStep(record, situation);
   if (needsRender(record, situation)) return { kind: "render", found };
   if (!isListed || latestOf(record)?.folder !== found.folder) return { kind: "sync", found };
   // Do not render again during a rollback: the result would be a new version, which would end the rollback.
@@ -155,6 +159,19 @@ export function needsRender(record: PackageRecord, situation: Situation): boolea
   if (record.isUninstalled === true || returnsToChosen(record, situation)) return true;
   const isInterrupted = record.run === undefined && (record.owesHooks === true || record.next !== undefined);
   return isInterrupted || latestOf(record)?.input !== found.input || isRefreshed(record, situation);
+}
+
+/**
+ * Whether the files were reverted to an earlier render, and Keelson has yet to check which render runs. The active render is
+ * not applied until then. If a leader stopped before applying it, the earlier render still runs, and can stay.
+ */
+export function mayReturn(record: PackageRecord, situation: Situation): boolean {
+  const [{ earlier = [], active, run }, { found, isFollowing, running, cannotReturn }] = [record, situation];
+  if (!isFollowing || cannotReturn === true || running !== undefined || run?.startedAt !== undefined) return false;
+  const isReverted = active?.input !== found?.input && earlier.some(({ input }) => input === found?.input);
+  return (
+    isReverted && needsRender(record, situation) && (obstacleOf(record, situation) ?? "dependency") === "dependency"
+  );
 }
 
 /** Whether a `keelson refresh` is still pending. */

@@ -18,6 +18,7 @@ import {
   hasDeleteHooks,
   hasLostNamespace,
   isUnmanaged,
+  mayReturn,
   needsRender,
   obstacleOf,
   returnsToChosen,
@@ -152,23 +153,12 @@ function startedHook(record: PackageRecord): ObjectRef | undefined {
  *
  * Writes also wait after a revert: see {@link mayReturn}.
  */
-function yieldsUntil(state: PackageState): number | undefined {
-  if (mayReturn(state)) return UNTIL_RESUMED;
-  const [{ run }, { now, isFollowing }, { error }] = [state.record, state.situation, state];
+function yieldsUntil({ record, situation, error }: PackageState): number | undefined {
+  const [{ run }, { now, isFollowing }] = [record, situation];
+  if (error === undefined && mayReturn(record, situation)) return UNTIL_RESUMED;
   if (run?.startedAt === undefined || !run.event.startsWith("pre-") || error !== undefined) return undefined;
   if (run.pod === "started" && isFollowing) return UNTIL_RESUMED;
   return now < run.startedAt + SLOW_HOOK_MS ? run.startedAt + SLOW_HOOK_MS : undefined;
-}
-
-/**
- * Whether the files were reverted to an earlier render, and the next step has yet to find out which render runs. The active
- * render must not be written until then. If its leader stopped before applying it, the earlier one still runs, and can stay.
- */
-function mayReturn({ record, situation, error }: PackageState): boolean {
-  const [{ earlier = [], active, run }, { found, isFollowing, running }] = [record, situation];
-  if (!isFollowing || (running ?? error ?? run?.startedAt) !== undefined) return false;
-  const isReverted = active?.input !== found?.input && earlier.some(({ input }) => input === found?.input);
-  return isReverted && needsRender(record, situation) && obstacleOf(record, situation) === undefined;
 }
 
 /** Why the prune of a package's removed objects is held; undefined if it is not. Pure. */

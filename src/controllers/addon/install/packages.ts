@@ -373,7 +373,7 @@ export class Packages {
   #situationOf(name: string): Situation {
     const written = this.#found.find((each) => (each.name ?? `${each.folder}/`) === name);
     const found = written && this.#aliased(written);
-    const record = this.#installers.get(name)?.record;
+    const { record, noReturnTo } = this.#installers.get(name) ?? {};
     const namespace = record?.active?.namespace;
     return {
       ...this.#ports.versionOf(name),
@@ -383,6 +383,7 @@ export class Packages {
       isRemoved: found === undefined && this.#ports.isRemoved(name),
       hasSuccessor: found === undefined && this.#ports.live.haveWorkloadsMoved(name, record?.active?.objects),
       isPaused: this.#ports.live.isPaused(name),
+      cannotReturn: noReturnTo === found?.input,
       awaited: found?.kind === "valid" ? this.#ports.awaitedBy(found) : undefined,
       isListed: found !== undefined && this.#folders.get(name) === found.folder,
       requests: this.#requests?.get(name) ?? {},
