@@ -145,7 +145,11 @@ export async function renderChart(
  * too: its objects would replace the edited ones, and its hooks would run as well.
  */
 function rejectBackups({ archive, base, files }: LoadedChart): void {
-  const backup = [...files.keys()].find((path) => /^(?:charts\/[^/]+\/)*templates\/.*\.(?:bak|orig)$/.test(path));
+  const isBackup = (path: string): boolean => {
+    const original = /^(.*\.(?:ya?ml|tpl))[.-](?!ya?ml$|tpl$)\w+$/.exec(path)?.[1];
+    return /\.(?:bak|orig)$/.test(path) || files.has(original ?? "");
+  };
+  const backup = [...files.keys()].find((path) => /^(?:charts\/[^/]+\/)*templates\//.test(path) && isBackup(path));
   if (archive !== undefined || backup === undefined) return;
   const message = `${posix.join(base, backup)} is a backup that Helm would render: delete it, or list it in .helmignore`;
   throw new KeelsonError("InvalidTemplate", message);

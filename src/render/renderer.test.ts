@@ -100,11 +100,12 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", () => {
     expect(objects[0]?.package?.isChart).toBe(true);
   });
 
-  it.each(["bak", "orig"])("rejects a template's .%s file, unless .helmignore lists it", async (suffix) => {
-    const files = { ...chartOf(configMap("a", "new")), [`chart/templates/z.yaml.${suffix}`]: configMap("a", "old") };
+  it.each(["z.yaml.bak", "z.orig", "b.yaml-e"])("rejects the backup %s, unless .helmignore lists it", async (name) => {
+    const templates = { "chart/templates/b.yaml": "# empty", [`chart/templates/${name}`]: configMap("a", "old") };
+    const files = { ...chartOf(configMap("a", "new")), ...templates };
 
-    await expect(render(CHART, files)).rejects.toThrow(`chart/templates/z.yaml.${suffix} is a backup`);
-    const { objects } = await render(CHART, { ...files, "chart/.helmignore": `*.${suffix}\n` });
+    await expect(render(CHART, files)).rejects.toThrow(`chart/templates/${name} is a backup`);
+    const { objects } = await render(CHART, { ...files, "chart/.helmignore": `${name}\n` });
     expect(objects.map(({ body }) => JSON.parse(body).data)).toEqual([{ v: "new" }]);
   });
 
