@@ -215,13 +215,9 @@ export class RevisionRecorder {
     );
   }
 
-  #awaitsRenders({ decisions, directory }: Decided, isLast: boolean): boolean {
+  #awaitsRenders(decided: Decided, isLast: boolean): boolean {
     const { unrecorded, clock } = this.#ports;
-    const isRendering =
-      decisions.some(({ stage }) => stage === "rendering") ||
-      // Also wait while a package takes over objects from another manager, because the package briefly has no objects. A
-      // rollback to a revision stored now would uninstall the package.
-      directory.packages.some(({ state, isTakingOver }) => state === "rendering" && isTakingOver === true);
+    const isRendering = decided.decisions.some(({ stage }) => stage === "rendering") || isTakingOver(decided);
     if (!isRendering || unrecorded.addons?.size === 0) {
       this.#waitingSince = undefined;
       return isRendering;
@@ -240,7 +236,7 @@ export class RevisionRecorder {
     // Store no revision while an add-on's active version cannot be read, or while a render is pending. The desired objects
     // would not match what runs in the cluster.
     if (decided.decisions.some(({ version }) => version.kind === "unknown")) return;
-    if (!isLost && this.#awaitsRenders(decided, isLast)) return;
+    if (isLost ? isTakingOver(decided) : this.#awaitsRenders(decided, isLast)) return;
     const before = this.#settled?.desired === desired ? this.#settled.hidden : undefined;
     if (before !== undefined && this.#isFinal) return;
     const hidden = this.#hiddenWhereApplied(isLast);
@@ -371,4 +367,12 @@ function replacedRenders(before: Decided, next: Decided): readonly string[] {
     const [first, second] = [before, next].map((decided) => activeRender(addon, decided));
     return first?.input !== undefined && !equalJson(first, second);
   });
+}
+
+/**
+ * Whether a package is taking over objects from another manager, and so briefly has no objects. A rollback to a revision
+ * stored now would uninstall the package.
+ */
+function isTakingOver({ directory }: Decided): boolean {
+  return directory.packages.some((each) => each.state === "rendering" && each.isTakingOver === true);
 }
