@@ -24,11 +24,12 @@ const db = (event: string, v: string): Files => {
 async function installed(event: string) {
   const made = await cluster(db(event, "one"));
   await made.run("apply DIR");
-  /** Runs `keelson apply`, and presses Ctrl-C as soon as `condition` passes. */
-  const interrupt = async (condition: () => Promise<unknown>) => {
+  /** Runs `keelson apply`, and presses Ctrl-C as soon as the hook has started. */
+  const interrupt = async () => {
     const stop = new AbortController();
     const ran = runCli(["apply", made.root], { operations, environment: made.environment, signal: stop.signal });
-    await vi.waitFor(condition, { interval: 1, timeout: 30_000 });
+    const hook = () => made.client.raw("GET", "/apis/batch/v1/namespaces/default/jobs/hook");
+    await vi.waitFor(hook, { interval: 1, timeout: 30_000 });
     stop.abort();
     await ran;
   };
@@ -37,22 +38,23 @@ async function installed(event: string) {
 
 describe.skipIf(LACKS_PROGRAMS)("an interrupted apply", { timeout: 60_000 }, () => {
   it("leaves a status that shows its unfinished upgrade", async () => {
-    const { run, write, data, interrupt } = await installed("post-upgrade");
+    const { run, write, interrupt } = await installed("post-upgrade");
     write(db("post-upgrade", "two"));
 
-    await interrupt(async () => expect(await data("app")).toEqual({ v: "two" }));
+    await interrupt();
 
     expect((await run("wait db --timeout=1s")).code).not.toBe(0);
-    expect((await run("rollback db --dry-run")).out).toContain("+ one");
+    expect((await run("status db")).out).toContain("ConfigMap default/app configured");
+    expect((await run("rollback db --yes")).out).toContain("pinned to revision 1");
   });
 
   it("leaves no delete hook to plan once the package is back", async () => {
-    const { root, run, client, interrupt } = await installed("pre-delete");
+    const { root, run, interrupt } = await installed("pre-delete");
     const away = `${folderOf()}/db`;
     renameSync(`${root}/db`, away);
     await run("apply DIR");
     await run("prune db --yes");
-    await interrupt(() => client.raw("GET", "/apis/batch/v1/namespaces/default/jobs/hook"));
+    await interrupt();
 
     renameSync(away, `${root}/db`);
 

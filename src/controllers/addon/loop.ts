@@ -186,14 +186,17 @@ export class AddonLoop {
     }
   }
 
-  /** At the end of a leadership term, writes the status and the newest revision. The next leader relies on that revision. */
-  async end(term: Term): Promise<void> {
+  /**
+   * At the end of a leadership term, writes the status and the newest revision. The next leader relies on that revision.
+   * With `isInterrupted`, writes were aborted midway, so a revision is stored only if its objects were all applied.
+   */
+  async end(term: Term, isInterrupted = false): Promise<void> {
     const failing =
       (what: string) =>
       (error: unknown): void => {
         if (!isAborted(error)) this.#ports.log.warn("cannot store {what}: {error}", { what, error: messageOf(error) });
       };
-    await this.parts.revisions?.end(term.signal).catch(failing("a revision"));
+    await this.parts.revisions?.[isInterrupted ? "flush" : "end"](term.signal).catch(failing("a revision"));
     await Promise.all([this.#writer?.flush(term).catch(failing("the status")), this.parts.noteDirectory(term.signal)]);
   }
 

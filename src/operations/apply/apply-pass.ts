@@ -219,7 +219,7 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
   await loop.run(term, signal, isIdle).finally(async () => {
     clearInterval(progress);
     // After Ctrl-C, store how far the run got. Otherwise `wait` and `rollback` would rely on an outdated status.
-    if (stop.aborted) await loop.end({ client, signal: AbortSignal.timeout(RELEASE_WITHIN_MS) });
+    if (stop.aborted) await loop.end({ client, signal: AbortSignal.timeout(RELEASE_WITHIN_MS) }, true);
   });
   await finish(opened, options, term);
   return reportApply(opened, { planned, awaitsReadiness: waitMs !== undefined, log });
