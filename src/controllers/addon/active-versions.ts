@@ -6,7 +6,7 @@ import { addonOf } from "../../manifest/index.ts";
 import { equalJson } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { DirectoryEvidence } from "./candidates/directory-evidence.ts";
-import type { AddonSnapshot } from "./candidates/pipeline.ts";
+import { type AddonSnapshot, hasInvalidFiles } from "./candidates/pipeline.ts";
 import type { Pauses } from "./control/pauses.ts";
 import { describePinChange, logPinChange, type PinChange, pinChanges } from "./control/pin-changes.ts";
 import { suspendedByUnknownVersions } from "./control/suspension.ts";
@@ -169,7 +169,7 @@ export class ActiveVersions {
     const decided = { directory, decisions, moves, cause };
     const facts = { guards, isLagging: lag.lag !== undefined };
     const input = { ...desiredInput(decided, objects, facts), cause: stage === "lagging" ? reason : cause };
-    this.#running = runningAfter(input.declared, objects, { directory, isLagging: stage === "lagging" });
+    this.#running = runningAfter(input.declared, objects, decided);
     this.#byInput.set(input, decided);
     this.#latest = { ...decided, declared: this.#enforce(input, decisions) };
     return this.#latest.declared;
@@ -330,15 +330,19 @@ function isSame(a: Decisions, b: Decisions): boolean {
  * tell whether they were removed. That happens in these cases:
  * - The source is empty.
  * - This node's files are outdated.
+ * - A rolled-back add-on has an invalid file, into which the object may have moved.
  * - The object's package has no active render, as while a record from a backup is being verified.
  */
 function runningAfter(
   declared: Objects["running"],
   { running }: Objects,
-  { directory, isLagging }: { readonly directory: AddonSnapshot; readonly isLagging: boolean },
+  { directory, decisions }: Decided,
 ): Objects["running"] {
   const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
-  const isIgnored = isLagging || isEmptySource(directory.addons.input);
+  const isIgnored =
+    decisions.of().stage === "lagging" ||
+    isEmptySource(directory.addons.input) ||
+    [...decisions.all].some(([addon, { version }]) => version.kind === "revision" && hasInvalidFiles(addon, directory));
   const still = isIgnored ? running : running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
   return still.length === 0 ? declared : [...new Set([...still, ...declared])];
 }
