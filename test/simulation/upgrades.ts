@@ -3,12 +3,13 @@
 import { isPlain } from "./backups.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed } from "./source.ts";
+import { type Addon, changed, has } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 
 /**
  * Runs the previous Keelson release for a while on the leader of the `disturbed` cluster. Unless `how` is "idle", that
- * leader also upgrades an add-on.
+ * leader also upgrades an add-on. With "image", it rolls that upgrade back automatically, and the files are reverted once the
+ * current release leads again.
  */
 async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }: Step): Promise<void> {
   const { disturbed: world, machine, source } = simulation;
@@ -29,13 +30,17 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   // The previous Keelson release deletes old revisions when it stores a new one, so earlier versions of any add-on may be
   // gone. With "idle" nothing was upgraded, so it stored no revision.
   if (how !== "idle") simulation.beliefs.mayLackVersions = true;
+  if (how !== "image") return;
+  await simulation.settle();
+  await change(simulation, source, addon);
 }
 
 export const UPGRADE_STEPS: Readonly<Record<string, StepKind>> = {
   "previous-release-leads": {
     law: "Writer",
     weight: 3,
-    variants: ["idle", "version", "values", "objects"],
+    variants: ["idle", "version", "values", "objects", "image"],
+    fits: (addon, how) => how !== "image" || has(addon, "auto-rollback"),
     play: previousLeads,
   },
 };

@@ -16,11 +16,11 @@ function find(digests: string, running: object) {
 
 it.each([
   ["an upgrade", "ab", { revision: 2 }, 2],
-  ["a change of another add-on, or of unused values", "abb", { revision: 3 }, 3],
+  ["a change of another add-on, or the start of an upgrade", "abb", { revision: 3 }, 2],
   ["a rollback", "aaba", { revision: 4 }, 1],
   ["a change during a rollback", "abaa", { revision: 4 }, 1],
-  ["a version that was restored later", "aaba", { revision: 2 }, 2],
+  ["a version that was restored later", "aaba", { revision: 2 }, 1],
   ["a rollback that names its input", "aba", { revision: 3, inputs: { db: "input" } }, 3],
 ])("finds the revision that names a chart's files after %s", async (_, digests, running, expected) => {
-  expect((await find(digests, running)).revision).toBe(expected);
+  expect((await find(digests, running)).revision.revision).toBe(expected);
 });

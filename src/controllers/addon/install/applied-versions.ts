@@ -114,7 +114,7 @@ export interface RevisionInputPorts {
 
 /**
  * Compares a package's current files and values with those that the `running` revision was rendered from. Returns
- * `same-files` if the files match, but the `valuesFrom` values cannot be compared.
+ * `same-files` if the files match, but a render has to confirm it, for example because of `valuesFrom` values.
  *
  * Revisions from earlier Keelson releases have no `inputs` field, so the digest in `source` is compared instead. That digest
  * includes the overrides that were active at the time, but not the `valuesFrom` values.
@@ -124,7 +124,19 @@ export async function compareInput(
   found: AliasedPackage,
   context: RevisionInputPorts & { readonly signal: AbortSignal },
 ): Promise<"same" | "same-files" | "other"> {
-  const { inputs, source } = await renderedIn(running, found.name, context);
+  const first = await renderedIn(running, found.name, context);
+  const result = await compareWith(first.revision, found, context);
+  if (result !== "other" || first.revision === running || first.isRestored) return result;
+  // The files changed later, but the objects did not. Either those files render the same objects, or their upgrade was still
+  // in its pre-upgrade hooks. Only a render can tell.
+  return (await compareWith(running, found, context)) === "other" ? "other" : "same-files";
+}
+
+async function compareWith(
+  { inputs, source }: RevisionSummary,
+  found: AliasedPackage,
+  context: RevisionInputPorts & { readonly signal: AbortSignal },
+): ReturnType<typeof compareInput> {
   const key = inputs?.[found.name];
   if (key !== undefined) return key === inputKey(mergedOf(found)) ? "same" : "other";
   const overrides = [undefined, ...(await context.overrideDigests(context.signal))];
@@ -139,30 +151,30 @@ export async function compareInput(
  * `running` itself, through its `inputs` field.
  *
  * A revision from an earlier Keelson release lacks that field, and records only the files that were in the source when it
- * was stored. If a rollback created the revision, those files are not the ones that produced its objects. The result is then
- * the first revision that had the same objects.
+ * was stored. During a rollback or a pre-upgrade hook, those files are not the ones that produced its objects. The result is
+ * then the first revision that had the same objects. `isRestored` is true if other objects ran in between.
  */
 export async function renderedIn(
   running: RevisionSummary,
   name: string,
   { revisions, signal }: { readonly revisions: RevisionReader | undefined; readonly signal: AbortSignal },
-): Promise<RevisionSummary> {
-  if (revisions === undefined || running.inputs?.[name] !== undefined) return running;
+): Promise<{ readonly revision: RevisionSummary; readonly isRestored?: true }> {
+  if (revisions === undefined || running.inputs?.[name] !== undefined) return { revision: running };
+  let first: RevisionSummary | undefined;
   const contentOf = async ({ revision }: RevisionSummary): Promise<string> => {
     const entries = [...(await revisions.members(revision, signal)).values()];
     return entries.flatMap((entry) => (addonOfEntry(entry) === name ? entry.digest : [])).join();
   };
   try {
     const content = await contentOf(running);
-    let first: RevisionSummary | undefined;
     for (const each of (await revisions.list(signal)).filter(({ revision }) => revision < running.revision)) {
       if ((await contentOf(each)) === content) first ??= each;
-      else if (first !== undefined) return first;
+      else if (first !== undefined) return { revision: first, isRestored: true };
     }
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
   }
-  return running;
+  return { revision: first ?? running };
 }
 
 /**
