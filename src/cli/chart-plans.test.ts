@@ -75,6 +75,22 @@ describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () =
     expect(await plan()).toMatchObject({ packages });
   });
 
+  it("does not store a render that was made before its dependency was applied", async () => {
+    const { run, write, savePlan, data } = await installed(APP);
+    const copy = configMap("copy", '{{ (lookup "v1" "ConfigMap" "default" "app").data.v }}');
+    const web = Object.entries(db(copy, "one")).map(([path, text]) => [
+      path.replace("db/", "web/"),
+      String(text).replace("name: db,", "name: web, annotations: {keelson.dev/after: db},"),
+    ]);
+    write({ ...Object.fromEntries(web), ...db(APP, "two") });
+
+    expect((await run(`apply --plan ${await savePlan()}`)).code).toBe(1);
+    expect(await data("copy")).toBeUndefined();
+
+    expect((await run(`apply --plan ${await savePlan()}`)).code).toBe(0);
+    expect(await data("copy")).toEqual({ v: "two" });
+  });
+
   it("does not delete an object that has become a hook", async () => {
     const { run, write, plan } = await installed(APP + secret("db"));
     write(db(APP + secret("db", "helm.sh/hook: pre-upgrade"), "two"));

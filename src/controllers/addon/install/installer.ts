@@ -141,6 +141,11 @@ export class Installer {
     }
   }
 
+  /** Discards a render that was previewed before the package's dependencies were applied. A `lookup` may need their objects. */
+  endPreview(): void {
+    if (this.#ports.situation().awaited !== undefined) this.#preview = undefined;
+  }
+
   /** For a plan: begins a confirmed uninstall without storing it. Returns whether there is one. */
   previewUninstall(): boolean {
     if (this.step?.kind !== "uninstall") return false;

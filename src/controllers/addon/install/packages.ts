@@ -248,6 +248,7 @@ export class Packages {
   /** Leaves the preview: views show the stored renders again. */
   endPreview(): void {
     this.#isPreview = false;
+    for (const installer of this.#active) installer.endPreview();
   }
 
   /** Stores again any records and renders that were deleted from the cluster. */
