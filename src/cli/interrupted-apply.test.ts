@@ -48,6 +48,22 @@ describe.skipIf(LACKS_PROGRAMS)("an interrupted apply", { timeout: 60_000 }, () 
     expect((await run("rollback db --yes")).out).toContain("pinned to revision 1");
   });
 
+  it("does not hide a removed package's objects if it was killed before it saved their kinds", async () => {
+    const { "other.yaml": other = "", ...files } = db("post-upgrade", "one");
+    const { root, run, write, client } = await cluster({ "other.yaml": other });
+    const status = "/api/v1/namespaces/keelson-system/configmaps/keelson-status";
+    await run("apply DIR");
+    const { state } = JSON.parse((await client.raw("GET", status)).body).data;
+    write({ ...files, "db/chart/templates/a.yaml": "{apiVersion: v1, kind: ServiceAccount, metadata: {name: db}}" });
+    await run("apply DIR");
+    const saved = JSON.parse((await client.raw("GET", status)).body);
+    await client.raw("PUT", status, { body: JSON.stringify({ ...saved, data: { ...saved.data, state } }) });
+
+    renameSync(`${root}/db`, `${folderOf()}/db`);
+
+    expect((await run("apply DIR")).out).toContain("ServiceAccount default/db deleted");
+  });
+
   it("leaves no delete hook to plan once the package is back", async () => {
     const { root, run, interrupt } = await installed("pre-delete");
     const away = `${folderOf()}/db`;

@@ -330,7 +330,7 @@ export class Engine {
     const resolved = await resolveDesired(input, signal === undefined ? context : { ...context, signal }, previous);
     const desired = (signal && (await this.#options.gate?.(resolved, signal))) ?? resolved;
     const changed = [...desired.objects.values()].filter((object) => previous.objects.get(object.key) !== object);
-    this.#kinds.add(changed.map(({ ref }) => groupKindKey(ref)));
+    this.#kinds.add([...changed.map(({ ref }) => groupKindKey(ref)), ...(desired.policies?.kinds ?? [])]);
     const isComplete = this.#mode === "list" && this.#search.isDone;
     const scope = await this.#kinds.scopeOf(desired, isComplete);
     await this.#options.beforeDeclared?.(desired, input);

@@ -100,4 +100,6 @@ export interface RemovalPolicies {
    * another node's. `pending` is then empty even if the source has new versions.
    */
   readonly isSuspended?: boolean;
+  /** More kinds, such as `Deployment.apps`, in which to look for removed objects. Default: none. */
+  readonly kinds?: readonly string[] | undefined;
 }

@@ -27,6 +27,7 @@ import { FailureKeeper } from "./health/failure-keeper.ts";
 import { PodReader } from "./health/pod-reader.ts";
 import { StuckPods } from "./health/stuck-pods.ts";
 import { liveObjects } from "./install/live-objects.ts";
+import { kindsIfRemoved } from "./install/package-view.ts";
 import { Packages } from "./install/packages.ts";
 import { confirmationEntry, type Entry, pauseEntry, pinEntry } from "./journal-entries.ts";
 import { noteDirectory } from "./revisions/directory-note.ts";
@@ -360,6 +361,7 @@ export class SetParts {
         holdOf: (name) => this.packages.holdOf(name),
         passwordsOf: (name) => this.packages.passwordsOf(name),
         isOrphaned: (name) => this.packages.isOrphaned(name),
+        removedKinds: () => this.packages.states.flatMap(kindsIfRemoved),
         // In a plan, no prune waits for an upgrade: a plan shows the final result after all waits.
         waitOf: (addon) => (this.dependencies.isIgnored ? undefined : this.rollback.waitOf(addon)),
       },

@@ -1,7 +1,7 @@
 import { type RemovalHold, UNTIL_RESUMED } from "../../../engine/index.ts";
 import { type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
 import { addonOf, type ManifestObject, type Problem } from "../../../manifest/index.ts";
-import { groupVersionKindOf, type ObjectRef } from "../../../object/index.ts";
+import { groupKindKey, groupVersionKindOf, type ObjectRef } from "../../../object/index.ts";
 import {
   chartOfPackage,
   type FoundPackage,
@@ -202,6 +202,11 @@ export function keptPasswords({ record, situation: { found, running } }: Package
   const restored = running?.contents.flatMap(({ manifest }) => (addonOf(manifest) === record.name ? manifest : []));
   const left = passwordsLeftBy(record, restored ?? record.active?.objects ?? []);
   return new Set([...left, ...(found === undefined || record.isUninstalled === true ? passwordsOf(record) : [])]);
+}
+
+/** The kinds of a package's rendered objects, such as `Deployment.apps`, if the package is missing from the source. Pure. */
+export function kindsIfRemoved({ record: { active }, situation: { found } }: PackageState): readonly string[] {
+  return found === undefined ? (active?.objects ?? []).map((each) => groupKindKey(groupVersionKindOf(each))) : [];
 }
 
 /** Describes a run's current hook, for example `the pre-upgrade hook Job migrate`. */

@@ -23,6 +23,8 @@ export interface RemovalGuards {
   holdOf(name: string): RemovalHold | undefined;
   /** Whether a package has `spec.mode: Unmanaged`, or had it when it was removed from the source. */
   isOrphaned(name: string): boolean;
+  /** The kinds in the stored renders of removed packages. A writer that was killed may not have saved them in its state. */
+  removedKinds?(): readonly string[];
   passwordsOf?(name: string): RemovalPolicy["passwords"];
   /** Why the add-on's prunes must wait. An undefined `addon` stands for any add-on that is not a package. */
   waitOf(addon: string | undefined): RemovalWait | undefined;
@@ -137,6 +139,7 @@ function policiesOf(
   return {
     of: (addon) => (addon === undefined ? ofAny() : of(addon)),
     isSuspended: !isFollowing,
+    kinds: guards.removedKinds?.(),
     pending: isFollowing ? packages.flatMap((view) => pendingOf(view, decisions.of(view.name))) : [],
     pinned: isFollowing ? [...pinned.keys()] : [],
   };
