@@ -103,7 +103,7 @@ export function applyPlannedPass(
   return withClaim(ports, options, stop, async (signal) => {
     const compared = new Set<string>();
     const planned = admitPlanned(plan, compared, (key) => opened.parts.engine.addonOf(key));
-    // A plan never contains the writes of an automatic rollback, so allow those without checking them against the plan.
+    // A saved plan cannot foresee an automatic rollback, so allow a rollback's writes although the plan does not list them.
     const admit: OpenOptions["admit"] = (step) => (isRolledBack(step.key) ? "exempt" : planned(step));
     const opened: OpenLoop = await openLoop(ports, { ...options, mode: modeOf(options), admit, isBound: true }, signal);
     const isRolledBack = rolledBackFromNow(opened.parts);
