@@ -1,5 +1,5 @@
-import type { KubeObject } from "../object/index.ts";
-import { detach, digestOf, MODE_LABEL, PACKAGE_LABEL, parseJson } from "../object/index.ts";
+import type { KubeObject, ObjectRef } from "../object/index.ts";
+import { detach, digestOf, groupVersionKindOf, MODE_LABEL, PACKAGE_LABEL, parseJson } from "../object/index.ts";
 import type { ManifestObject, PackageRef } from "./snapshot.ts";
 
 /**
@@ -45,4 +45,10 @@ export function addonOfFile(file: string): string {
   const slash = file.indexOf("/");
   // Return the whole path if it has no folder, or if it is absolute. Override files have absolute paths.
   return slash <= 0 ? file : file.slice(0, slash + 1);
+}
+
+/** A reference to a manifest's object, in the namespace that {@link namespaceOf} gives. */
+export function refOfManifest(manifest: ManifestObject): ObjectRef {
+  const { group, kind } = groupVersionKindOf(manifest);
+  return { group, kind, namespace: namespaceOf(manifest) ?? "", name: manifest.name };
 }

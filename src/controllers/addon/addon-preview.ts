@@ -1,8 +1,8 @@
 // Shows users an add-on's chart values and the changes in its pending version. Both come from in-memory state.
 
 import { isKeelsonError } from "../../errors/index.ts";
-import { addonOf, type ManifestObject, namespaceOf, treeOf } from "../../manifest/index.ts";
-import { fieldDiff, groupVersionKindOf, type ObjectRef, refKey } from "../../object/index.ts";
+import { addonOf, type ManifestObject, refOfManifest, treeOf } from "../../manifest/index.ts";
+import { fieldDiff, refKey } from "../../object/index.ts";
 import { type ShownValue, shownValues } from "../../source/index.ts";
 import { latestOf } from "./install/records.ts";
 import type { SetParts } from "./parts.ts";
@@ -42,7 +42,7 @@ export function valuesOfAddon(
 export function pendingChanges({ packages, pipeline, engine }: SetParts, addon: string): readonly PendingChange[] {
   const next = packages.states.find(({ record }) => record.name === addon)?.record.next;
   const byKey = (manifests: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> =>
-    new Map(manifests.filter((each) => addonOf(each) === addon).map((each) => [refKey(refOf(each)), each]));
+    new Map(manifests.filter((each) => addonOf(each) === addon).map((each) => [refKey(refOfManifest(each)), each]));
   const declared = byKey(pipeline.current?.addons.input.declared.map(({ manifest }) => manifest) ?? []);
   const active = byKey([...engine.desired.objects.values()].map(({ manifest }) => manifest));
   // Add the package's Namespace separately, because it is not among the rendered manifests.
@@ -51,15 +51,10 @@ export function pendingChanges({ packages, pipeline, engine }: SetParts, addon: 
   );
   const pending = next === undefined ? declared : byKey([...namespaces, ...pipeline.overridden(next.objects)]);
   return [...new Map([...active, ...pending])].flatMap(([key, shown]): PendingChange[] => {
-    const [before, after, object] = [active.get(key), pending.get(key), refOf(shown)];
+    const [before, after, object] = [active.get(key), pending.get(key), refOfManifest(shown)];
     if (before === undefined || after === undefined)
       return [{ action: before === undefined ? "added" : "removed", object, fields: [] }];
     if (before.digest === after.digest) return [];
     return [{ action: "changed", object, fields: fieldDiff(treeOf(before), treeOf(after), { ignore: [] }) }];
   });
-}
-
-function refOf(manifest: ManifestObject): ObjectRef {
-  const { group, kind } = groupVersionKindOf(manifest);
-  return { group, kind, namespace: namespaceOf(manifest) ?? "", name: manifest.name };
 }

@@ -11,8 +11,8 @@ import {
   type ObjectStatus,
 } from "../../../engine/index.ts";
 import type { HookRun } from "../../../history/index.ts";
-import { addonOf, type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
-import { groupVersionKindOf, holdsData, type ObjectRef, refKey } from "../../../object/index.ts";
+import { addonOf, type ManifestObject, namespaceOf, refOfManifest } from "../../../manifest/index.ts";
+import { holdsData, type ObjectRef, refKey } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import type { Decided } from "../versions/desired.ts";
 
@@ -87,7 +87,7 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       [...engine.objects].every((row) => row.desired?.manifest.package?.name !== name || isDone(row, run, engine)),
     haveWorkloadsMoved(name, objects = []) {
       const owners = objects.flatMap((object) => {
-        const ref = { ...groupVersionKindOf(object), namespace: namespaceOf(object) ?? "", name: object.name };
+        const ref = refOfManifest(object);
         return isWorkload(ref) && ref.kind !== "Job" ? [engine.desired.objects.get(refKey(ref))?.manifest] : [];
       });
       return owners.length > 0 && owners.every((each) => each !== undefined && addonOf(each) !== name);
