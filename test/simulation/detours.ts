@@ -4,7 +4,7 @@ import { describeEffect } from "./effects.ts";
 import { MISTYPED_NAMESPACE, TASK, taskFiles } from "./files.ts";
 import { fitsFlaw } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout, stampOf } from "./source.ts";
+import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 
 /**
@@ -19,8 +19,8 @@ export const DETOUR = "detour";
  */
 async function detour(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine } = simulation;
-  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
-  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  const { release } = source.addons[addon.id]!;
+  if (!simulation.runsCleanly(addon)) return;
   const pauses = how.startsWith("paused") && !beliefs.paused.has(addon.id);
   const flaw = how === "render" || how.startsWith("pre-") ? (how as Flaw) : undefined;
   const edit: Partial<AddonSource> =
@@ -49,8 +49,8 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
  */
 async function revertAfterKill(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, disturbed: world, machine, beliefs } = simulation;
-  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
-  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  const { release } = source.addons[addon.id]!;
+  if (!simulation.runsCleanly(addon)) return;
   // A real control plane does not report writes, so the leader could not be killed in time.
   if (beliefs.isHeld(addon.id) || !machine.reportsWrites) return;
   const { leader } = world;
@@ -72,8 +72,8 @@ async function revertAfterKill(simulation: Simulation, addon: Addon): Promise<vo
  */
 async function misdescribe(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine, addons } = simulation;
-  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
-  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  const { release } = source.addons[addon.id]!;
+  if (!simulation.runsCleanly(addon)) return;
   if (beliefs.isHeld(addon.id)) return;
   // Do not change a name that an override or a dependency refers to.
   const isNamed = disturbed.layoutOf(addon).values === "override" || addons.some(({ after }) => after === addon.id);
@@ -96,8 +96,8 @@ async function misdescribe(simulation: Simulation, addon: Addon, how: string): P
 /** Makes an easily overlooked typo that keeps the source from being applied. Checks that `keelson wait` then fails. */
 async function mistype(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, disturbed, beliefs, machine } = simulation;
-  const { release, isRemoved, hasTypo, replicas } = source.addons[addon.id]!;
-  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  const { replicas } = source.addons[addon.id]!;
+  if (!simulation.runsCleanly(addon)) return;
   if (beliefs.isHeld(addon.id) || (how === "override" && replicas === 1)) return;
   const values = how === "moved-values" ? "override" : disturbed.layoutOf(addon).values;
   await withLayout(simulation, addon, { mistake: how as Layout["mistake"], values }, async () => {

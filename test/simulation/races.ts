@@ -120,9 +120,8 @@ const RACES: Readonly<Record<string, Race>> = {
 };
 
 async function race(simulation: Simulation, addon: Addon, step: Step): Promise<void> {
-  const { source, beliefs } = simulation;
-  const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
-  if (simulation.running(addon) !== stampOf(source, addon.id) || release.flaw || isRemoved || hasTypo) return;
+  const { beliefs } = simulation;
+  if (!simulation.runsCleanly(addon)) return;
   if (beliefs.isHeld(addon.id)) return;
   // Skip the `revert` race while a prune is blocked. In that state, Keelson stores a revision only after the plain manifests
   // have stopped changing. A quickly reverted upgrade might then never be stored, and the rollback could not return to it.

@@ -4,7 +4,7 @@ import type { Effect } from "./effects.ts";
 import { ROLLBACK_AFTER_MS } from "./files.ts";
 import type { Choice, History, Step } from "./history.ts";
 import type { Machine } from "./machine/machine.ts";
-import { type Addon, FIRST, type Source } from "./source.ts";
+import { type Addon, FIRST, type Source, stampOf } from "./source.ts";
 import { type Ran, World } from "./world.ts";
 
 /** Thrown if one of the invariants in docs/reference/laws.md is violated. `check` has the form `Invariant/name`. */
@@ -135,6 +135,12 @@ export class Simulation {
    */
   running({ id }: Addon): string | undefined {
     return this.calm.cluster.effects.running(id);
+  }
+
+  /** Whether the add-on is in the source, has no flaw or typo, and runs in the source's version. */
+  runsCleanly(addon: Addon): boolean {
+    const { release, isRemoved, hasTypo } = this.source.addons[addon.id]!;
+    return this.running(addon) === stampOf(this.source, addon.id) && !release.flaw && !isRemoved && !hasTypo;
   }
 
   /** Records that the current step may affect these add-ons, and the add-ons that depend on them. */
