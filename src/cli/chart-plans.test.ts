@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { chartOf, configMap, type Files, folderOf, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { chartOf, configMap, type Files, folderOf, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./environments.case.ts";
 
 const secret = (name: string, annotations = "") =>
@@ -8,7 +8,7 @@ const secret = (name: string, annotations = "") =>
 const APP = configMap("app", "{{ .Values.v }}");
 
 const db = (template: string, v: string): Files => ({
-  ...Object.fromEntries(Object.entries(chartOf(template)).map(([path, text]) => [`db/${path}`, text])),
+  ...inFolder("db", chartOf(template)),
   "db/keelson.yaml": `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: db, namespace: default}\nspec: {chart: chart, values: {v: ${v}}}\n`,
   "other.yaml":
     "{apiVersion: v1, kind: ConfigMap, metadata: {name: other, labels: {addonmanager.kubernetes.io/mode: Reconcile}}}\n",

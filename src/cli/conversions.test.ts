@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { descriptorOf, type Files, labelled, writeFiles } from "../operations/files.case.ts";
-import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { chartOf, configMap, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./addons.case.ts";
 
 const MAPS = "/api/v1/namespaces/default/configmaps";
@@ -63,7 +63,7 @@ describe("a folder that becomes a package", { timeout: 60_000 }, () => {
     const chart = (v: string): Files => {
       const template = configMap("page", v) + configMap("hook", v, "helm.sh/hook: pre-upgrade");
       return {
-        ...Object.fromEntries(Object.entries(chartOf(template)).map(([path, text]) => [`site/${path}`, text])),
+        ...inFolder("site", chartOf(template)),
         "site/keelson.yaml": AS_PACKAGE["site/keelson.yaml"].replace(/manifests.*/, "chart: chart"),
         "site/release.yaml": "# moved into the chart\n",
       };

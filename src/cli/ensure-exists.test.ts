@@ -2,7 +2,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { descriptorOf, type Files, writeFiles } from "../operations/files.case.ts";
-import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { chartOf, configMap, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./addons.case.ts";
 
 const TEMPLATE = `${configMap("a", "{{ .Values.v }}")}${configMap("setup", "1", "helm.sh/hook: pre-install")}---
@@ -12,7 +12,7 @@ const TEMPLATE = `${configMap("a", "{{ .Values.v }}")}${configMap("setup", "1", 
 `;
 
 const db = (v: string, mode = "EnsureExists"): Files => ({
-  ...Object.fromEntries(Object.entries(chartOf(TEMPLATE)).map(([path, text]) => [`db/${path}`, text])),
+  ...inFolder("db", chartOf(TEMPLATE)),
   "db/keelson.yaml": descriptorOf("db, namespace: default").replace(
     /manifests.*/,
     `{chart: chart, mode: ${mode}, values: {v: ${v}}}`,

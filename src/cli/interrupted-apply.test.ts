@@ -1,6 +1,6 @@
 import { renameSync } from "node:fs";
 import { describe, expect, it, vi } from "vitest";
-import { chartOf, configMap, type Files, folderOf, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { chartOf, configMap, type Files, folderOf, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./environments.case.ts";
 import * as operations from "./operations.ts";
 import { runCli } from "./test-host.case.ts";
@@ -11,9 +11,8 @@ const db = (event: string, v: string): Files => {
 {apiVersion: batch/v1, kind: Job, metadata: {name: hook, annotations: {helm.sh/hook: ${event}}},
   spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: example.test/a}]}}}}
 `;
-  const chart = Object.entries(chartOf(configMap("app", v) + job)).map(([path, text]) => [`db/${path}`, text]);
   return {
-    ...Object.fromEntries(chart),
+    ...inFolder("db", chartOf(configMap("app", v) + job)),
     "db/keelson.yaml":
       "apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: db, namespace: default}\nspec: {chart: chart}\n",
     "other.yaml":

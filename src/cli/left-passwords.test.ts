@@ -2,7 +2,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { descriptorOf, type Files, writeFiles } from "../operations/files.case.ts";
-import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { chartOf, configMap, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./addons.case.ts";
 
 const CLAIM = "{accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}";
@@ -28,7 +28,7 @@ ${volume}
 {{ end }}
 `;
   return {
-    ...Object.fromEntries(Object.entries(chartOf(template)).map(([path, text]) => [`db/${path}`, text])),
+    ...inFolder("db", chartOf(template)),
     "db/keelson.yaml": descriptorOf("db, namespace: default").replace(
       /manifests.*/,
       `{chart: chart, values: {${values}}}`,

@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { chartOf, configMap, type Files, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { chartOf, configMap, type Files, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./environments.case.ts";
 
 const PLAIN = ", labels: {addonmanager.kubernetes.io/mode: Reconcile}";
@@ -61,7 +61,7 @@ it("a plan for another environment lists the deletions that follow the switch", 
 describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
   const TEMPLATE = `${configMap("app", "{{ .Values.v }}")}${configMap("only-{{ .Values.v }}", "1")}${configMap("hook", "1", "helm.sh/hook: pre-upgrade")}`;
   const db = (v: string): Files => ({
-    ...Object.fromEntries(Object.entries(chartOf(TEMPLATE)).map(([path, text]) => [`db/${path}`, text])),
+    ...inFolder("db", chartOf(TEMPLATE)),
     "db/keelson.yaml": `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: db, namespace: default}\nspec: {chart: chart, values: {v: ${v}}}\n`,
   });
   const PATCH = "_environments/prod/app.yaml";

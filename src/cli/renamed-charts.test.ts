@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { chartOf, configMap, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./environments.case.ts";
 
 const workload = (name: string) => `---
@@ -15,7 +15,7 @@ const JOB = `---
 function chart(name: string, template: string) {
   const files = chartOf(template + configMap("cleanup", "ran", "helm.sh/hook: pre-delete"));
   return {
-    ...Object.fromEntries(Object.entries(files).map(([path, text]) => [`db/${path}`, text])),
+    ...inFolder("db", files),
     "db/keelson.yaml": `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}, namespace: default}\nspec: {chart: chart}\n`,
   };
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { descriptorOf, type Files, writeFiles } from "../operations/files.case.ts";
-import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { chartOf, configMap, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./addons.case.ts";
 
 const HOOKS = ["pre-install", "pre-upgrade"].map((event) => configMap(event, "1", `helm.sh/hook: ${event}`));
@@ -14,7 +14,7 @@ const TEMPLATE = `${configMap("a", "{{ .Values.v }}")}${HOOKS.join("")}---
 `;
 
 const db = (v: string, namespace = "default"): Files => ({
-  ...Object.fromEntries(Object.entries(chartOf(TEMPLATE)).map(([path, text]) => [`db/${path}`, text])),
+  ...inFolder("db", chartOf(TEMPLATE)),
   "db/keelson.yaml": descriptorOf(`db, namespace: ${namespace}`).replace(
     /manifests.*/,
     `{chart: chart, values: {v: ${v}}}`,

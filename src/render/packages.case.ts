@@ -78,3 +78,8 @@ export function archiveOf(files: Files, ...flags: readonly string[]): Uint8Array
 export function configMap(name: string, value = "1", annotations = ""): string {
   return `---\napiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\n  annotations: {${annotations}}\ndata:\n  v: '${value}'\n`;
 }
+
+/** The same files, moved into a folder. */
+export function inFolder(folder: string, files: Files): Files {
+  return Object.fromEntries(Object.entries(files).map(([path, text]) => [`${folder}/${path}`, text]));
+}
