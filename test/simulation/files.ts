@@ -143,6 +143,7 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   const chart = chartOf(addon, source);
   if (layout.hasOtherHook) chart["templates/more.yaml"] = chart["templates/migrate.yaml"]!.replace("-migrate", "-more");
   const files = Object.fromEntries(Object.entries(chart).map(([path, text]) => [`${folder}/chart/${path}`, text]));
+  if (layout.strayFile !== undefined) files[`${folder}/chart/${layout.strayFile}`] = `# ${layout.comment}\n`;
   const { note } = source.addons[id]!.release;
   const [values, inline] = [`note: ${note}\ntoken: ${TOKEN}\n`, `  values: {note: ${note}, token: ${TOKEN}}`];
   const configMaps: Record<string, string> = {};

@@ -1,6 +1,7 @@
 // Simulation steps that each run a fixed sequence of operations. Random single steps would rarely produce these sequences.
 // A step starts only if every add-on runs the version that is in the source.
 import { isPlain } from "./backups.ts";
+import { NAMESPACE } from "./files.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, has } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
@@ -134,12 +135,55 @@ async function abandonUninstall(simulation: Simulation, addon: Addon): Promise<v
   );
 }
 
+/**
+ * Reverts an upgrade that has not reached the chart's Deployment, because the Deployment is paused or the API server rejects
+ * it. The Pods still run the earlier version, so that version must keep its password and run no hook.
+ */
+async function revertPartialUpgrade(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { source, calm } = simulation;
+  const { id } = addon;
+  const password = (): string | undefined => calm.cluster.effects.live(`Secret/${id}-generated`)?.data.password;
+  const [before, deployment] = [password(), `deployment/${NAMESPACE}/${id}`];
+  if (how === "paused") await simulation.command(["pause", deployment]);
+  await upgrade(simulation, addon, how === "paused" ? "version" : how);
+  const mark = calm.cluster.effects.all.length;
+  await change(simulation, source, addon);
+  await simulation.settle();
+  if (how === "paused") await simulation.command(["unpause", deployment]);
+  await simulation.settle();
+  const hooks = calm.cluster.effects.all.slice(mark).filter(({ key }) => key === `Job/${id}-migrate`);
+  const message = `the Deployment of ${id} was never upgraded, but the revert replaced its password or ran its migration`;
+  simulation.require(password() === before && hooks.length === 0, "Undo/partial-upgrade", message);
+}
+
+/** In the disturbed run, adds a file that a tool has left in a chart's folder, or removes it again. */
+async function leaveStrayFile(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  const { disturbed } = simulation;
+  const layout = disturbed.layoutOf(addon);
+  disturbed.layouts.set(addon.id, { ...layout, strayFile: layout.strayFile === how ? undefined : how });
+  await simulation.publish(disturbed);
+}
+
 export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
   "empty-file": {
     law: "Undo",
     weight: 2,
     variants: ["manifests", "values"],
     play: (simulation, addon, { how }) => emptyFile(simulation, addon, how!),
+  },
+  "revert-partial-upgrade": {
+    weight: 2,
+    variants: ["paused", "invalid"],
+    fits: (addon) => has(addon, "generated") && !has(addon, "auto-rollback"),
+    play: (simulation, addon, { how }) => revertPartialUpgrade(simulation, addon, how!),
+  },
+  "stray-file": {
+    law: "Layout",
+    weight: 2,
+    variants: [".DS_Store", "values.yaml.bak", "._Chart.yaml"],
+    fits: ({ kind }) => kind === "chart",
+    play: (simulation, addon, { how }) => leaveStrayFile(simulation, addon, how!),
   },
   "refresh-under-pin": { weight: 1, fits: (addon) => has(addon, "generated"), play: refreshUnderPin },
   "roll-back-failed-hook": {

@@ -97,6 +97,8 @@ export interface Layout {
   readonly hasOtherHook?: boolean;
   /** If true, the add-on's extra ConfigMap is moved into a separate package. Not for charts. */
   readonly lendsExtra?: boolean;
+  /** The name of a file that a tool has left in the chart's folder. */
+  readonly strayFile?: string | undefined;
 }
 
 export const FIRST: AddonSource = { release: { version: 1, note: "n0", extra: true }, replicas: 1 };

@@ -1,5 +1,6 @@
 // Finds out from a package's live objects which of its versions is running.
 
+import { isWorkload } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import {
   addonOfEntry,
@@ -26,6 +27,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { withOverrides } from "../candidates/pipeline.ts";
 import { inputKey } from "../versions/digests.ts";
+import { isSameRender } from "./kept-versions.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import { type AliasedPackage, inMode, mergedOf } from "./record-sync.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
@@ -178,12 +180,13 @@ export async function renderedIn(
 }
 
 /**
- * Whether the cluster still runs the objects of a package's `earlier` render instead of those of its `active` render.
- * Possible causes:
- * - The API server rejected the new objects, or the leader stopped before applying them.
+ * Whether the cluster still runs a package's `earlier` render instead of the record's active render. Possible causes:
+ * - The new objects are paused, the API server rejected them, or the leader stopped before applying them.
  * - The active render has another namespace or `mode: EnsureExists`, so it never replaces the earlier objects.
  */
-export async function stillRuns(earlier: Render, active: Render, context: DryRunContext): Promise<boolean> {
+export async function stillRuns(earlier: Render, record: PackageRecord, context: DryRunContext): Promise<boolean> {
+  const { active } = record;
+  if (active === undefined) return false;
   // If both renders are EnsureExists, Keelson updates no existing object. It is then harmless to assume that the earlier
   // render still runs, and to keep its generated values.
   if (active.isEnsureExists === true && earlier.isEnsureExists === true) return true;
@@ -193,8 +196,13 @@ export async function stillRuns(earlier: Render, active: Render, context: DryRun
   const distinctive = isBeside
     ? own.filter((each) => !holdsData(groupVersionKindOf(each)))
     : context.overridden(active.objects).filter((each) => !known.has(each.digest) && isReconciled(each));
+  // If an upgrade changes workloads, they alone show whether it has taken effect. That does not hold for older renders: a
+  // version in between may have had the same workloads.
+  const isPrevious = !isBeside && isSameRender(earlier, record.earlier?.at(-1));
+  const workloads = isPrevious ? distinctive.filter((each) => isWorkload(groupVersionKindOf(each))) : [];
+  const decisive = workloads.some(({ kind }) => kind !== "Job") ? workloads : distinctive;
   const located = await mapInParallel(
-    distinctive.filter((each) => !isFromCrds(each)),
+    decisive.filter((each) => !isFromCrds(each)),
     (object) => locate(object, context),
   );
   const runs = ({ live }: Located): boolean => known.has(appliedOf(live) ?? "");

@@ -84,7 +84,7 @@ export async function returnedRecord(
   { ports, term }: ChangeContext,
 ): Promise<PackageRecord | undefined> {
   const [situation, { store, programs }] = [ports.situation(), ports];
-  const [{ active }, { running }, context] = [record, situation, { ...ports, ...term }];
+  const [{ running }, context] = [situation, { ...ports, ...term }];
   // If the files match the render that a user has rolled back to, switch to that render before handling a pending
   // `keelson refresh`. In the other order, the switch would discard the refreshed render.
   if (!returnsToChosen(record, situation)) {
@@ -98,7 +98,7 @@ export async function returnedRecord(
   const isNamed = running?.renders?.[record.name] !== undefined;
   const earlier = isNamed ? returnedTo(record, situation) : record.earlier?.findLast((e) => e.input === found.input);
   const stored = earlier && synced(await store.open(earlier, term.signal), found);
-  const kept = stored && (isNamed || (active && (await stillRuns(stored, active, context)))) ? stored : undefined;
+  const kept = stored && (isNamed || (await stillRuns(stored, record, context))) ? stored : undefined;
   if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
   const input = kept ? "other" : await compareInput(running, found, context);
   const render = input === "other" ? kept : await (await programs()).fromRevision(running, found, context, input);
@@ -150,7 +150,7 @@ async function movedBack(
     return undefined;
   const former = earlier?.findLast((each) => each.namespace === namespace);
   const render = former && synced(await ports.store.open(former, term.signal), found);
-  const isRunning = render !== undefined && (await stillRuns(render, active, { ...ports, ...term }));
+  const isRunning = render !== undefined && (await stillRuns(render, record, { ...ports, ...term }));
   return isRunning ? continuingWith(record, render, randomUUID()) : undefined;
 }
 
