@@ -36,7 +36,7 @@ export { nodeFileSystem } from "./directory/file-system.ts";
 export { isBlankFile, MAX_PACKAGE_BYTES, type PackageFiles } from "./directory/package-tree.ts";
 export { digestOfDirectory, digestOfVolume } from "./directory/read-digest.ts";
 export { readChartArchive, withSubcharts } from "./packages/chart-archive.ts";
-export { chartFolder } from "./packages/chart-folder.ts";
+export { chartFolder, withoutStrayFiles } from "./packages/chart-folder.ts";
 export { chartValues, withUnsetValues } from "./packages/chart-values.ts";
 export { type ChartVersion, chartOfPackage, chartVersionOf } from "./packages/chart-version.ts";
 export type { Descriptor, PackagePatch } from "./packages/descriptor.ts";

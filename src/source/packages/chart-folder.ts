@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { isMacMetadata } from "../directory/file-rules.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 
 /** Returns true if a `.helmignore` rule excludes the file or folder. */
@@ -6,6 +7,10 @@ type Rule = (path: string, isFolder: boolean) => boolean;
 
 /** The file with a chart's ignore rules. */
 export const HELMIGNORE = ".helmignore";
+
+const FOLDER_METADATA = /(?:^|\/)(?:\.DS_Store|Thumbs\.db|desktop\.ini)$/;
+const TEMPLATE = /(?:^|\/)templates\//;
+const BACKUP = /^(.*)\.(?:bak|orig)$/;
 
 /** The files that Helm loads from a chart's folder, plus the `.helmignore` file, keyed by their path in the chart. */
 export function chartFolder(tree: PackageFiles, folder: string): PackageFiles {
@@ -19,6 +24,15 @@ export function chartFolder(tree: PackageFiles, folder: string): PackageFiles {
       .map(([path, file]) => [path.slice(prefix.length), file] as const)
       .filter(([path]) => path === HELMIGNORE || !isIgnored(path)),
   );
+}
+
+/**
+ * Omits the files that tools leave in a chart: metadata of macOS and Windows, and backups beside their originals. Backups of
+ * templates stay, because Helm would render them.
+ */
+export function withoutStrayFiles(files: PackageFiles): PackageFiles {
+  const isBackup = (path: string): boolean => files.has(BACKUP.exec(path)?.[1] ?? "") && !TEMPLATE.test(path);
+  return new Map([...files].filter(([path]) => !isMacMetadata(path) && !FOLDER_METADATA.test(path) && !isBackup(path)));
 }
 
 function linesOf(bytes: Uint8Array): readonly string[] {

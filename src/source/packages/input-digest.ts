@@ -8,7 +8,7 @@ import { type Digest, digestOf } from "../../object/index.ts";
 import { FileError } from "../directory/file-system.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 import { readChartArchive, withSubcharts } from "./chart-archive.ts";
-import { chartFolder, HELMIGNORE } from "./chart-folder.ts";
+import { chartFolder, HELMIGNORE, withoutStrayFiles } from "./chart-folder.ts";
 import { chartValues } from "./chart-values.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { kustomizationFiles } from "./kustomization-files.ts";
@@ -59,12 +59,12 @@ export function digestsOfTree(descriptor: Descriptor, tree: PackageFiles): Input
 
 /**
  * The input digest of a package, including its `valuesFrom` values. The chart values are merged before they are hashed. So
- * the digest stays the same if a value only moves, for example from a values file to a ConfigMap. Undefined if the inputs
- * cannot be read.
+ * the digest stays the same if a value only moves, for example from a values file to a ConfigMap. It also ignores a chart's
+ * stray files, which `InputDigests.input` has to cover for earlier Keelson releases. Undefined if the inputs cannot be read.
  */
 export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Digest | undefined {
   try {
-    return digestOf(inputsOf(descriptor, tree));
+    return digestOf(inputsOf(descriptor, tree, withoutStrayFiles));
   } catch (error) {
     // Ignore the error here. The render fails with the same error, and reports it.
     if (!(error instanceof FileError || isKeelsonError(error))) throw error;
@@ -72,14 +72,18 @@ export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Diges
   }
 }
 
-function inputsOf(descriptor: Descriptor, tree: PackageFiles): unknown {
+/** Selects the files of an unpacked chart that a digest covers. */
+type ChartFilter = (files: PackageFiles) => PackageFiles;
+
+function inputsOf(descriptor: Descriptor, tree: PackageFiles, filter: ChartFilter = (files) => files): unknown {
   const { metadata, spec } = descriptor;
   const parsed = (path: string): unknown => tree.get(posix.join(path, "."))?.derive(digestOfYaml);
   return {
     name: metadata.name,
     namespace: metadata.namespace,
     source:
-      spec.manifests?.map(parsed) ?? (spec.chart === undefined ? kustomizationOf(spec, tree) : chartOf(spec, tree)),
+      spec.manifests?.map(parsed) ??
+      (spec.chart === undefined ? kustomizationOf(spec, tree) : chartOf(spec, tree, filter)),
     values: chartValues({ descriptor, tree }),
     patches: (spec.patches ?? []).map(({ patch, path = "", ...rest }) => [
       rest,
@@ -98,7 +102,11 @@ function kustomizationOf({ kustomize = "." }: Descriptor["spec"], tree: PackageF
   ]);
 }
 
-function chartOf({ chart = "", valuesFiles = [] }: Descriptor["spec"], tree: PackageFiles): unknown {
+function chartOf(
+  { chart = "", valuesFiles = [] }: Descriptor["spec"],
+  tree: PackageFiles,
+  filter: ChartFilter,
+): unknown {
   if (chart.startsWith("oci://")) return chart.slice(chart.lastIndexOf("@"));
   const path = posix.join(chart, ".");
   const archive = tree.get(path);
@@ -110,7 +118,7 @@ function chartOf({ chart = "", valuesFiles = [] }: Descriptor["spec"], tree: Pac
       ? digestOfYaml
       : digestOfText;
   };
-  return [...chartFolder(tree, path)]
+  return [...filter(chartFolder(tree, path))]
     .filter(([file]) => file !== HELMIGNORE)
     .map(([file, { derive }]) => [file, derive(readerOf(file))]);
 }

@@ -10,6 +10,7 @@ import {
   type PackageWithValues,
   referencesOf,
   renderManifests,
+  withoutStrayFiles,
 } from "../../../source/index.ts";
 
 /** The number of input aliases that a record keeps. */
@@ -37,9 +38,10 @@ export function identified(found: PackageWithValues): AliasedPackage {
   const { descriptor, tree } = found;
   if (tree === undefined) return found;
   const values = confidentialValues(found);
+  const isSameAsInput = referencesOf(found).length === 0 && withoutStrayFiles(tree).size === tree.size;
   return {
     ...found,
-    merged: referencesOf(found).length === 0 ? undefined : mergedInputOf(descriptor, tree),
+    merged: isSameAsInput ? undefined : mergedInputOf(descriptor, tree),
     secrets: values.length === 0 ? undefined : digestOf([...new Set(values)].sort()),
   };
 }
