@@ -27,7 +27,6 @@ import { FailureKeeper } from "./health/failure-keeper.ts";
 import { PodReader } from "./health/pod-reader.ts";
 import { StuckPods } from "./health/stuck-pods.ts";
 import { liveObjects } from "./install/live-objects.ts";
-import { kindsIfRemoved } from "./install/package-view.ts";
 import { Packages } from "./install/packages.ts";
 import { confirmationEntry, type Entry, pauseEntry, pinEntry } from "./journal-entries.ts";
 import { noteDirectory } from "./revisions/directory-note.ts";
@@ -358,10 +357,7 @@ export class SetParts {
       defaultNamespace: this.#ports.client.defaultNamespace,
       installed: () => this.packages.installed,
       guards: {
-        holdOf: (name) => this.packages.holdOf(name),
-        passwordsOf: (name) => this.packages.passwordsOf(name),
-        isOrphaned: (name) => this.packages.isOrphaned(name),
-        removedKinds: () => this.packages.states.flatMap(kindsIfRemoved),
+        ...this.packages.removalGuards,
         // In a plan, no prune waits for an upgrade: a plan shows the final result after all waits.
         waitOf: (addon) => (this.dependencies.isIgnored ? undefined : this.rollback.waitOf(addon)),
       },

@@ -204,9 +204,9 @@ export function keptPasswords({ record, situation: { found, running } }: Package
   return new Set([...left, ...(found === undefined || record.isUninstalled === true ? passwordsOf(record) : [])]);
 }
 
-/** The kinds of a package's rendered objects, such as `Deployment.apps`, if the package is missing from the source. Pure. */
-export function kindsIfRemoved({ record: { active }, situation: { found } }: PackageState): readonly string[] {
-  return found === undefined ? (active?.objects ?? []).map((each) => groupKindKey(groupVersionKindOf(each))) : [];
+/** The kinds in a package's active render, such as `Deployment.apps`. Pure. */
+export function activeKinds(record: PackageRecord | undefined): readonly string[] {
+  return (record?.active?.objects ?? []).map((each) => groupKindKey(groupVersionKindOf(each)));
 }
 
 /** Describes a run's current hook, for example `the pre-upgrade hook Job migrate`. */

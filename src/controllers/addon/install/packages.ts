@@ -1,6 +1,5 @@
 import { setMaxListeners } from "node:events";
 import { type Clock, Limiter } from "../../../async/index.ts";
-import type { RemovalHold } from "../../../engine/index.ts";
 import { isAborted, messageOf } from "../../../errors/index.ts";
 import type { PackageRecord, RenderDetails, RenderStore } from "../../../history/index.ts";
 import type { Logger } from "../../../log/index.ts";
@@ -15,6 +14,7 @@ import type { Control } from "../state/control.ts";
 import { addonIdentity, type SetNames } from "../state/identity.ts";
 import { type PackageFolders, writePackageFolders } from "../state/package-folders.ts";
 import { withinInterval } from "../state/retry.ts";
+import type { RemovalGuards } from "../versions/desired.ts";
 import { CapabilityReader } from "./capabilities.ts";
 import { ChangingPackages } from "./changing-packages.ts";
 import { ClusterValues, type ClusterValuesPorts } from "./cluster-values.ts";
@@ -24,7 +24,7 @@ import type { LiveObjects } from "./live-objects.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
 import { isOrphaned, type PackageStep, type Situation } from "./next-step.ts";
 import { type PackagePlan, planOf, stateAfterHooks } from "./package-plan.ts";
-import { holdOf, keptPasswords, type PackageState, viewOf } from "./package-view.ts";
+import { activeKinds, holdOf, keptPasswords, type PackageState, viewOf } from "./package-view.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { hasLegacyRender, withAlias } from "./record-sync.ts";
 import { hookKey, hookRefs, isFromProgram, latestOf } from "./records.ts";
@@ -159,11 +159,6 @@ export class Packages {
     return [...new Set([...this.#installers.keys(), ...this.#folders.keys()])].filter((name) => !present.has(name));
   }
 
-  /** See {@link keptPasswords}. */
-  passwordsOf(name: string): ReadonlySet<string> {
-    return keptPasswords(this.#stateOf(name));
-  }
-
   /** The package steps that are running or can start now. */
   get steps(): readonly PackageStep[] {
     return this.#active.flatMap(({ step }) => step ?? []);
@@ -201,16 +196,20 @@ export class Packages {
     return new Map(all.map(({ name, active }) => [name, { isPaused: isFromProgram(active) && live.isPaused(name) }]));
   }
 
-  /** Whether the objects of a package are orphaned instead of deleted. */
-  isOrphaned(name: string): boolean {
-    const { record, situation } = this.#stateOf(name);
-    return isOrphaned(record, situation);
-  }
-
-  /** Why the prune of a package's removed objects is held; undefined if it is not. */
-  holdOf(name: string): RemovalHold | undefined {
-    if (this.#loadError === undefined) return holdOf(this.#stateOf(name));
-    return { reason: `package ${name} may have delete hooks, but ${this.#loadError}`, until: "they can be read" };
+  /** What the prune rules need to know about packages. */
+  get removalGuards(): Omit<RemovalGuards, "waitOf"> {
+    return {
+      holdOf: (name) =>
+        this.#loadError === undefined
+          ? holdOf(this.#stateOf(name))
+          : { reason: `package ${name} may have delete hooks, but ${this.#loadError}`, until: "they can be read" },
+      passwordsOf: (name) => keptPasswords(this.#stateOf(name)),
+      isOrphaned: (name) => {
+        const { record, situation } = this.#stateOf(name);
+        return isOrphaned(record, situation);
+      },
+      removedKinds: () => this.removed.flatMap((name) => activeKinds(this.#installers.get(name)?.record)),
+    };
   }
 
   /**
