@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { isKeelsonError } from "../errors/index.ts";
 import { type Digest, digestOfJson } from "../object/index.ts";
 import { packText, unpackText } from "./pack.ts";
-import { overridesName, ownLabels, packedValueOf } from "./revision-secrets.ts";
+import { overridesName, ownLabels, packedValueOf, SECRETS } from "./revision-secrets.ts";
 import { SecretStore, type SecretStoreOptions } from "./secret-store.ts";
 
 /** The last good version of an overrides directory. */
@@ -18,15 +18,17 @@ export interface StoredOverrides {
   readonly generation?: string | undefined;
   /** The names of the environments that were selected, such as `staging`. */
   readonly environment?: readonly string[] | undefined;
-  /**
-   * Digests of earlier versions of the overrides, oldest first. They cover only the overrides that target objects, not those
-   * of kind `Addon`.
-   */
-  readonly earlier?: readonly Digest[] | undefined;
+}
+
+/** The Secret with the overrides. */
+interface Loaded extends StoredOverrides {
+  /** See {@link OverrideStore.saveDigests}. */
+  readonly digests: readonly Digest[];
 }
 
 /** Used both as the Secret's type and as the key of the annotation that contains the content digest. */
 const OVERRIDES = "keelson.dev/overrides";
+const DIGESTS = "keelson.dev/override-digests";
 
 const CONTENT = v.pipe(
   v.string(),
@@ -36,7 +38,6 @@ const CONTENT = v.pipe(
     mounts: v.array(v.string()),
     generation: v.optional(v.string()),
     environment: v.optional(v.array(v.string())),
-    earlier: v.optional(v.array(v.string())),
   }),
 );
 
@@ -53,7 +54,7 @@ export class OverrideStore {
   }
 
   /** Loads the stored overrides, so that {@link save} can skip an unchanged copy. Undefined if the Secret is missing or damaged. */
-  async load(signal: AbortSignal): Promise<StoredOverrides | undefined> {
+  async load(signal: AbortSignal): Promise<Loaded | undefined> {
     this.#digest = undefined;
     const { overrides, digest } = (await this.read(signal)) ?? {};
     this.#digest = digest;
@@ -61,9 +62,7 @@ export class OverrideStore {
   }
 
   /** Like {@link load}, but leaves the cached digest alone, so it is safe to call concurrently with {@link save}. */
-  async read(
-    signal: AbortSignal,
-  ): Promise<{ readonly overrides: StoredOverrides; readonly digest: Digest } | undefined> {
+  async read(signal: AbortSignal): Promise<{ readonly overrides: Loaded; readonly digest: Digest } | undefined> {
     const secret = await this.#secrets.get(overridesName(this.#options.set), signal);
     if (secret === undefined) return undefined;
     try {
@@ -73,7 +72,8 @@ export class OverrideStore {
       });
       const { files, ...rest } = v.parse(CONTENT, text);
       const decoded = new Map(files.map(([path, bytes]) => [path, Buffer.from(bytes, "latin1")]));
-      return { overrides: { files: decoded, ...rest }, digest: digestOfJson(text) };
+      const digests = secret.metadata.annotations?.[DIGESTS]?.split(",") ?? [];
+      return { overrides: { files: decoded, digests, ...rest }, digest: digestOfJson(text) };
     } catch (error) {
       if (isKeelsonError(error, "Unreadable") || v.isValiError(error)) return undefined;
       throw error;
@@ -85,7 +85,7 @@ export class OverrideStore {
    * Must not be called concurrently.
    */
   async save(
-    { files, mounts, generation, environment, earlier }: StoredOverrides,
+    { files, mounts, generation, environment }: StoredOverrides,
     signal: AbortSignal,
     isLost = false,
   ): Promise<void> {
@@ -95,7 +95,6 @@ export class OverrideStore {
       mounts,
       generation: generation || undefined,
       environment: environment?.length ? environment : undefined,
-      earlier: earlier?.length ? earlier : undefined,
     });
     const digest = digestOfJson(text);
     if (digest === this.#digest && !isLost) return;
@@ -107,5 +106,16 @@ export class OverrideStore {
     const body = JSON.stringify({ apiVersion: "v1", kind: "Secret", type: OVERRIDES, metadata, data });
     await this.#secrets.write("apply", { name, body }, signal);
     this.#digest = digest;
+  }
+
+  /**
+   * Stores digests of the overrides' versions, oldest first. Call it after {@link save}. This is a separate patch, so that the
+   * digests survive when an earlier Keelson release applies the Secret.
+   */
+  async saveDigests(digests: readonly Digest[], signal: AbortSignal): Promise<void> {
+    const { client, set, namespace } = this.#options;
+    const body = JSON.stringify({ metadata: { annotations: { [DIGESTS]: digests.join(",") } } });
+    const options = { fieldManager: this.#secrets.manager, signal };
+    await client.patch(SECRETS, { namespace, name: overridesName(set) }, { type: "merge", body }, options);
   }
 }

@@ -220,8 +220,8 @@ export class Pipeline {
    * stored in the cluster, including their earlier versions.
    */
   async overrideDigests(signal: AbortSignal): Promise<readonly (Digest | undefined)[]> {
-    const stored = await this.#ports.overrides.store.read(signal);
-    const earlier = stored === undefined ? [] : (await loadOverrides()).storedDigestsOf(stored.overrides);
+    const stored = (await this.#ports.overrides.store.read(signal))?.overrides;
+    const earlier = stored === undefined ? [] : (await loadOverrides()).storedDigestsOf(stored.files, stored.digests);
     return [this.#current?.overridesDigest, ...earlier];
   }
 

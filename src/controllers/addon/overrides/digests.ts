@@ -18,25 +18,19 @@ export function digestOfPatches(overrides: readonly Override[]): Digest | undefi
   return patches.length === 0 ? undefined : digestOf(patches);
 }
 
-/** The digests of `earlier` versions of the overrides, followed by the digest of these files. */
-export function withDigestOf(files: Iterable<OverrideFile>, earlier: readonly Digest[] = []): readonly Digest[] {
+/**
+ * The `known` digests, followed by the digest of these files if it is new. If there are too many, the newest are dropped:
+ * the digests are needed only for revisions from earlier Keelson releases, and those revisions are the oldest.
+ */
+export function withDigestOf(files: Iterable<OverrideFile>, known: readonly Digest[]): readonly Digest[] {
   const current = digestOfPatches([...files].flatMap(({ overrides }) => overrides));
-  return current === undefined ? earlier : [...earlier, current];
+  return [...new Set([...known.slice(0, MAX_EARLIER), ...(current === undefined ? [] : [current])])];
 }
 
 /** {@link withDigestOf} for stored overrides that are not parsed yet. */
-export function storedDigestsOf({ files, earlier }: Pick<StoredOverrides, "files" | "earlier">): readonly Digest[] {
+export function storedDigestsOf(files: StoredOverrides["files"], known: readonly Digest[]): readonly Digest[] {
   return withDigestOf(
     [...files].map(([key, bytes]) => parseOverrides(bytes, key)),
-    earlier,
+    known,
   );
-}
-
-/**
- * The digests of earlier overrides, to store along with the `current` overrides. If there are too many, the newest are
- * dropped. The digests are needed only for revisions from earlier Keelson releases, and those revisions are the oldest.
- */
-export function earlierDigests(known: readonly Digest[], current: Digest | undefined): readonly Digest[] {
-  const kept = [...new Set(known)].slice(0, MAX_EARLIER);
-  return kept.at(-1) === current ? kept.slice(0, -1) : kept;
 }

@@ -5,11 +5,11 @@ import { messageOf } from "../../../errors/index.ts";
 import type { OverrideStore } from "../../../history/index.ts";
 import type { ManifestObject, ManifestSnapshot, Problem } from "../../../manifest/index.ts";
 import { addonOf, contentDigest } from "../../../manifest/index.ts";
-import { type Digest, digestOf } from "../../../object/index.ts";
+import { type Digest, digestOf, equalJson } from "../../../object/index.ts";
 import { type FoundPackage, isEnvironmentPath, type PackageContent, withPackages } from "../../../source/index.ts";
 import { type HeldOverrides, isEmpty, type Presence, presenceOf, unreadLayers } from "./absence.ts";
 import { type OverriddenAddons, overrideAddons } from "./addons.ts";
-import { digestOfPatches, earlierDigests, withDigestOf } from "./digests.ts";
+import { digestOfPatches, withDigestOf } from "./digests.ts";
 import { type ActiveFiles, isBeingWritten, type ReadOverrides, readOverrides } from "./last-good.ts";
 import { environmentLayer, fileOf, isLocal, type Layer, layersOf, placeOf } from "./layers.ts";
 import { type MergeCache, overrideObjects } from "./objects.ts";
@@ -18,7 +18,7 @@ import { parseOverrides } from "./parse.ts";
 
 /** The dependencies of an {@link OverrideStage}. */
 export interface OverrideStagePorts {
-  readonly store: Pick<OverrideStore, "load" | "read" | "save">;
+  readonly store: Pick<OverrideStore, "load" | "read" | "save" | "saveDigests">;
   readonly packages: {
     /** The names of the packages that have a stored render, by folder. */
     readonly known: ReadonlyMap<string, string>;
@@ -257,9 +257,8 @@ export class OverrideStage {
       // version of the file.
       if (this.#lastGood === undefined || (!this.#isLoaded && this.#taken?.read.problems.length !== 0)) return;
       const { files, mounts } = this.#lastGood;
-      const patches = withDigestOf(files.values());
+      const [{ store }, within] = [this.#ports, withTimeout(signal, STORE_WITHIN_MS)];
       const stored = {
-        earlier: earlierDigests(this.#patchDigests, patches[0]),
         files: new Map([...files].map(([path, { bytes }]) => [path, bytes])),
         mounts,
         generation: this.#generation,
@@ -267,9 +266,10 @@ export class OverrideStage {
       };
       const digest = digestOfFiles(this.#lastGood, this.#environment);
       this.#storedDigest = undefined;
-      await this.#ports.store.save(stored, withTimeout(signal, STORE_WITHIN_MS), isLost);
-      [this.#saveError, this.#storedDigest] = [undefined, digest];
-      this.#patchDigests = [...stored.earlier, ...patches];
+      await store.save(stored, within, isLost);
+      const patches = withDigestOf(files.values(), this.#patchDigests);
+      if (!equalJson(patches, this.#patchDigests)) await store.saveDigests(patches, within);
+      [this.#saveError, this.#storedDigest, this.#patchDigests] = [undefined, digest, patches];
     };
     await this.#writes.run(write, signal).catch((error: unknown) => {
       if (!signal.aborted) this.#saveError = `cannot store a copy of the overrides: ${messageOf(error)}`;
@@ -335,7 +335,7 @@ export class OverrideStage {
         ] as const;
       });
       const parsed = new Map(files);
-      this.#patchDigests = withDigestOf(parsed.values(), stored.earlier);
+      this.#patchDigests = withDigestOf(parsed.values(), stored.digests);
       // Keep the files in memory if the last write failed: they are newer than the stored copy.
       if (this.#saveError !== undefined) return;
       this.#lastGood = { files: parsed, mounts: stored.mounts };
