@@ -306,6 +306,7 @@ export class SetParts {
     const store = new OverrideStore({ client, set, namespace: SYSTEM_NAMESPACE });
     return new Pipeline({
       isFollowing: (addon) => this.versions.isFollowing(addon),
+      isPinned: (addon) => this.records.rollbackOf(addon).isReviewed,
       overrides: {
         store,
         defaultNamespace: client.defaultNamespace,
@@ -323,6 +324,7 @@ export class SetParts {
       evidence: this.evidence,
       applySet: this.applySet?.id,
       keepsRevisions: revisions?.limit !== 0,
+      revisions: revisions?.limit ? this.store : undefined,
       declare: async (directory) => {
         this.#context.onDirectory(directory);
         await this.versions.onDirectory(directory);

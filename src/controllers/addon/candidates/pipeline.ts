@@ -8,6 +8,7 @@ import type { OwnConfigMap } from "../state/own-config-map.ts";
 import type { PackageFolders } from "../state/package-folders.ts";
 import { packageFoldersOf } from "../state/package-folders.ts";
 import { STATUS_KEY } from "../state/saved-state.ts";
+import { unrecordedOf } from "../state/unrecorded.ts";
 import type { DirectoryEvidence } from "./directory-evidence.ts";
 import { EnvironmentGuard, type EnvironmentPorts } from "./environment-guard.ts";
 import type { DesiredAddons } from "./labels.ts";
@@ -15,7 +16,7 @@ import { desiredAddons } from "./labels.ts";
 import type { PackageView } from "./package-view.ts";
 import type { UpgradeRules } from "./rules.ts";
 import { upgradeRules, withRuleProblems } from "./rules.ts";
-import { type Merged, withEarlierOverrides } from "./upgrading.ts";
+import { EarlierOverrides, type EarlierOverridesPorts } from "./upgrading.ts";
 
 /** The packages of a source, with their stored rendered manifests. */
 type Renders = Omit<OverrideStagePorts["packages"], "views"> & {
@@ -28,6 +29,8 @@ type Renders = Omit<OverrideStagePorts["packages"], "views"> & {
 export interface PipelinePorts {
   /** See `ActiveVersions.isFollowing`. Default: true. */
   readonly isFollowing?: (addon: string) => boolean;
+  /** Whether the add-on runs a revision that a user has rolled back to. Default: false. */
+  readonly isPinned?: (addon: string) => boolean;
   readonly packages: Renders;
   readonly overrides: Omit<OverrideStagePorts, "packages">;
   readonly environment: EnvironmentPorts;
@@ -40,6 +43,7 @@ export interface PipelinePorts {
   /** Id of the ApplySet that members are marked with. */
   readonly applySet: string | undefined;
   readonly keepsRevisions: boolean;
+  readonly revisions?: EarlierOverridesPorts["revisions"];
   /** Passes the result to the engine, and resolves when the engine has it. */
   readonly declare: (result: AddonSnapshot) => Promise<void>;
 }
@@ -114,17 +118,17 @@ export class Pipeline {
   /** The overrides that the set was last applied with. */
   #usedOverrides: v.InferOutput<typeof USED_OVERRIDES> | undefined;
   #current: AddonSnapshot | undefined;
-  /**
-   * The objects with their overrides, as last passed to the engine. `restore` clears this, because another leader may have
-   * applied other overrides.
-   */
-  #applied: Merged | undefined;
+  readonly #earlier: EarlierOverrides;
   #declared: Promise<void> = Promise.resolve();
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(ports: PipelinePorts) {
     this.#ports = ports;
     this.#environment = new EnvironmentGuard(ports.environment);
+    this.#earlier = new EarlierOverrides({
+      revisions: ports.revisions,
+      withStored: (objects) => this.#overrides?.mergeInto(objects, "stored") ?? [],
+    });
   }
 
   /** The active environment, the error from storing it (if any), and the digest of the stored overrides. */
@@ -171,7 +175,7 @@ export class Pipeline {
       this.#environment.onStored(environment);
       packages.reset(packageFoldersOf(status));
       this.#overrides?.reset();
-      this.#applied = undefined;
+      this.#earlier.restore(unrecordedOf(status));
       const used = v.safeParse(USED_OVERRIDES, status?.data[STATUS_KEY]);
       this.#usedOverrides = used.success ? used.output : undefined;
       if (this.#offered !== undefined) await this.#take(this.#offered, signal);
@@ -258,6 +262,7 @@ export class Pipeline {
       this.#overrides ??= new (await loadOverrides()).OverrideStage({ ...overrides, packages });
       const storedDigest = isSinglePass && used?.paths.length === 0 ? used.digest : undefined;
       await this.#overrides.take(files, { paths: used?.paths ?? [], storedDigest, isRefused }, signal);
+      await this.#earlier.load(packages.views, signal);
       this.#isStale = true;
     } else await packages.take(files, signal);
     [this.#offered, this.#files] = [offered, files];
@@ -278,19 +283,6 @@ export class Pipeline {
     return result;
   }
 
-  #withEarlierOverrides(snapshot: ManifestSnapshot, packages: readonly PackageView[]): ManifestSnapshot {
-    // Only packages that follow the source can be in an upgrade. Skip a package if it is pinned or this node's files are
-    // outdated: it runs a stored revision, so its earlier overrides were not applied.
-    const following = packages.filter(({ name }) => this.#ports.isFollowing?.(name) !== false);
-    const stored = (): readonly ManifestObject[] =>
-      this.#overrides?.mergeInto(
-        following.flatMap(({ objects }) => objects),
-        "stored",
-      ) ?? [];
-    const before = this.#applied ?? { objects: stored, packages };
-    return { ...snapshot, objects: withEarlierOverrides(snapshot.objects, following, before) };
-  }
-
   #publish(before: ManifestSnapshot | undefined): void {
     const { evidence, applySet, declare } = this.#ports;
     const [files, packages] = [this.#files, this.#ports.packages.views];
@@ -298,14 +290,20 @@ export class Pipeline {
     if (!this.#isStale && files === before && isSame(packages, this.#current?.packages ?? [])) return;
     this.#isStale = false;
     const overridden = this.#overrides?.merge();
-    const merged = overridden && this.#withEarlierOverrides(overridden.snapshot, packages);
+    const unpinned = packages.filter(({ name }) => this.#ports.isPinned?.(name) !== true);
+    const merged = overridden && {
+      ...overridden.snapshot,
+      objects: this.#earlier.keptIn(overridden.snapshot.objects, unpinned),
+    };
     const snapshot = {
       ...(merged ?? withPackages(files, packages)),
       sequence: (this.#current?.snapshot.sequence ?? 0) + 1,
     };
-    // Remember the merged objects, so that a package keeps these overrides during its next upgrade. A one-shot command skips
-    // this, and uses the overrides that are stored in the cluster instead.
-    if (!this.#ports.isSinglePass) this.#applied = { objects: () => snapshot.objects, packages };
+    // Remember the merged objects, so that a package keeps these overrides during its next upgrade. Skip a package that is
+    // pinned or has outdated files, because it runs a stored revision instead. A one-shot command uses only what the cluster
+    // has stored.
+    const following = packages.filter(({ name }) => this.#ports.isFollowing?.(name) !== false);
+    if (!this.#ports.isSinglePass) this.#earlier.remember(snapshot.objects, following);
     const labelled = desiredAddons(snapshot, applySet);
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");
     const addons = { ...labelled, input: { ...labelled.input, isEmptyMeant } };

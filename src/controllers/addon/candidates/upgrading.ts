@@ -1,41 +1,113 @@
 // One change can both upgrade a package and edit its overrides, for example to drop an override that the new version makes
-// unnecessary. The edited overrides must not reach the old version while the new one is being rendered. Pure.
+// unnecessary. The edited overrides must not reach the old version while the new one is being rendered or runs its pre hooks.
+import { throwIfAborted, withTimeout } from "../../../async/index.ts";
+import type { Revision, RevisionStore } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
+import { isFromCrds } from "../../../source/index.ts";
+import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
 import type { PackageView } from "./package-view.ts";
 
-/** Objects with their overrides, and the packages at that time. */
-export interface Merged {
-  /** A function, because merging is costly and only needed during an upgrade. */
-  readonly objects: () => readonly ManifestObject[];
+/** The dependencies of {@link EarlierOverrides}. */
+export interface EarlierOverridesPorts {
+  /** Undefined if no revisions are kept. */
+  readonly revisions: Pick<RevisionStore, "list" | "load"> | undefined;
+  /** Merges the overrides that were last read from the cluster into objects. */
+  readonly withStored: (objects: readonly ManifestObject[]) => readonly ManifestObject[];
+}
+
+interface Applied {
+  readonly objects: readonly ManifestObject[];
   readonly packages: readonly PackageView[];
 }
 
+const NOTHING: Applied = { objects: [], packages: [] };
+
+/** The timeout for reading the newest revision. A hanging read must not block the set. */
+const READ_WITHIN_MS = 5_000;
+
 /**
- * Returns `objects`, except that a package that is being upgraded keeps its overrides from `before`. The package
- * gets the new overrides once its new version becomes active, fails, or has to wait for a pause or a dependency.
+ * Keeps the overrides that a package had when its upgrade began. The package gets the current overrides once its new
+ * version becomes active, fails, or has to wait for a pause or a dependency.
  */
-export function withEarlierOverrides(
-  objects: readonly ManifestObject[],
-  packages: readonly PackageView[],
-  before: Merged,
-): readonly ManifestObject[] {
-  const isUpgrading = ({ name, input, rendered, state, waitsFor }: PackageView): boolean =>
-    rendered !== input &&
-    (state === "rendering" || (state === "progressing" && waitsFor === undefined)) &&
-    before.packages.some((each) => each.name === name && each.rendered === rendered);
-  const names = new Set(packages.filter(isUpgrading).map(({ name }) => name));
-  if (names.size === 0) return objects;
-  const isOfUpgrade = (object: ManifestObject): boolean => names.has(object.package?.name ?? "");
-  const earlier = new Map(
-    before
-      .objects()
-      .filter(isOfUpgrade)
-      .map((object) => [keyOf(object), object]),
-  );
-  return objects.map((object) => {
-    const old = isOfUpgrade(object) ? earlier.get(keyOf(object)) : undefined;
-    return old !== undefined && (old.overridden ?? object.overridden) !== undefined ? old : object;
-  });
+export class EarlierOverrides {
+  readonly #ports: EarlierOverridesPorts;
+  /** The objects that were last passed to the engine, and the packages that followed the source at that time. */
+  #applied: Applied = NOTHING;
+  #unrecorded: Unrecorded | undefined;
+  #newest: Revision | undefined;
+
+  constructor(ports: EarlierOverridesPorts) {
+    this.#ports = ports;
+  }
+
+  /** Forgets what this process has passed to the engine, because another leader may have applied other overrides. */
+  restore(unrecorded: Unrecorded | undefined): void {
+    [this.#applied, this.#newest, this.#unrecorded] = [NOTHING, undefined, unrecorded];
+  }
+
+  /** Remembers the objects that are passed to the engine. `packages` are those that follow the source. */
+  remember(objects: readonly ManifestObject[], packages: readonly PackageView[]): void {
+    this.#applied = { objects, packages };
+    if (packages.length > 0 && !packages.some(isUpgrading)) this.#newest = undefined;
+  }
+
+  /** Reads the newest revision if a chart's upgrade may have begun under another writer. Rejects only with `Aborted`. */
+  async load(packages: readonly PackageView[], signal: AbortSignal): Promise<void> {
+    const { revisions } = this.#ports;
+    const isUnknown = (view: PackageView): boolean =>
+      view.renderId !== undefined && isUpgrading(view) && this.#rememberedAs(view.name) === undefined;
+    if (revisions === undefined || !packages.some(isUnknown)) return;
+    const within = withTimeout(signal, READ_WITHIN_MS);
+    try {
+      const newest = (await revisions.list(within)).at(-1);
+      if (newest?.revision !== this.#newest?.revision)
+        this.#newest = newest && (await revisions.load(newest.revision, within));
+    } catch {
+      // Fall back to the stored overrides.
+      throwIfAborted(signal);
+    }
+  }
+
+  /** Returns `objects`, except that those of packages in an upgrade keep their earlier overrides. */
+  keptIn(objects: readonly ManifestObject[], packages: readonly PackageView[]): readonly ManifestObject[] {
+    const upgrading = packages.filter(isUpgrading);
+    if (upgrading.length === 0) return objects;
+    const earlier = new Map(
+      upgrading.flatMap((view) =>
+        this.#objectsOf(view)
+          // Once the new version is rendered, its `crds/` folder is applied, because the pre hooks need it.
+          .filter((object) => view.state === "rendering" || !isFromCrds(object))
+          .map((object) => [keyOf(object), object] as const),
+      ),
+    );
+    return objects.map((object) => {
+      const old = object.package && earlier.get(keyOf(object));
+      return old === undefined || old.digest === object.digest ? object : old;
+    });
+  }
+
+  /** The objects of a package's active render, with the overrides that were last applied to them. */
+  #objectsOf({ name, rendered, renderId, keys, objects }: PackageView): readonly ManifestObject[] {
+    const [before, newest] = [this.#rememberedAs(name), this.#newest];
+    const isOwn = (object: ManifestObject): boolean => object.package?.name === name;
+    if (before !== undefined)
+      return before.rendered === rendered && before.renderId === renderId ? this.#applied.objects.filter(isOwn) : [];
+    // Prefer the newest revision to the stored overrides, which may have been edited during the upgrade.
+    const isRecorded =
+      newest?.renders?.[name] !== undefined &&
+      newest.renders[name] === renderId &&
+      newest.inputs?.[name] === keys?.rendered &&
+      !unrecordedSince(newest.revision, this.#unrecorded).includes(name);
+    return isRecorded ? newest.contents.map(({ manifest }) => manifest).filter(isOwn) : this.#ports.withStored(objects);
+  }
+
+  #rememberedAs(name: string): PackageView | undefined {
+    return this.#applied.packages.find((each) => each.name === name);
+  }
+}
+
+function isUpgrading({ rendered, input, state, waitsFor }: PackageView): boolean {
+  return rendered !== input && (state === "rendering" || (state === "progressing" && waitsFor === undefined));
 }
 
 function keyOf(object: ManifestObject): string {
