@@ -196,6 +196,22 @@ export function revisionsOfVersions(
   return new Set(changed.flatMap((own) => ran(own).slice(-VERSIONS_PER_ADDON)));
 }
 
+/** The add-ons that are in at least one of the `chosen` revisions, by the names that they had there. */
+export function addonsInRevisions(
+  history: readonly RevisionChanges[],
+  chosen: ReadonlySet<number>,
+): ReadonlySet<string> {
+  const [present, found] = [new Set<string>(), new Set<string>()];
+  for (const { revision, changes, contents } of history) {
+    for (const [addon, { formerName = addon }] of changes) {
+      present.delete(formerName);
+      if (contents.has(addon)) present.add(addon);
+    }
+    if (chosen.has(revision)) for (const addon of present) found.add(addon);
+  }
+  return found;
+}
+
 /**
  * Names the origin of a changed object, for the message that says why a revision was created. Returns the object's file, or
  * the package name if the object comes from a Helm chart. The chart's template file would be misleading, because such an

@@ -19,6 +19,7 @@
 export {
   type AddonChange,
   type AddonChanges,
+  addonsInRevisions,
   addonsOf,
   changesByAddon,
   compareVersions,

@@ -1,6 +1,7 @@
 import type { Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import {
+  addonsInRevisions,
   addonsOf,
   compareVersions,
   type Members,
@@ -59,13 +60,18 @@ export class Retention {
     if (nodes !== undefined) await addKnown({ client, names, signal }, nodes, all.map(directoryOf));
     const reported = Object.values(nodes?.data ?? {});
     const ofNodes = reported.flatMap((digest) => all.findLast((each) => directoryOf(each) === digest)?.revision ?? []);
-    const keep = new Set([...(await this.#ofVersions(all, signal)), ...ofNodes, ...needed()]);
+    const keep = await this.#withVersions(all, [...ofNodes, ...needed()], signal);
     const gone = old.filter(({ revision }) => !keep.has(revision));
     if (gone.length === 0) return;
     await store.prune(all.length - old.length, keep, signal);
   }
 
-  async #ofVersions(all: readonly RevisionSummary[], signal: AbortSignal): Promise<ReadonlySet<number>> {
+  /** The `needed` revisions, and those with the last versions of each add-on. */
+  async #withVersions(
+    all: readonly RevisionSummary[],
+    needed: readonly number[],
+    signal: AbortSignal,
+  ): Promise<ReadonlySet<number>> {
     const known = new Map<string, Compared>();
     const history: RevisionChanges[] = [];
     let last: { readonly of: RevisionSummary; readonly members: Members } | undefined;
@@ -87,7 +93,11 @@ export class Retention {
       return row?.live !== undefined && row.desired === undefined;
     };
     const leaving = history.flatMap(({ changes }) => [...changes].filter(([, { removed }]) => removed.some(isLeft)));
-    return revisionsOfVersions(history, [...addonsOf(await membersOf(all.at(-1))), ...leaving.map(([addon]) => addon)]);
+    const installed = [...addonsOf(await membersOf(all.at(-1))), ...leaving.map(([addon]) => addon)];
+    const kept = new Set([...needed, ...revisionsOfVersions(history, installed)]);
+    // Keep an uninstalled add-on's last versions while one of these revisions contains it. Otherwise only an older version
+    // might remain, and a rollback after a reinstallation would mistake it for the previous one.
+    return new Set([...kept, ...revisionsOfVersions(history, addonsInRevisions(history, kept))]);
   }
 }
 
