@@ -27,7 +27,7 @@ const READ_WITHIN_MS = 5_000;
 
 /**
  * Keeps the overrides that a package had when its upgrade began. The package gets the current overrides once its new
- * version becomes active, fails, or has to wait for a pause or a dependency.
+ * version becomes active, fails, or has to wait for a pause or an unready dependency.
  */
 export class EarlierOverrides {
   readonly #ports: EarlierOverridesPorts;
@@ -106,8 +106,9 @@ export class EarlierOverrides {
   }
 }
 
-function isUpgrading({ rendered, input, state, waitsFor }: PackageView): boolean {
-  return rendered !== input && (state === "rendering" || (state === "progressing" && waitsFor === undefined));
+function isUpgrading({ rendered, input, state, waitsFor, isWaitBrief = false }: PackageView): boolean {
+  const isProceeding = state === "progressing" && (waitsFor === undefined || isWaitBrief);
+  return rendered !== input && (state === "rendering" || isProceeding);
 }
 
 function keyOf(object: ManifestObject): string {
