@@ -128,7 +128,8 @@ export async function compareInput(
 ): Promise<"same" | "same-files" | "other"> {
   const first = await renderedIn(running, found.name, context);
   const result = await compareWith(first.revision, found, context);
-  if (result !== "other" || first.revision === running || first.isRestored) return result;
+  if (result === "other" && first.isUncertain === true) return "same-files";
+  if (result !== "other" || first.revision === running || first.isRestored === true) return result;
   // The files changed later, but the objects did not. Either those files render the same objects, or their upgrade was still
   // in its pre-upgrade hooks. Only a render can tell.
   return (await compareWith(running, found, context)) === "other" ? "other" : "same-files";
@@ -155,28 +156,49 @@ async function compareWith(
  * A revision from an earlier Keelson release lacks that field, and records only the files that were in the source when it
  * was stored. During a rollback or a pre-upgrade hook, those files are not the ones that produced its objects. The result is
  * then the first revision that had the same objects. `isRestored` is true if other objects ran in between.
+ * `isUncertain` is true if older revisions have expired, and the result may already name the files of the next version.
  */
 export async function renderedIn(
   running: RevisionSummary,
   name: string,
   { revisions, signal }: { readonly revisions: RevisionReader | undefined; readonly signal: AbortSignal },
-): Promise<{ readonly revision: RevisionSummary; readonly isRestored?: true }> {
+): Promise<{ readonly revision: RevisionSummary; readonly isRestored?: boolean; readonly isUncertain?: boolean }> {
   if (revisions === undefined || running.inputs?.[name] !== undefined) return { revision: running };
-  let first: RevisionSummary | undefined;
   const contentOf = async ({ revision }: RevisionSummary): Promise<string> => {
     const entries = [...(await revisions.members(revision, signal)).values()];
     return entries.flatMap((entry) => (addonOfEntry(entry) === name ? entry.digest : [])).join();
   };
   try {
-    const content = await contentOf(running);
-    for (const each of (await revisions.list(signal)).filter(({ revision }) => revision < running.revision)) {
-      if ((await contentOf(each)) === content) first ??= each;
-      else if (first !== undefined) return { revision: first, isRestored: true };
-    }
+    const [content, all] = [await contentOf(running), await revisions.list(signal)];
+    const [first, next] = await firstStretch(all, async (each) => (await contentOf(each)) === content);
+    if (first === undefined) return { revision: running };
+    const isAfterGap = first.revision > 1 && !all.some(({ revision }) => revision === first.revision - 1);
+    return {
+      revision: first.revision === running.revision ? running : first,
+      isRestored: next !== undefined && next.revision < running.revision,
+      isUncertain:
+        isAfterGap &&
+        first.inputs?.[name] === undefined &&
+        next !== undefined &&
+        next.source?.packages[name] === first.source?.packages[name],
+    };
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
+    return { revision: running };
   }
-  return { revision: first ?? running };
+}
+
+/** The first revision that matches, and the first one after it that does not. */
+async function firstStretch(
+  all: readonly RevisionSummary[],
+  matches: (revision: RevisionSummary) => Promise<boolean>,
+): Promise<readonly [first?: RevisionSummary | undefined, next?: RevisionSummary]> {
+  let first: RevisionSummary | undefined;
+  for (const each of all) {
+    if (await matches(each)) first ??= each;
+    else if (first !== undefined) return [first, each];
+  }
+  return [first];
 }
 
 /**
