@@ -2,6 +2,7 @@
 // A step starts only if every add-on runs the version that is in the source.
 import { isPlain } from "./backups.ts";
 import { NAMESPACE } from "./files.ts";
+import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, has } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
@@ -136,17 +137,17 @@ async function abandonUninstall(simulation: Simulation, addon: Addon): Promise<v
 }
 
 /**
- * Reverts an upgrade that has not reached the chart's Deployment, because the Deployment is paused or the API server rejects
+ * Reverts one or two upgrades that have not reached the chart's Deployment, because the Deployment is paused or the API server rejects
  * it. The Pods still run the earlier version, so that version must keep its password and run no hook.
  */
-async function revertPartialUpgrade(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+async function revertPartialUpgrade(simulation: Simulation, addon: Addon, { how = "", n = 0 }: Step): Promise<void> {
   if (!isIdle(simulation)) return;
   const { source, calm } = simulation;
   const { id } = addon;
   const password = (): string | undefined => calm.cluster.effects.live(`Secret/${id}-generated`)?.data.password;
   const [before, deployment] = [password(), `deployment/${NAMESPACE}/${id}`];
   if (how === "paused") await simulation.command(["pause", deployment]);
-  await upgrade(simulation, addon, how === "paused" ? "version" : how);
+  for (let count = 0; count <= n % 2; count += 1) await upgrade(simulation, addon, how === "paused" ? "version" : how);
   const mark = calm.cluster.effects.all.length;
   await change(simulation, source, addon);
   await simulation.settle();
@@ -176,7 +177,8 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
     weight: 2,
     variants: ["paused", "invalid"],
     fits: (addon) => has(addon, "generated") && !has(addon, "auto-rollback"),
-    play: (simulation, addon, { how }) => revertPartialUpgrade(simulation, addon, how!),
+    hasNumber: true,
+    play: revertPartialUpgrade,
   },
   "stray-file": {
     law: "Layout",

@@ -27,7 +27,6 @@ import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { withOverrides } from "../candidates/pipeline.ts";
 import { inputKey } from "../versions/digests.ts";
-import { isSameRender } from "./kept-versions.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import { type AliasedPackage, inMode, mergedOf } from "./record-sync.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
@@ -145,7 +144,7 @@ async function compareWith(
   const overrides = [undefined, ...(await context.overrideDigests(context.signal))];
   const isStored = (files: Digest): boolean =>
     overrides.some((each) => withOverrides(files, each) === source?.packages[found.name]);
-  if (isStored(found.input)) return "same";
+  if (isStored(found.input) || isStored(mergedOf(found))) return "same";
   return found.filesInput !== undefined && isStored(found.filesInput) ? "same-files" : "other";
 }
 
@@ -202,37 +201,40 @@ async function firstStretch(
 }
 
 /**
- * Whether the cluster still runs a package's `earlier` render instead of the record's active render. Possible causes:
+ * Whether the cluster still runs a package's `earlier` render instead of the `later` ones, of which the last is active.
+ * Possible causes:
  * - The new objects are paused, the API server rejected them, or the leader stopped before applying them.
  * - The active render has another namespace or `mode: EnsureExists`, so it never replaces the earlier objects.
  */
-export async function stillRuns(earlier: Render, record: PackageRecord, context: DryRunContext): Promise<boolean> {
-  const { active } = record;
+export async function stillRuns(earlier: Render, later: readonly Render[], context: DryRunContext): Promise<boolean> {
+  const active = later.at(-1);
   if (active === undefined) return false;
   // If both renders are EnsureExists, Keelson updates no existing object. It is then harmless to assume that the earlier
   // render still runs, and to keep its generated values.
   if (active.isEnsureExists === true && earlier.isEnsureExists === true) return true;
   const own = context.overridden(earlier.objects.map((each) => inMode(each, "Reconcile")));
   const known = new Set([...own, ...context.overridden(earlier.objects)].map(({ digest }) => digest));
-  const isBeside = active.namespace !== earlier.namespace || active.isEnsureExists === true;
-  const distinctive = isBeside
-    ? own.filter((each) => !holdsData(groupVersionKindOf(each)))
-    : context.overridden(active.objects).filter((each) => !known.has(each.digest) && isReconciled(each));
-  // If an upgrade changes workloads, they alone show whether it has taken effect. That does not hold for older renders: a
-  // version in between may have had the same workloads.
-  const isPrevious = !isBeside && isSameRender(earlier, record.earlier?.at(-1));
-  const workloads = isPrevious ? distinctive.filter((each) => isWorkload(groupVersionKindOf(each))) : [];
-  const decisive = workloads.some(({ kind }) => kind !== "Job") ? workloads : distinctive;
-  const located = await mapInParallel(
-    decisive.filter((each) => !isFromCrds(each)),
-    (object) => locate(object, context),
-  );
+  const locateAll = (objects: readonly ManifestObject[]): Promise<readonly Located[]> =>
+    mapInParallel(
+      objects.filter((each) => !isFromCrds(each)),
+      (object) => locate(object, context),
+    );
   const runs = ({ live }: Located): boolean => known.has(appliedOf(live) ?? "");
-  if (!located.some(runs)) return false;
-  if (active.namespace !== earlier.namespace) return true;
-  return located.every((each) =>
-    isBeside ? each.live === undefined || runs(each) : appliedOf(each.live) !== each.object.digest,
+  const runsAll = (all: readonly Located[]): boolean =>
+    all.some(runs) && all.every((each) => each.live === undefined || runs(each));
+  if (active.namespace !== earlier.namespace || active.isEnsureExists === true) {
+    const located = await locateAll(own.filter((each) => !holdsData(groupVersionKindOf(each))));
+    return active.namespace === earlier.namespace ? runsAll(located) : located.some(runs);
+  }
+  const changed = later.map(({ objects }) =>
+    context.overridden(objects).filter((each) => !known.has(each.digest) && isReconciled(each)),
   );
+  // If each later render changes workloads, those alone show whether any of the renders has taken effect.
+  const workloads = changed.map((objects) => objects.filter((each) => isWorkload(groupVersionKindOf(each))));
+  const changesWorkloads = workloads.every((objects) => objects.some(({ kind }) => kind !== "Job"));
+  if (changesWorkloads && runsAll(await locateAll(workloads.flat()))) return true;
+  const located = await locateAll(changed.at(-1) ?? []);
+  return located.some(runs) && located.every((each) => appliedOf(each.live) !== each.object.digest);
 }
 
 /**

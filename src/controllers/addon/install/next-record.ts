@@ -14,7 +14,7 @@ import {
   withLiveHookSecrets,
 } from "./applied-versions.ts";
 import type { HookPorts } from "./hook-steps.ts";
-import { continuingNext, continuingWith } from "./kept-versions.ts";
+import { continuingNext, continuingWith, isSameRender } from "./kept-versions.ts";
 import { hasLostNamespace, isRefreshed, returnedTo, returnsToChosen, type Situation } from "./next-step.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import type { ProgramRenders } from "./program-renders.ts";
@@ -98,7 +98,10 @@ export async function returnedRecord(
   const isNamed = running?.renders?.[record.name] !== undefined;
   const earlier = isNamed ? returnedTo(record, situation) : record.earlier?.findLast((e) => e.input === found.input);
   const stored = earlier && synced(await store.open(earlier, term.signal), found);
-  const kept = stored && (isNamed || (await stillRuns(stored, record, context))) ? stored : undefined;
+  const kept =
+    stored && (isNamed || (await stillRuns(stored, await laterThan(stored, record, { ports, term }), context)))
+      ? stored
+      : undefined;
   if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
   const input = kept ? "other" : await compareInput(running, found, context);
   const render = input === "other" ? kept : await (await programs()).fromRevision(running, found, context, input);
@@ -130,9 +133,22 @@ async function returnedToAdopted(
 }
 
 /** Reads the record's earlier renders, oldest first. Omits those that are lost. */
-async function earlierOf({ earlier = [] }: PackageRecord, { ports, term }: ChangeContext): Promise<readonly Render[]> {
+async function earlierOf(
+  { earlier = [] }: Pick<PackageRecord, "earlier">,
+  { ports, term }: Omit<ChangeContext, "isPlan">,
+): Promise<readonly Render[]> {
   const opened = await Promise.all(earlier.map((each) => ports.store.open(each, term.signal)));
   return opened.filter((each) => each !== undefined);
+}
+
+/** The renders that became active after an earlier one, oldest first. The last is the active render. */
+async function laterThan(
+  render: Render,
+  { earlier = [], active }: PackageRecord,
+  context: Omit<ChangeContext, "isPlan">,
+): Promise<readonly Render[]> {
+  const between = earlier.slice(earlier.findLastIndex((each) => isSameRender(each, render)) + 1);
+  return active === undefined ? [] : [...(await earlierOf({ earlier: between }, context)), active];
 }
 
 /**
@@ -150,7 +166,7 @@ async function movedBack(
     return undefined;
   const former = earlier?.findLast((each) => each.namespace === namespace);
   const render = former && synced(await ports.store.open(former, term.signal), found);
-  const isRunning = render !== undefined && (await stillRuns(render, record, { ...ports, ...term }));
+  const isRunning = render !== undefined && (await stillRuns(render, [active], { ...ports, ...term }));
   return isRunning ? continuingWith(record, render, randomUUID()) : undefined;
 }
 
