@@ -9,8 +9,7 @@ type Rule = (path: string, isFolder: boolean) => boolean;
 export const HELMIGNORE = ".helmignore";
 
 const FOLDER_METADATA = /(?:^|\/)(?:\.DS_Store|Thumbs\.db|desktop\.ini)$/;
-const TEMPLATE = /(?:^|\/)templates\//;
-const BACKUP = /^(.*)\.(?:bak|orig)$/;
+const BACKUP = /(?:^|\/)(?:Chart|values[^/]*)\.yaml\.(?:bak|orig)$/;
 
 /** The files that Helm loads from a chart's folder, plus the `.helmignore` file, keyed by their path in the chart. */
 export function chartFolder(tree: PackageFiles, folder: string): PackageFiles {
@@ -27,12 +26,13 @@ export function chartFolder(tree: PackageFiles, folder: string): PackageFiles {
 }
 
 /**
- * Omits the files that tools leave in a chart: metadata of macOS and Windows, and backups beside their originals. Backups of
- * templates stay, because Helm would render them.
+ * Omits the files that tools leave in a chart: metadata of macOS and Windows, and backups of `Chart.yaml` and of values files.
+ * Other backups stay, because a template may read them.
  */
 export function withoutStrayFiles(files: PackageFiles): PackageFiles {
-  const isBackup = (path: string): boolean => files.has(BACKUP.exec(path)?.[1] ?? "") && !TEMPLATE.test(path);
-  return new Map([...files].filter(([path]) => !isMacMetadata(path) && !FOLDER_METADATA.test(path) && !isBackup(path)));
+  return new Map(
+    [...files].filter(([path]) => !isMacMetadata(path) && !FOLDER_METADATA.test(path) && !BACKUP.test(path)),
+  );
 }
 
 function linesOf(bytes: Uint8Array): readonly string[] {
