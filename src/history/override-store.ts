@@ -18,11 +18,7 @@ export interface StoredOverrides {
   readonly generation?: string | undefined;
   /** The names of the environments that were selected, such as `staging`. */
   readonly environment?: readonly string[] | undefined;
-}
-
-/** The Secret with the overrides. */
-interface Loaded extends StoredOverrides {
-  /** See {@link OverrideStore.saveDigests}. */
+  /** Digests of the versions of the overrides that target objects, oldest first. */
   readonly digests: readonly Digest[];
 }
 
@@ -47,6 +43,8 @@ export class OverrideStore {
   readonly #secrets: SecretStore;
   /** The digest of the Secret's last known content. */
   #digest: string | undefined;
+  /** The last known value of the annotation with the digests of the overrides' versions. */
+  #digests = "";
 
   constructor(options: SecretStoreOptions) {
     this.#options = options;
@@ -54,15 +52,17 @@ export class OverrideStore {
   }
 
   /** Loads the stored overrides, so that {@link save} can skip an unchanged copy. Undefined if the Secret is missing or damaged. */
-  async load(signal: AbortSignal): Promise<Loaded | undefined> {
+  async load(signal: AbortSignal): Promise<StoredOverrides | undefined> {
     this.#digest = undefined;
     const { overrides, digest } = (await this.read(signal)) ?? {};
-    this.#digest = digest;
+    [this.#digest, this.#digests] = [digest, overrides?.digests.join() ?? ""];
     return overrides;
   }
 
   /** Like {@link load}, but leaves the cached digest alone, so it is safe to call concurrently with {@link save}. */
-  async read(signal: AbortSignal): Promise<{ readonly overrides: Loaded; readonly digest: Digest } | undefined> {
+  async read(
+    signal: AbortSignal,
+  ): Promise<{ readonly overrides: StoredOverrides; readonly digest: Digest } | undefined> {
     const secret = await this.#secrets.get(overridesName(this.#options.set), signal);
     if (secret === undefined) return undefined;
     try {
@@ -85,7 +85,7 @@ export class OverrideStore {
    * Must not be called concurrently.
    */
   async save(
-    { files, mounts, generation, environment }: StoredOverrides,
+    { files, mounts, generation, environment, digests }: StoredOverrides,
     signal: AbortSignal,
     isLost = false,
   ): Promise<void> {
@@ -97,6 +97,9 @@ export class OverrideStore {
       environment: environment?.length ? environment : undefined,
     });
     const digest = digestOfJson(text);
+    if (isLost) this.#digests = "";
+    // Store the digests first, so that a crash cannot lose the digest of the files that are about to be replaced.
+    const exists = await this.#saveDigests(digests.join(), signal);
     if (digest === this.#digest && !isLost) return;
     this.#digest = undefined;
     const { set, namespace } = this.#options;
@@ -105,17 +108,26 @@ export class OverrideStore {
     const data = { gzip: Buffer.concat(pack.chunks).toString("base64") };
     const body = JSON.stringify({ apiVersion: "v1", kind: "Secret", type: OVERRIDES, metadata, data });
     await this.#secrets.write("apply", { name, body }, signal);
+    if (!exists) await this.#saveDigests(digests.join(), signal);
     this.#digest = digest;
   }
 
   /**
-   * Stores digests of the overrides' versions, oldest first. Call it after {@link save}. This is a separate patch, so that the
-   * digests survive when an earlier Keelson release applies the Secret.
+   * Stores the digests, and returns false if the Secret does not exist. This is a separate patch, so that they survive when an
+   * earlier Keelson release applies the Secret.
    */
-  async saveDigests(digests: readonly Digest[], signal: AbortSignal): Promise<void> {
+  async #saveDigests(digests: string, signal: AbortSignal): Promise<boolean> {
+    if (digests === this.#digests) return true;
     const { client, set, namespace } = this.#options;
-    const body = JSON.stringify({ metadata: { annotations: { [DIGESTS]: digests.join(",") } } });
+    const body = JSON.stringify({ metadata: { annotations: { [DIGESTS]: digests } } });
     const options = { fieldManager: this.#secrets.manager, signal };
-    await client.patch(SECRETS, { namespace, name: overridesName(set) }, { type: "merge", body }, options);
+    try {
+      await client.patch(SECRETS, { namespace, name: overridesName(set) }, { type: "merge", body }, options);
+    } catch (error) {
+      if (isKeelsonError(error, "NotFound")) return false;
+      throw error;
+    }
+    this.#digests = digests;
+    return true;
   }
 }

@@ -5,7 +5,7 @@ import { messageOf } from "../../../errors/index.ts";
 import type { OverrideStore } from "../../../history/index.ts";
 import type { ManifestObject, ManifestSnapshot, Problem } from "../../../manifest/index.ts";
 import { addonOf, contentDigest } from "../../../manifest/index.ts";
-import { type Digest, digestOf, equalJson } from "../../../object/index.ts";
+import { type Digest, digestOf } from "../../../object/index.ts";
 import { type FoundPackage, isEnvironmentPath, type PackageContent, withPackages } from "../../../source/index.ts";
 import { type HeldOverrides, isEmpty, type Presence, presenceOf, unreadLayers } from "./absence.ts";
 import { type OverriddenAddons, overrideAddons } from "./addons.ts";
@@ -18,7 +18,7 @@ import { parseOverrides } from "./parse.ts";
 
 /** The dependencies of an {@link OverrideStage}. */
 export interface OverrideStagePorts {
-  readonly store: Pick<OverrideStore, "load" | "read" | "save" | "saveDigests">;
+  readonly store: Pick<OverrideStore, "load" | "read" | "save">;
   readonly packages: {
     /** The names of the packages that have a stored render, by folder. */
     readonly known: ReadonlyMap<string, string>;
@@ -257,8 +257,8 @@ export class OverrideStage {
       // version of the file.
       if (this.#lastGood === undefined || (!this.#isLoaded && this.#taken?.read.problems.length !== 0)) return;
       const { files, mounts } = this.#lastGood;
-      const [{ store }, within] = [this.#ports, withTimeout(signal, STORE_WITHIN_MS)];
       const stored = {
+        digests: withDigestOf(files.values(), this.#patchDigests),
         files: new Map([...files].map(([path, { bytes }]) => [path, bytes])),
         mounts,
         generation: this.#generation,
@@ -266,10 +266,8 @@ export class OverrideStage {
       };
       const digest = digestOfFiles(this.#lastGood, this.#environment);
       this.#storedDigest = undefined;
-      await store.save(stored, within, isLost);
-      const patches = withDigestOf(files.values(), this.#patchDigests);
-      if (!equalJson(patches, this.#patchDigests)) await store.saveDigests(patches, within);
-      [this.#saveError, this.#storedDigest, this.#patchDigests] = [undefined, digest, patches];
+      await this.#ports.store.save(stored, withTimeout(signal, STORE_WITHIN_MS), isLost);
+      [this.#saveError, this.#storedDigest, this.#patchDigests] = [undefined, digest, stored.digests];
     };
     await this.#writes.run(write, signal).catch((error: unknown) => {
       if (!signal.aborted) this.#saveError = `cannot store a copy of the overrides: ${messageOf(error)}`;
