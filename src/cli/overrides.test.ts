@@ -78,6 +78,20 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
     expect(await data("app")).toEqual({ v: "patched" });
   });
 
+  it("that is upgraded does not create an object of the old version whose disabling override is dropped", async () => {
+    const disabled = "_environments/prod/off.yaml";
+    const head = map("only-one", "one", ", annotations: {keelson.dev/override: disabled}").replace(/^data.*/m, "");
+    const { root, run, write } = await inProd({ ...db("one"), [disabled]: head });
+    rmSync(join(root, disabled));
+    write(db("two"));
+
+    const { code, out } = await run("apply DIR");
+
+    expect(code).toBe(0);
+    expect(out).toContain("only-two created");
+    expect(out).not.toContain("only-one");
+  });
+
   it("that is reverted after a rollback has its overrides in the plan", async () => {
     const { run, write } = await inProd(db("one"));
     write(db("two"));
