@@ -149,7 +149,9 @@ async function revertPartialUpgrade(simulation: Simulation, addon: Addon, { how 
   if (how === "paused") await simulation.command(["pause", deployment]);
   for (let count = 0; count <= n % 2; count += 1) await upgrade(simulation, addon, how === "paused" ? "version" : how);
   const mark = calm.cluster.effects.all.length;
-  await change(simulation, source, addon);
+  // Sometimes edit the override in the same change. Overrides of objects are not part of a chart's input.
+  const { replicas } = source.addons[id]!;
+  await change(simulation, n < 3 ? source : changed(source, id, { replicas: 1 + (replicas % 3) }), addon);
   await simulation.settle();
   if (how === "paused") await simulation.command(["unpause", deployment]);
   await simulation.settle();

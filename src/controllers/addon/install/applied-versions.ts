@@ -205,8 +205,14 @@ async function firstStretch(
  * Possible causes:
  * - The new objects are paused, the API server rejected them, or the leader stopped before applying them.
  * - The active render has another namespace or `mode: EnsureExists`, so it never replaces the earlier objects.
+ *
+ * `recorded` has further digests of the earlier render's objects: see {@link recordedDigests}.
  */
-export async function stillRuns(earlier: Render, later: readonly Render[], context: DryRunContext): Promise<boolean> {
+export async function stillRuns(
+  earlier: Render,
+  later: readonly Render[],
+  context: DryRunContext & { readonly recorded?: readonly string[] },
+): Promise<boolean> {
   const active = later.at(-1);
   if (active === undefined) return false;
   // If both renders are EnsureExists, Keelson updates no existing object. It is then harmless to assume that the earlier
@@ -219,7 +225,8 @@ export async function stillRuns(earlier: Render, later: readonly Render[], conte
       objects.filter((each) => !isFromCrds(each)),
       (object) => locate(object, context),
     );
-  const runs = ({ live }: Located): boolean => known.has(appliedOf(live) ?? "");
+  const ran = new Set([...known, ...(context.recorded ?? [])]);
+  const runs = ({ live }: Located): boolean => ran.has(appliedOf(live) ?? "");
   const runsAll = (all: readonly Located[]): boolean =>
     all.some(runs) && all.every((each) => each.live === undefined || runs(each));
   if (active.namespace !== earlier.namespace || active.isEnsureExists === true) {
@@ -232,9 +239,23 @@ export async function stillRuns(earlier: Render, later: readonly Render[], conte
   // If each later render changes workloads, those alone show whether any of the renders has taken effect.
   const workloads = changed.map((objects) => objects.filter((each) => isWorkload(groupVersionKindOf(each))));
   const changesWorkloads = workloads.every((objects) => objects.some(({ kind }) => kind !== "Job"));
-  if (changesWorkloads && runsAll(await locateAll(workloads.flat()))) return true;
-  const located = await locateAll(changed.at(-1) ?? []);
-  return located.some(runs) && located.every((each) => appliedOf(each.live) !== each.object.digest);
+  return runsAll(await locateAll(changesWorkloads ? workloads.flat() : (changed.at(-1) ?? [])));
+}
+
+/** The digests of a render's objects in its last revision. They include the overrides of that time, which may have changed. */
+export async function recordedDigests(
+  { name, id }: { readonly name: string; readonly id: string | undefined },
+  { revisions, signal }: { readonly revisions: RevisionReader | undefined; readonly signal: AbortSignal },
+): Promise<readonly string[]> {
+  if (revisions === undefined || id === undefined) return [];
+  try {
+    const last = (await revisions.list(signal)).findLast(({ renders }) => renders?.[name] === id);
+    const entries = last === undefined ? [] : [...(await revisions.members(last.revision, signal)).values()];
+    return entries.flatMap((entry) => (addonOfEntry(entry) === name ? entry.digest : []));
+  } catch (error) {
+    if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
+    return [];
+  }
 }
 
 /**

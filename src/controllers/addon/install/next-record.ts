@@ -9,6 +9,7 @@ import {
   existedSince,
   isContradicted,
   type RevisionInputPorts,
+  recordedDigests,
   renderOfLivePasswords,
   stillRuns,
   withLiveHookSecrets,
@@ -98,10 +99,7 @@ export async function returnedRecord(
   const isNamed = running?.renders?.[record.name] !== undefined;
   const earlier = isNamed ? returnedTo(record, situation) : record.earlier?.findLast((e) => e.input === found.input);
   const stored = earlier && synced(await store.open(earlier, term.signal), found);
-  const kept =
-    stored && (isNamed || (await stillRuns(stored, await laterThan(stored, record, { ports, term }), context)))
-      ? stored
-      : undefined;
+  const kept = stored && (isNamed || (await isRunning(stored, record, { ports, term }))) ? stored : undefined;
   if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
   const input = kept ? "other" : await compareInput(running, found, context);
   const render = input === "other" ? kept : await (await programs()).fromRevision(running, found, context, input);
@@ -141,14 +139,17 @@ async function earlierOf(
   return opened.filter((each) => each !== undefined);
 }
 
-/** The renders that became active after an earlier one, oldest first. The last is the active render. */
-async function laterThan(
+/** Whether one of the record's earlier renders still runs. See {@link stillRuns}. */
+async function isRunning(
   render: Render,
-  { earlier = [], active }: PackageRecord,
-  context: Omit<ChangeContext, "isPlan">,
-): Promise<readonly Render[]> {
+  { name, earlier = [], active }: PackageRecord,
+  { ports, term }: Omit<ChangeContext, "isPlan">,
+): Promise<boolean> {
+  if (active === undefined) return false;
   const between = earlier.slice(earlier.findLastIndex((each) => isSameRender(each, render)) + 1);
-  return active === undefined ? [] : [...(await earlierOf({ earlier: between }, context)), active];
+  const later = [...(await earlierOf({ earlier: between }, { ports, term })), active];
+  const context = { ...ports, ...term };
+  return stillRuns(render, later, { ...context, recorded: await recordedDigests({ name, id: render.id }, context) });
 }
 
 /**
@@ -166,8 +167,8 @@ async function movedBack(
     return undefined;
   const former = earlier?.findLast((each) => each.namespace === namespace);
   const render = former && synced(await ports.store.open(former, term.signal), found);
-  const isRunning = render !== undefined && (await stillRuns(render, [active], { ...ports, ...term }));
-  return isRunning ? continuingWith(record, render, randomUUID()) : undefined;
+  const runs = render !== undefined && (await isRunning(render, record, { ports, term }));
+  return runs ? continuingWith(record, render, randomUUID()) : undefined;
 }
 
 /** Continues with the record's pending or active render if the files match it. */
