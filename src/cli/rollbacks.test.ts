@@ -7,6 +7,8 @@ const map = (v: string, mode?: string) =>
   `---\n{apiVersion: v1, kind: ConfigMap, ${metadata("app", mode)}, data: {v: ${v}}}\n`;
 const claim = (mode?: string, annotations?: string) =>
   `---\n{apiVersion: v1, kind: PersistentVolumeClaim, ${metadata("data", mode, annotations)}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n`;
+const deployment = (tag: string, minReadySeconds = 0, annotations = "") =>
+  `---\n{apiVersion: apps/v1, kind: Deployment, ${metadata("app", "Reconcile", annotations)}, spec: {minReadySeconds: ${minReadySeconds}, selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: "example.test/a:${tag}"}]}}}}\n`;
 
 /** Applies each text in turn as the add-on `db.yaml`. */
 async function applied(...versions: string[]) {
@@ -38,6 +40,22 @@ describe("a rollback of plain manifests", () => {
     const fixed = (v: string, annotations = "") =>
       `{apiVersion: v1, kind: ConfigMap, ${metadata("app", "Reconcile", annotations)}, immutable: true, data: {v: ${v}}}\n`;
     const { run, data } = await applied(fixed("one"), fixed("two", "keelson.dev/recreate: allowed"));
+
+    await run("rollback db.yaml --yes");
+
+    expect((await run("apply DIR")).code).toBe(0);
+    expect(await data("app")).toEqual({ v: "one" });
+  });
+
+  it.each([
+    { newest: "rejected too", minReadySeconds: -1 },
+    { newest: "applied", minReadySeconds: 0 },
+  ])("skips a version whose workload was rejected, if the newest is $newest", async ({ minReadySeconds }) => {
+    const { run, write, data } = await applied(map("one") + deployment("1"));
+    for (const text of [map("two") + deployment("2", -1), map("three") + deployment("3", minReadySeconds)]) {
+      write({ "db.yaml": text });
+      await run("apply DIR");
+    }
 
     await run("rollback db.yaml --yes");
 

@@ -63,7 +63,7 @@ export type { Plan } from "./plan.ts";
 export type { PausedUntil, PruneLimit, RemovalOrder } from "./prune/facts.ts";
 export { type Finding, reasonIdOf } from "./prune/finding.ts";
 export { Inventory, isPackageKey, type Origin, packageRef } from "./prune/inventory.ts";
-export { isWorkload } from "./prune/needs.ts";
+export { isLongRunning, isWorkload } from "./prune/needs.ts";
 export { LASTING, type LastingDoubt, type RemovalEvidence, type RemovalSource } from "./prune/removal-source.ts";
 export { isMounted, ROLLOUT_KINDS } from "./prune/rollouts.ts";
 export { HOOKS_FIRST } from "./prune/rules-order.ts";

@@ -34,12 +34,13 @@ import {
 } from "./revision-secrets.ts";
 import type { SecretStoreOptions } from "./secret-store.ts";
 import { SecretStore } from "./secret-store.ts";
+import { type StuckObjects, unappliedAddons } from "./unapplied-addons.ts";
 
 /** The options that locate the stored revisions of an add-on set. */
 export type RevisionStoreOptions = SecretStoreOptions;
 
 /** The data for a new revision. */
-export interface RevisionDraft {
+export interface RevisionDraft extends StuckObjects {
   /** {@link setDigest} of `objects`. */
   readonly digest: Digest;
   readonly objects: readonly RevisionObject[];
@@ -62,10 +63,6 @@ export interface RevisionDraft {
   /** {@link layoutDigest} of `objects`. If absent, merely moving objects between add-ons creates no revision. */
   readonly layout?: Digest;
   readonly details?: Pick<RevisionSummary, "renders" | "inputs" | "isUnfinished" | "limit" | "incomplete">;
-  /** The objects that are not applied because of a pause or a failure, as a map from object key to add-on. Default: none. */
-  readonly stuck?: ReadonlyMap<string, string>;
-  /** The keys in `stuck` whose objects are paused. Default: none. */
-  readonly paused?: readonly string[];
   /** The keys of the objects that were removed from the source, but are not pruned yet. Default: none. */
   readonly unpruned?: ReadonlySet<string>;
   /**
@@ -83,8 +80,6 @@ export interface RevisionDraft {
  */
 const MOST_PACKS = 100;
 const MAX_ATTEMPTS = 4;
-/** Maximum number of unapplied add-ons in a summary. The summary is an annotation, whose size is limited. */
-const MAX_UNAPPLIED = 1_000;
 const NOTHING: RevisionIndex = { packs: [], entries: new Map() };
 
 /**
@@ -336,38 +331,6 @@ export class RevisionStore {
     const marks = objects.flatMap((object) => marksOf(object) ?? []);
     return marks.sort((a, b) => a.summary.revision - b.summary.revision);
   }
-}
-
-/**
- * The add-ons whose new version was not applied at all. An add-on is included in any of these cases:
- * - It changed, and all its changed objects are paused or failed.
- * - It is unchanged and was unapplied in the previous revision, and one of its objects is still paused or failed.
- * - This is the first revision, and one of its changes is paused. The first case would miss such an add-on, because a first
- *   revision counts every object as changed, even objects that were already in the cluster.
- */
-function unappliedAddons(
-  { stuck = new Map(), paused = [] }: RevisionDraft,
-  {
-    difference,
-    index,
-    before,
-  }: {
-    readonly difference: SetDifference;
-    readonly index: RevisionIndex;
-    readonly before: RevisionSummary | undefined;
-  },
-): readonly string[] {
-  if (stuck.size === 0) return [];
-  const waiting = new Set(stuck.values());
-  const addons = new Set(before?.unapplied?.filter((addon) => waiting.has(addon)));
-  const changed = [...difference.added, ...difference.changed];
-  for (const key of changed) if (stuck.has(key)) addons.add(stuck.get(key) ?? "");
-  for (const key of changed) {
-    const entry = index.entries.get(key);
-    if (entry !== undefined && !stuck.has(key)) addons.delete(addonOfEntry(entry));
-  }
-  for (const key of before === undefined ? paused : []) addons.add(stuck.get(key) ?? "");
-  return [...addons].sort().slice(0, MAX_UNAPPLIED);
 }
 
 /**

@@ -88,8 +88,8 @@ export interface RevisionSummary extends RevisionCounts {
   /** The value of `--revisions` in the process that stored the revision. */
   readonly limit?: number;
   /**
-   * The add-ons whose new version was not applied at all, because of a pause or an error. Another revision is stored once
-   * that version is applied.
+   * The add-ons whose new version does not run, because a pause or an error has kept all its changes, or all its workloads,
+   * from being applied. Another revision is stored once that version is applied.
    */
   readonly unapplied?: readonly string[];
   /** The OCI artifact that the revision came from. A later artifact with the same objects creates no new revision. */

@@ -38,6 +38,11 @@ export function isWorkload(kind: GroupKind): boolean {
   return POD_KINDS.has(groupKindKey(kind));
 }
 
+/** Whether objects of a kind are workloads that keep running. A Job does not. */
+export function isLongRunning(kind: GroupKind): boolean {
+  return isWorkload(kind) && kind.kind !== "Job";
+}
+
 /**
  * Whether a kind is a custom resource. Built-in groups have no dot or end in `.k8s.io`. A few CRDs use that suffix too.
  * Treating such CRDs as built-in is safe, because their resources can be deleted without an operator.

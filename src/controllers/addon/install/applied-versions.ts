@@ -1,6 +1,6 @@
 // Finds out from a package's live objects which of its versions is running.
 
-import { isWorkload } from "../../../engine/index.ts";
+import { isLongRunning, isWorkload } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import {
   addonOfEntry,
@@ -238,7 +238,7 @@ export async function stillRuns(
   );
   // If each later render changes workloads, those alone show whether any of the renders has taken effect.
   const workloads = changed.map((objects) => objects.filter((each) => isWorkload(groupVersionKindOf(each))));
-  const changesWorkloads = workloads.every((objects) => objects.some(({ kind }) => kind !== "Job"));
+  const changesWorkloads = workloads.every((objects) => objects.map(groupVersionKindOf).some(isLongRunning));
   return runsAll(await locateAll(changesWorkloads ? workloads.flat() : (changed.at(-1) ?? [])));
 }
 

@@ -5,7 +5,7 @@ import {
   HOOKS_FIRST,
   isData,
   isHeld,
-  isWorkload,
+  isLongRunning,
   type LiveRecord,
   type ObjectRow,
   type ObjectStatus,
@@ -88,7 +88,7 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
     haveWorkloadsMoved(name, objects = []) {
       const owners = objects.flatMap((object) => {
         const ref = refOfManifest(object);
-        return isWorkload(ref) && ref.kind !== "Job" ? [engine.desired.objects.get(refKey(ref))?.manifest] : [];
+        return isLongRunning(ref) ? [engine.desired.objects.get(refKey(ref))?.manifest] : [];
       });
       return owners.length > 0 && owners.every((each) => each !== undefined && addonOf(each) !== name);
     },

@@ -1,5 +1,5 @@
 import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
-import type { DesiredSet, Engine } from "../../../engine/index.ts";
+import { type DesiredSet, type Engine, isLongRunning } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { Journal, RevisionDraft, RevisionStore, RevisionSummary } from "../../../history/index.ts";
 import { layoutDigest, setDigest, whyIncomplete } from "../../../history/index.ts";
@@ -344,6 +344,7 @@ export class RevisionRecorder {
       failed: failures.size,
       stuck,
       paused: paused.map(({ step }) => step.key).filter((key) => stuck.has(key)),
+      isWorkload: (key: string) => isLongRunning(desired.objects.get(key)?.ref ?? { group: "", kind: "" }),
       unpruned: unprunedIn(objects, desired, this.#ports.evidence),
       journal: journal?.state.tail,
     };

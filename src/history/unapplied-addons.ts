@@ -1,0 +1,50 @@
+// Decides which add-ons a new revision lists as unapplied. Pure.
+import type { RevisionSummary, SetDifference } from "./revision.ts";
+import { addonOfEntry, type RevisionIndex } from "./revision-index.ts";
+
+/** The objects of a new revision that are not applied. */
+export interface StuckObjects {
+  /** The objects that are not applied because of a pause or a failure, as a map from object key to add-on. Default: none. */
+  readonly stuck?: ReadonlyMap<string, string>;
+  /** The keys in `stuck` whose objects are paused. Default: none. */
+  readonly paused?: readonly string[];
+  /** Whether an object is a workload that keeps running, unlike a Job. Default: none is. */
+  readonly isWorkload?: (key: string) => boolean;
+}
+
+/** A new revision, compared with the one before it. */
+interface Comparison {
+  readonly difference: SetDifference;
+  readonly index: RevisionIndex;
+  readonly before: RevisionSummary | undefined;
+}
+
+/** Maximum number of unapplied add-ons in a summary. The summary is an annotation, whose size is limited. */
+const MAX_UNAPPLIED = 1_000;
+
+/**
+ * The add-ons whose new version does not run. If one of an add-on's workloads is stuck, only its workloads count as its
+ * objects here. An add-on is included in any of these cases:
+ * - It changed, and all its changed objects are paused or failed.
+ * - It is unchanged and was unapplied in the previous revision, and one of its objects is still paused or failed.
+ * - This is the first revision, and one of its changes is paused. The first case would miss such an add-on, because a first
+ *   revision counts every object as changed, even objects that were already in the cluster.
+ */
+export function unappliedAddons(
+  { stuck = new Map(), paused = [], isWorkload = () => false }: StuckObjects,
+  { difference, index, before }: Comparison,
+): readonly string[] {
+  if (stuck.size === 0) return [];
+  const waiting = new Set(stuck.values());
+  const withStuckWorkload = new Set([...stuck].flatMap(([key, addon]) => (isWorkload(key) ? addon : [])));
+  const addons = new Set(before?.unapplied?.filter((addon) => waiting.has(addon)));
+  const changed = [...difference.added, ...difference.changed];
+  for (const key of changed) if (stuck.has(key)) addons.add(stuck.get(key) ?? "");
+  for (const key of changed) {
+    const entry = index.entries.get(key);
+    if (entry === undefined || stuck.has(key)) continue;
+    if (isWorkload(key) || !withStuckWorkload.has(addonOfEntry(entry))) addons.delete(addonOfEntry(entry));
+  }
+  for (const key of before === undefined ? paused : []) addons.add(stuck.get(key) ?? "");
+  return [...addons].sort().slice(0, MAX_UNAPPLIED);
+}
