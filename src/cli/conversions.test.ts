@@ -1,3 +1,5 @@
+import { renameSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { descriptorOf, type Files, labelled, writeFiles } from "../operations/files.case.ts";
 import { chartOf, configMap, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
@@ -84,6 +86,34 @@ describe("a folder that becomes a package", { timeout: 60_000 }, () => {
     expect([await wait({ ...AS_PACKAGE, ...page("bad") }), await live()]).toEqual([1, "page=1"]);
     expect([await wait(), await live()]).toEqual([1, "page=1"]);
     expect([await wait(page("3")), await live()]).toEqual([0, "page=3"]);
+  });
+});
+
+describe("a renamed folder", { timeout: 60_000 }, () => {
+  const protectedMap = `${labelled("other")}  annotations: {keelson.dev/rollback-after: 1s}\n`;
+
+  it("keeps what an unhealthy upgrade has removed", async () => {
+    const { root, run, wait, live } = await site();
+    await wait(page("2", labelled("added") + protectedMap));
+    writeFiles(root, page("bad", protectedMap));
+    await run("apply -R DIR");
+
+    renameSync(join(root, "site"), join(root, "www"));
+    await run("apply -R DIR");
+
+    expect(await live()).toBe("added=1 page=bad");
+  });
+
+  it("gets no warning in a plan that its upgrade is unprotected", async () => {
+    const { root, run, wait } = await site();
+    await wait(page("2", protectedMap));
+    writeFiles(root, page("bad", protectedMap));
+    renameSync(join(root, "site"), join(root, "www"));
+
+    const { steps, warnings } = JSON.parse((await run("plan -R DIR -o json")).out);
+
+    expect(steps).toMatchObject([{ action: "apply", addon: "www/" }]);
+    expect(warnings).toBeUndefined();
   });
 });
 

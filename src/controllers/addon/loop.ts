@@ -161,11 +161,13 @@ export class AddonLoop {
   async begin(term: Term): Promise<void> {
     this.#term = term;
     await this.#store().catch((error: unknown) => this.#onFailure(error));
-    const { revisions, unrecorded, applySet, engine, lag } = this.parts;
+    const { revisions, unrecorded, applySet, engine, lag, rollback } = this.parts;
     await Promise.all([
       revisions && unrecorded.begin(term, engine.desired, lag.lag !== undefined),
       applySet?.begin(engine, term.signal),
       this.parts.noteDirectory(term.signal),
+      // Follow renames before the first prune, which may have to wait for a renamed add-on to become healthy.
+      rollback.renames.followUpgraded(term.signal).catch((error: unknown) => this.#onFailure(error)),
     ]);
   }
 

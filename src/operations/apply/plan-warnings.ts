@@ -17,6 +17,7 @@ export async function planWarnings(
   signal: AbortSignal,
 ): Promise<Warnings> {
   const { engine, rollback, stuckPods } = parts;
+  await rollback.renames.followUpgraded(signal);
   const rows = rowsByAddon(engine);
   const upgraded = new Set(
     steps.flatMap(({ action, addon, adopts }) => (action === "apply" && adopts !== true ? (addon ?? []) : [])),

@@ -63,10 +63,10 @@ const MAX_CAUSE = 600;
 export class AutomaticRollback {
   readonly facts: UpgradeFacts;
   readonly times: UpgradeTimes;
+  readonly renames: Renames;
   readonly #ports: AutomaticRollbackPorts;
   readonly #timers: Map<string, HealthTimer> = new Map();
   readonly #crashes: CrashWatch;
-  readonly #renames: Renames;
   readonly #outages: OutageCheck;
   #reports: readonly UpgradeReport[] = [];
   #warnings: readonly (readonly [addon: string, message: string])[] = [];
@@ -77,7 +77,7 @@ export class AutomaticRollback {
     this.#ports = ports;
     this.facts = new UpgradeFacts(ports);
     this.#stored = new Map(ports.healthy);
-    this.#renames = new Renames(ports, (addon) => this.facts.versionOf(addon));
+    this.renames = new Renames(ports, (addon) => this.facts.versionOf(addon));
     this.#crashes = new CrashWatch(ports);
     this.times = new UpgradeTimes(ports, this.facts, this.#crashes);
     this.#crashes.noteOutage();
@@ -135,6 +135,7 @@ export class AutomaticRollback {
     for (const [addon, version] of stored) healthy.set(addon, version);
     this.#stored = new Map(stored);
     this.#timers.clear();
+    this.renames.reset();
     this.#outages.reset();
     this.#crashes.noteOutage();
   }
@@ -175,7 +176,7 @@ export class AutomaticRollback {
     const isAway = !engine.health.isSynced || !engine.health.isReachable || !this.#ports.isAnswering();
     if (isAway) this.#crashes.noteOutage();
     if (!engine.health.isSynced) return this.#timers.clear();
-    await this.#renames.followUpgraded(term.signal);
+    await this.renames.followUpgraded(term.signal);
     await this.#checkCluster(term);
     if (!isAway) await this.#readPods(term);
     const upgrades = this.#observe();
@@ -221,7 +222,7 @@ export class AutomaticRollback {
       healthy,
     } = this.#ports;
     const rows = rowsByAddon(engine);
-    this.#renames.followUnchanged(rows);
+    this.renames.followUnchanged(rows);
     const isRecorded = this.#ports.revisionOf(engine.desired) !== undefined;
     const incomplete = current && incompleteAddons(engine, current);
     for (const addon of this.#timers.keys())

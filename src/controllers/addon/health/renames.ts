@@ -34,6 +34,11 @@ export class Renames {
     this.#versionOf = versionOf;
   }
 
+  /** Call this when the healthy versions have been replaced. */
+  reset(): void {
+    this.#read = undefined;
+  }
+
   /**
    * Handles an add-on that was renamed but not changed: copies its healthy version to the new name, as soon as a stored
    * revision contains that name.
