@@ -83,6 +83,7 @@ export {
   type Removal,
   refOfStep,
   type Step,
+  UNTIL_PACKAGE_PROCEEDS,
   UNTIL_RESUMED,
   type Waiting,
 } from "./step.ts";

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { isOlder } from "../kube/index.ts";
 import type { DriftedField } from "../object/index.ts";
 import { deletePhaseOf, PHASES, phaseOf } from "./phase.ts";
-import { describePause, describeReason, type Reason } from "./step.ts";
+import { describePause, describeReason, type Reason, UNTIL_PACKAGE_PROCEEDS } from "./step.ts";
 
 const by = (manager: string) => ({ owner: { manager, operation: "Update", subresource: "" } as const });
 const field = (parts: Partial<DriftedField>): DriftedField => ({
@@ -103,5 +103,6 @@ it.each([
 });
 
 it("describes a pause without an end, which no date can hold", () => {
+  expect(describePause(UNTIL_PACKAGE_PROCEEDS)).not.toContain("keelson resume");
   expect(describePause(Number.POSITIVE_INFINITY)).toBe("paused until keelson resume");
 });

@@ -302,7 +302,11 @@ function bigintAsText(_key: string, value: unknown): unknown {
 /** The end time of a pause that lasts until `keelson resume`: the last day that RFC 3339 can express. */
 export const UNTIL_RESUMED: number = Date.UTC(9999, 11, 31);
 
+/** The end time of a pause that lasts while a package runs a pre hook or checks a revert. No command ends it. */
+export const UNTIL_PACKAGE_PROCEEDS: number = Date.UTC(9999, 11, 30);
+
 /** Formats the end of a pause as `paused until TIME`. */
 export function describePause(until: number): string {
+  if (until === UNTIL_PACKAGE_PROCEEDS) return "paused until its package's hook or render has ended";
   return `paused until ${until >= UNTIL_RESUMED ? "keelson resume" : new Date(until).toISOString()}`;
 }

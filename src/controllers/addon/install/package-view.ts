@@ -1,4 +1,4 @@
-import { type RemovalHold, UNTIL_RESUMED } from "../../../engine/index.ts";
+import { type RemovalHold, UNTIL_PACKAGE_PROCEEDS } from "../../../engine/index.ts";
 import { type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
 import { addonOf, type ManifestObject, type Problem } from "../../../manifest/index.ts";
 import { groupKindKey, groupVersionKindOf, type ObjectRef } from "../../../object/index.ts";
@@ -156,9 +156,9 @@ function startedHook(record: PackageRecord): ObjectRef | undefined {
  */
 function yieldsUntil({ record, situation, error }: PackageState): number | undefined {
   const [{ run }, { now, isFollowing }] = [record, situation];
-  if (error === undefined && mayReturn(record, situation)) return UNTIL_RESUMED;
+  if (error === undefined && mayReturn(record, situation)) return UNTIL_PACKAGE_PROCEEDS;
   if (run?.startedAt === undefined || !run.event.startsWith("pre-") || error !== undefined) return undefined;
-  if (run.pod === "started" && isFollowing) return UNTIL_RESUMED;
+  if (run.pod === "started" && isFollowing) return UNTIL_PACKAGE_PROCEEDS;
   return now < run.startedAt + SLOW_HOOK_MS ? run.startedAt + SLOW_HOOK_MS : undefined;
 }
 
