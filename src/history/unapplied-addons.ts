@@ -8,6 +8,8 @@ export interface StuckObjects {
   readonly stuck?: ReadonlyMap<string, string>;
   /** The keys in `stuck` whose objects are paused. Default: none. */
   readonly paused?: readonly string[];
+  /** The add-ons with writes that are still queued, and so may turn out to be stuck. Default: none. */
+  readonly unfinished?: readonly string[];
   /** Whether an object is a workload that keeps running, unlike a Job. Default: none is. */
   readonly isWorkload?: (key: string) => boolean;
 }
@@ -26,16 +28,16 @@ const MAX_UNAPPLIED = 1_000;
  * The add-ons whose new version does not run. If one of an add-on's workloads is stuck, only its workloads count as its
  * objects here. An add-on is included in any of these cases:
  * - It changed, and all its changed objects are paused or failed.
- * - It is unchanged and was unapplied in the previous revision, and one of its objects is still paused or failed.
+ * - It is unchanged and was unapplied in the previous revision, and one of its objects is still paused, failed or queued.
  * - This is the first revision, and one of its changes is paused. The first case would miss such an add-on, because a first
  *   revision counts every object as changed, even objects that were already in the cluster.
  */
 export function unappliedAddons(
-  { stuck = new Map(), paused = [], isWorkload = () => false }: StuckObjects,
+  { stuck = new Map(), paused = [], unfinished = [], isWorkload = () => false }: StuckObjects,
   { difference, index, before }: Comparison,
 ): readonly string[] {
-  if (stuck.size === 0) return [];
-  const waiting = new Set(stuck.values());
+  const waiting = new Set([...stuck.values(), ...unfinished]);
+  if (waiting.size === 0) return [];
   const withStuckWorkload = new Set([...stuck].flatMap(([key, addon]) => (isWorkload(key) ? addon : [])));
   const addons = new Set(before?.unapplied?.filter((addon) => waiting.has(addon)));
   const changed = [...difference.added, ...difference.changed];

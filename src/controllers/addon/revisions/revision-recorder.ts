@@ -21,7 +21,7 @@ import type { UnrecordedVersions } from "./unrecorded-versions.ts";
 export interface RevisionRecorderPorts extends SourcePorts {
   readonly store: Pick<RevisionStore, "list" | "load" | "members" | "record">;
   readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "invalidFiles">;
-  readonly engine: Pick<Engine, "desired" | "isBusy" | "status" | "object" | "addonOf">;
+  readonly engine: Pick<Engine, "desired" | "isBusy" | "status" | "plan" | "object" | "addonOf">;
   readonly digests: SetDigests;
   readonly clock: Clock;
   /** The longest delay between retries. */
@@ -344,6 +344,9 @@ export class RevisionRecorder {
       failed: failures.size,
       stuck,
       paused: paused.map(({ step }) => step.key).filter((key) => stuck.has(key)),
+      unfinished: engine
+        .plan()
+        .steps.flatMap(({ key }) => (desired.objects.has(key) ? (engine.addonOf(key) ?? []) : [])),
       isWorkload: (key: string) => isLongRunning(desired.objects.get(key)?.ref ?? { group: "", kind: "" }),
       unpruned: unprunedIn(objects, desired, this.#ports.evidence),
       journal: journal?.state.tail,

@@ -1,0 +1,35 @@
+import { expect, it } from "vitest";
+import { unappliedAddons } from "./unapplied-addons.ts";
+
+const entries = new Map(["Deployment/a", "Deployment/b", "ConfigMap/a"].map((key) => [key, { file: "db.yaml" }]));
+
+it.each([
+  { what: "all its changes are stuck", changed: ["ConfigMap/a"], stuck: ["ConfigMap/a"], expected: true },
+  { what: "its workload is stuck", changed: ["ConfigMap/a", "Deployment/a"], stuck: ["Deployment/a"], expected: true },
+  {
+    what: "only its ConfigMap is stuck",
+    changed: ["ConfigMap/a", "Deployment/a"],
+    stuck: ["ConfigMap/a"],
+    expected: false,
+  },
+  {
+    what: "one of two workloads is stuck",
+    changed: ["Deployment/a", "Deployment/b"],
+    stuck: ["Deployment/a"],
+    expected: false,
+  },
+  { what: "its workload stays stuck", changed: ["ConfigMap/a"], stuck: ["Deployment/a"], was: true, expected: true },
+  { what: "its retry is queued", changed: [], stuck: [], unfinished: ["db.yaml"], was: true, expected: true },
+  { what: "nothing is stuck any more", changed: [], stuck: [], was: true, expected: false },
+])("an add-on is unapplied if $what: $expected", ({ changed, stuck, unfinished = [], was, expected }) => {
+  const unapplied = unappliedAddons(
+    {
+      stuck: new Map(stuck.map((key) => [key, "db.yaml"])),
+      unfinished,
+      isWorkload: (key) => key.startsWith("Deployment/"),
+    },
+    { difference: { added: [], changed }, index: { entries }, before: { unapplied: was ? ["db.yaml"] : [] } } as never,
+  );
+
+  expect(unapplied).toEqual(expected ? ["db.yaml"] : []);
+});
