@@ -78,18 +78,35 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
     expect(await data("app")).toEqual({ v: "patched" });
   });
 
-  it("that is upgraded does not create an object of the old version whose disabling override is dropped", async () => {
-    const disabled = "_environments/prod/off.yaml";
-    const head = map("only-one", "one", ", annotations: {keelson.dev/override: disabled}").replace(/^data.*/m, "");
-    const { root, run, write } = await inProd({ ...db("one"), [disabled]: head });
-    rmSync(join(root, disabled));
+  const disabling = (type: string, name: string): string =>
+    `{${type}, metadata: {name: ${name}, namespace: default, annotations: {keelson.dev/override: disabled}}}\n`;
+  const OFF = "_environments/prod/off.yaml";
+  const JOB = "apiVersion: batch/v1, kind: Job";
+
+  it("that is upgraded does not run the old version's Job whose disabling override is dropped", async () => {
+    const path = "db/chart/templates/job.yaml";
+    const job = `{${JOB}, metadata: {name: old}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}}\n`;
+    const { root, run, write } = await inProd({ ...db("one"), [path]: job, [OFF]: disabling(JOB, "old") });
+    for (const each of [OFF, path]) rmSync(join(root, each));
     write(db("two"));
 
     const { code, out } = await run("apply DIR");
 
     expect(code).toBe(0);
     expect(out).toContain("only-two created");
-    expect(out).not.toContain("only-one");
+    expect(out).not.toContain("Job");
+  });
+
+  it("whose pre hook runs declares an object again as soon as it is enabled", async () => {
+    const hook = `{${JOB}, metadata: {name: hangs, annotations: {helm.sh/hook: pre-upgrade}}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}}\n`;
+    const off = disabling("apiVersion: v1, kind: ConfigMap", "app");
+    const { root, run, write } = await inProd({ ...db("one"), "db/chart/templates/hook.yaml": hook, [OFF]: off });
+    write(db("two"));
+    await run("apply DIR --timeout 1s");
+
+    rmSync(join(root, OFF));
+
+    expect((await run("apply DIR --timeout 1s")).out).toMatch(/ConfigMap default\/app +paused until/);
   });
 
   it("that is reverted after a rollback has its overrides in the plan", async () => {

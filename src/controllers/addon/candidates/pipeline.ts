@@ -127,7 +127,7 @@ export class Pipeline {
     this.#environment = new EnvironmentGuard(ports.environment);
     this.#earlier = new EarlierOverrides({
       revisions: ports.revisions,
-      withStored: (objects) => this.#overrides?.mergeInto(objects, "stored"),
+      withStored: (objects) => this.#overrides?.mergeInto(objects, "stored") ?? objects,
     });
   }
 
@@ -216,7 +216,7 @@ export class Pipeline {
 
   /** Merges the active overrides into objects that have not been passed to the engine yet. */
   overridden(objects: readonly ManifestObject[]): readonly ManifestObject[] {
-    return this.#overrides?.mergeInto(objects).objects ?? objects;
+    return this.#overrides?.mergeInto(objects) ?? objects;
   }
 
   /**
@@ -303,7 +303,7 @@ export class Pipeline {
     // pinned or has outdated files, because it runs a stored revision instead. A one-shot command uses only what the cluster
     // has stored.
     const following = packages.filter(({ name }) => this.#ports.isFollowing?.(name) !== false);
-    if (!this.#ports.isSinglePass) this.#earlier.remember(snapshot, following);
+    if (!this.#ports.isSinglePass) this.#earlier.remember(snapshot.objects, following);
     const labelled = desiredAddons(snapshot, applySet);
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");
     const addons = { ...labelled, input: { ...labelled.input, isEmptyMeant } };

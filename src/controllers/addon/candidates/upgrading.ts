@@ -2,7 +2,7 @@
 // unnecessary. The edited overrides must not reach the old version while the new one is being rendered or runs its pre hooks.
 import { throwIfAborted, withTimeout } from "../../../async/index.ts";
 import type { Revision, RevisionStore } from "../../../history/index.ts";
-import { type ManifestObject, type ManifestSnapshot, namespaceOf } from "../../../manifest/index.ts";
+import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
 import type { PackageView } from "./package-view.ts";
@@ -12,17 +12,15 @@ export interface EarlierOverridesPorts {
   /** Undefined if no revisions are kept. */
   readonly revisions: Pick<RevisionStore, "list" | "load"> | undefined;
   /** Merges the overrides that were last read from the cluster into objects. */
-  readonly withStored: (objects: readonly ManifestObject[]) => Merged | undefined;
+  readonly withStored: (objects: readonly ManifestObject[]) => readonly ManifestObject[];
 }
 
-/** Objects with their overrides. Those that are disabled are missing, and so are those that `problems` names. */
-type Merged = Pick<ManifestSnapshot, "objects" | "problems">;
-
-interface Applied extends Merged {
+interface Applied {
+  readonly objects: readonly ManifestObject[];
   readonly packages: readonly PackageView[];
 }
 
-const NOTHING: Applied = { objects: [], problems: [], packages: [] };
+const NOTHING: Applied = { objects: [], packages: [] };
 
 /** The timeout for reading the newest revision. A hanging read must not block the set. */
 const READ_WITHIN_MS = 5_000;
@@ -48,8 +46,8 @@ export class EarlierOverrides {
   }
 
   /** Remembers the objects that are passed to the engine. `packages` are those that follow the source. */
-  remember({ objects, problems }: Merged, packages: readonly PackageView[]): void {
-    this.#applied = { objects, problems, packages };
+  remember(objects: readonly ManifestObject[], packages: readonly PackageView[]): void {
+    this.#applied = { objects, packages };
     if (packages.length > 0 && !packages.some(isUpgrading)) this.#newest = undefined;
   }
 
@@ -72,43 +70,39 @@ export class EarlierOverrides {
 
   /** Returns `objects`, except that those of packages in an upgrade keep their earlier overrides. */
   keptIn(objects: readonly ManifestObject[], packages: readonly PackageView[]): readonly ManifestObject[] {
-    const upgrading = new Map(packages.filter(isUpgrading).map((view) => [view.name, this.#earlierOf(view)]));
+    const upgrading = new Map(
+      packages.filter(isUpgrading).flatMap((view) => {
+        const own = this.#objectsOf(view)?.filter((object) => object.package?.name === view.name);
+        return own === undefined
+          ? []
+          : [[view.name, { view, earlier: new Map(own.map((each) => [keyOf(each), each])) }]];
+      }),
+    );
     if (upgrading.size === 0) return objects;
-    return objects.flatMap((object) => upgrading.get(object.package?.name ?? "")?.(object) ?? object);
-  }
-
-  /** Returns a function that maps an object of the package to its earlier form, or to nothing if it was disabled. */
-  #earlierOf(view: PackageView): (object: ManifestObject) => readonly ManifestObject[] {
-    const merged = this.#mergedOf(view);
-    if (merged === undefined) return (object) => [object];
-    const own = merged.objects.filter((object) => object.package?.name === view.name);
-    const earlier = new Map(own.map((object) => [keyOf(object), object]));
-    const hadError = ({ kind, name }: ManifestObject): boolean =>
-      merged.problems.some(({ identity }) => identity?.kind === kind && identity.name === name);
-    return (object) => {
+    return objects.flatMap((object) => {
+      const { view, earlier } = upgrading.get(object.package?.name ?? "") ?? {};
       // Once the new version is rendered, its `crds/` folder is applied, because the pre hooks need it.
-      if (view.state !== "rendering" && isFromCrds(object)) return [object];
+      if (earlier === undefined || (view?.state !== "rendering" && isFromCrds(object))) return object;
       const old = earlier.get(keyOf(object));
-      if (old === undefined) return hadError(object) ? [object] : [];
-      return [old.digest === object.digest ? object : old];
-    };
+      // A disabled Job stays disabled, because running it cannot be undone. Omitting other objects could prune them.
+      if (old === undefined) return object.kind === "Job" ? [] : object;
+      return old.digest === object.digest ? object : old;
+    });
   }
 
   /** Objects that include those of the package's active render, with the overrides that were last applied to them. */
-  #mergedOf({ name, rendered, renderId, keys, objects }: PackageView): Merged | undefined {
+  #objectsOf({ name, rendered, renderId, keys, objects }: PackageView): readonly ManifestObject[] | undefined {
     const [before, newest] = [this.#rememberedAs(name), this.#newest];
     if (rendered === undefined) return undefined;
     if (before !== undefined)
-      return before.rendered === rendered && before.renderId === renderId ? this.#applied : undefined;
+      return before.rendered === rendered && before.renderId === renderId ? this.#applied.objects : undefined;
     // Prefer the newest revision to the stored overrides, which may have been edited during the upgrade.
     const isRecorded =
       newest?.renders?.[name] !== undefined &&
       newest.renders[name] === renderId &&
       newest.inputs?.[name] === keys?.rendered &&
-      newest.incomplete?.includes(name) !== true &&
       !unrecordedSince(newest.revision, this.#unrecorded).includes(name);
-    if (!isRecorded) return this.#ports.withStored(objects);
-    return { objects: newest.contents.map(({ manifest }) => manifest), problems: [] };
+    return isRecorded ? newest.contents.map(({ manifest }) => manifest) : this.#ports.withStored(objects);
   }
 
   #rememberedAs(name: string): PackageView | undefined {

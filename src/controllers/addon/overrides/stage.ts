@@ -241,15 +241,12 @@ export class OverrideStage {
    * Applies overrides to objects that do not come from the add-on directory. Omits objects that are disabled or fail to
    * merge. `stored` selects the overrides that were last read from the cluster, if any were.
    */
-  mergeInto(
-    objects: readonly ManifestObject[],
-    which: "active" | "stored" = "active",
-  ): Pick<ManifestSnapshot, "objects" | "problems"> {
-    if (this.#taken === undefined) return { objects, problems: [] };
+  mergeInto(objects: readonly ManifestObject[], which: "active" | "stored" = "active"): readonly ManifestObject[] {
+    if (this.#taken === undefined) return objects;
     const { addons, read } = this.#taken;
     const overrides = (which === "stored" ? this.#loaded : undefined) ?? read.overrides;
     const context = { defaultNamespace: this.#ports.defaultNamespace, isPartial: true, hidden: [] };
-    return overrideObjects({ ...addons.files, objects }, overrides, context);
+    return overrideObjects({ ...addons.files, objects }, overrides, context).objects;
   }
 
   /** Stores the active files if they have changed. Never rejects: see {@link storeError}. */
