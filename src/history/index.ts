@@ -84,3 +84,4 @@ export { failuresName, overridesName, renderName } from "./revision-secrets.ts";
 export { type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
 export { unservedKinds } from "./served.ts";
 export { FIRST_REVISION, listedRevisions, oldestListed } from "./set-history.ts";
+export { type StuckObjects, waitingAddons } from "./unapplied-addons.ts";

@@ -34,7 +34,7 @@ import {
 } from "./revision-secrets.ts";
 import type { SecretStoreOptions } from "./secret-store.ts";
 import { SecretStore } from "./secret-store.ts";
-import { type StuckObjects, unappliedAddons } from "./unapplied-addons.ts";
+import { type StuckObjects, unappliedAddons, waitingAddons } from "./unapplied-addons.ts";
 
 /** The options that locate the stored revisions of an add-on set. */
 export type RevisionStoreOptions = SecretStoreOptions;
@@ -147,11 +147,11 @@ export class RevisionStore {
       const known = await this.#marks(signal);
       const last = known.at(-1)?.summary;
       const isSame = last?.digest === digest && !last.isImported && hasSameSource(draft, last);
-      const isStuck = (addon: string): boolean => [...(draft.stuck?.values() ?? [])].includes(addon);
+      const waiting = waitingAddons(draft);
       if (
         isSame &&
         hasSameInputs(draft, last) &&
-        (last.unapplied ?? []).every(isStuck) &&
+        (last.unapplied ?? []).every((addon) => waiting.has(addon)) &&
         (layout === undefined || (last.layout ?? (await this.#layoutOf(last.revision, signal))) === layout)
       )
         return { summary: last, isNew: false, total: known.length };

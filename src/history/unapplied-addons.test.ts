@@ -18,7 +18,13 @@ it.each([
     stuck: ["Deployment/a"],
     expected: false,
   },
-  { what: "its workload stays stuck", changed: ["ConfigMap/a"], stuck: ["Deployment/a"], was: true, expected: true },
+  {
+    what: "only an earlier change of its workload is stuck",
+    changed: ["ConfigMap/a"],
+    stuck: ["Deployment/a"],
+    was: true,
+    expected: false,
+  },
   { what: "its retry is queued", changed: [], stuck: [], unfinished: ["db.yaml"], was: true, expected: true },
   { what: "nothing is stuck any more", changed: [], stuck: [], was: true, expected: false },
 ])("an add-on is unapplied if $what: $expected", ({ changed, stuck, unfinished = [], was, expected }) => {

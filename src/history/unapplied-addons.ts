@@ -8,7 +8,7 @@ export interface StuckObjects {
   readonly stuck?: ReadonlyMap<string, string>;
   /** The keys in `stuck` whose objects are paused. Default: none. */
   readonly paused?: readonly string[];
-  /** The add-ons with writes that are still queued, and so may turn out to be stuck. Default: none. */
+  /** The add-ons with changes that are still queued, and so may turn out to be stuck. Default: none. */
   readonly unfinished?: readonly string[];
   /** Whether an object is a workload that keeps running, unlike a Job. Default: none is. */
   readonly isWorkload?: (key: string) => boolean;
@@ -24,23 +24,30 @@ interface Comparison {
 /** Maximum number of unapplied add-ons in a summary. The summary is an annotation, whose size is limited. */
 const MAX_UNAPPLIED = 1_000;
 
+/** The add-ons that have an object which is paused, has failed or is queued. Such an add-on stays unapplied. */
+export function waitingAddons({ stuck = new Map(), unfinished = [] }: StuckObjects): ReadonlySet<string> {
+  return new Set([...stuck.values(), ...unfinished]);
+}
+
 /**
- * The add-ons whose new version does not run. If one of an add-on's workloads is stuck, only its workloads count as its
+ * The add-ons whose new version does not run. If a change of a workload is stuck, only the add-on's workloads count as its
  * objects here. An add-on is included in any of these cases:
  * - It changed, and all its changed objects are paused or failed.
- * - It is unchanged and was unapplied in the previous revision, and one of its objects is still paused, failed or queued.
+ * - It is unchanged, was unapplied in the previous revision, and is one of the {@link waitingAddons}.
  * - This is the first revision, and one of its changes is paused. The first case would miss such an add-on, because a first
  *   revision counts every object as changed, even objects that were already in the cluster.
  */
-export function unappliedAddons(
-  { stuck = new Map(), paused = [], unfinished = [], isWorkload = () => false }: StuckObjects,
-  { difference, index, before }: Comparison,
-): readonly string[] {
-  const waiting = new Set([...stuck.values(), ...unfinished]);
+export function unappliedAddons(objects: StuckObjects, { difference, index, before }: Comparison): readonly string[] {
+  const [{ stuck = new Map<string, string>(), paused = [], isWorkload = () => false }, waiting] = [
+    objects,
+    waitingAddons(objects),
+  ];
   if (waiting.size === 0) return [];
-  const withStuckWorkload = new Set([...stuck].flatMap(([key, addon]) => (isWorkload(key) ? addon : [])));
   const addons = new Set(before?.unapplied?.filter((addon) => waiting.has(addon)));
   const changed = [...difference.added, ...difference.changed];
+  const withStuckWorkload = new Set(
+    changed.flatMap((key) => (stuck.has(key) && isWorkload(key) ? stuck.get(key) : [])),
+  );
   for (const key of changed) if (stuck.has(key)) addons.add(stuck.get(key) ?? "");
   for (const key of changed) {
     const entry = index.entries.get(key);

@@ -1,8 +1,8 @@
 import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
-import { type DesiredSet, type Engine, isLongRunning } from "../../../engine/index.ts";
+import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { Journal, RevisionDraft, RevisionStore, RevisionSummary } from "../../../history/index.ts";
-import { layoutDigest, setDigest, whyIncomplete } from "../../../history/index.ts";
+import { layoutDigest, setDigest, waitingAddons, whyIncomplete } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { type Digest, equalJson } from "../../../object/index.ts";
@@ -15,6 +15,7 @@ import type { Retention } from "./retention.ts";
 import { describeVersions } from "./revision-details.ts";
 import { type SourcePorts, sourceBesideRevisions } from "./revision-source.ts";
 import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
+import { stuckObjectsOf } from "./stuck-objects.ts";
 import type { UnrecordedVersions } from "./unrecorded-versions.ts";
 
 /** The dependencies of {@link RevisionRecorder}. */
@@ -197,22 +198,9 @@ export class RevisionRecorder {
   /** Whether an add-on that the newest revision lists as unapplied has been applied since. */
   #hasBeenApplied(): boolean {
     const { unapplied = [] } = this.#newest ?? {};
-    const waiting = new Set(unapplied.length === 0 ? [] : this.#stuck().values());
+    if (unapplied.length === 0) return false;
+    const waiting = waitingAddons(stuckObjectsOf(this.#ports.engine));
     return unapplied.some((addon) => !waiting.has(addon));
-  }
-
-  /** The objects that are not applied because of a pause or a failure, as a map from object key to add-on. */
-  #stuck(): ReadonlyMap<string, string> {
-    const { engine } = this.#ports;
-    const { failures, paused } = engine.status();
-    const rows = [...failures.keys(), ...paused.map(({ step }) => step.key)].map((key) => engine.object(key));
-    return new Map(
-      rows.flatMap((row) =>
-        row?.desired === undefined || row.live?.applied === row.desired.digest
-          ? []
-          : [[row.key, addonOf(row.desired.manifest)]],
-      ),
-    );
   }
 
   #awaitsRenders(decided: Decided, isLast: boolean): boolean {
@@ -334,20 +322,14 @@ export class RevisionRecorder {
   ): Promise<void> {
     const { store, engine, clock, log, instance, limit, retention, journal, onRevision } = this.#ports;
     journal?.flush();
-    const [{ failures, paused }, stuck] = [engine.status(), this.#stuck()];
     const draft = {
       ...describeVersions(desired, decided, { limit, ...(incomplete && { incomplete }) }),
       ...digests,
       objects,
       now: clock.now(),
       instance,
-      failed: failures.size,
-      stuck,
-      paused: paused.map(({ step }) => step.key).filter((key) => stuck.has(key)),
-      unfinished: engine
-        .plan()
-        .steps.flatMap(({ key }) => (desired.objects.has(key) ? (engine.addonOf(key) ?? []) : [])),
-      isWorkload: (key: string) => isLongRunning(desired.objects.get(key)?.ref ?? { group: "", kind: "" }),
+      failed: engine.status().failures.size,
+      ...stuckObjectsOf(engine),
       unpruned: unprunedIn(objects, desired, this.#ports.evidence),
       journal: journal?.state.tail,
     };

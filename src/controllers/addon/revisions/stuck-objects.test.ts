@@ -1,0 +1,24 @@
+import { expect, it } from "vitest";
+import { stuckObjectsOf } from "./stuck-objects.ts";
+
+it("counts queued, paused and failed changes, but not the repair of drift", () => {
+  const object = (key: string) => ({
+    desired: { digest: "new", manifest: { origin: { file: `${key}.yaml` } } },
+    live: { applied: key.startsWith("drift") ? "new" : "old" },
+  });
+  const engine = {
+    object,
+    plan: () => ({ steps: [{ key: "queued" }, { key: "drift" }] }),
+    status: () => ({
+      failures: new Map([
+        ["failed", {}],
+        ["drift-failed", {}],
+      ]),
+      paused: [{ step: { key: "paused" } }, { step: { key: "drift-paused" } }],
+    }),
+  };
+
+  const { stuck, paused, unfinished } = stuckObjectsOf(engine as never);
+
+  expect([[...stuck.keys()], paused, unfinished]).toEqual([["failed", "paused"], ["paused"], ["queued.yaml"]]);
+});

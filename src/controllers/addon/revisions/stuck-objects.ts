@@ -1,0 +1,24 @@
+import { type Engine, isLongRunning } from "../../../engine/index.ts";
+import type { StuckObjects } from "../../../history/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
+
+/** The desired objects whose change is not applied yet. Drift does not count: the object's change was applied before. */
+export function stuckObjectsOf(engine: Pick<Engine, "desired" | "status" | "plan" | "object">): Required<StuckObjects> {
+  const unapplied = (keys: readonly string[]): readonly (readonly [key: string, addon: string])[] =>
+    keys.flatMap((key) => {
+      const { desired, live } = engine.object(key) ?? {};
+      return desired === undefined || live?.applied === desired.digest ? [] : [[key, addonOf(desired.manifest)]];
+    });
+  const plan = engine.plan();
+  const status = engine.status(plan);
+  const paused = unapplied(status.paused.map(({ step }) => step.key));
+  return {
+    stuck: new Map([...unapplied([...status.failures.keys()]), ...paused]),
+    paused: paused.map(([key]) => key),
+    unfinished: unapplied(plan.steps.map(({ key }) => key)).map(([, addon]) => addon),
+    isWorkload(key) {
+      const ref = engine.desired.objects.get(key)?.ref;
+      return ref !== undefined && isLongRunning(ref);
+    },
+  };
+}
