@@ -109,6 +109,22 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
     expect((await run("apply DIR --timeout 1s")).out).toMatch(/ConfigMap default\/app +paused until/);
   });
 
+  it("is upgraded by a revert that also drops the override which hid the last upgrade", async () => {
+    const path = "db/chart/templates/web.yaml";
+    const head = "apiVersion: apps/v1, kind: Deployment, metadata: {name: web, namespace: default}";
+    const pod = (image: string): string => `spec: {containers: [{name: a, image: "${image}"}]}`;
+    const web = `{${head}, spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, ${pod("a:{{ .Values.v }}")} } } }\n`;
+    const pinned = `{${head}, spec: {template: {${pod("a:pinned")}}}}\n`;
+    const { root, run, write } = await inProd({ ...db("one"), [path]: web, [PATCH]: pinned });
+    write(db("two"));
+    await run("apply DIR");
+
+    rmSync(join(root, PATCH));
+    write(db("one"));
+
+    expect((await run("plan DIR")).out).toContain("runs the hook pre-upgrade");
+  });
+
   it("that is reverted after a rollback has its overrides in the plan", async () => {
     const { run, write } = await inProd(db("one"));
     write(db("two"));

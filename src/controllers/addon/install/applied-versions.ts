@@ -242,16 +242,27 @@ export async function stillRuns(
   return runsAll(await locateAll(changesWorkloads ? workloads.flat() : (changed.at(-1) ?? [])));
 }
 
-/** The digests of a render's objects in its last revision. They include the overrides of that time, which may have changed. */
+/**
+ * The digests of a render's objects in its last revision. They include the overrides of that time, which may have changed.
+ * Omits the digests that one of the `later` renders had too, because an override can hide the difference between renders.
+ */
 export async function recordedDigests(
-  { name, id }: { readonly name: string; readonly id: string | undefined },
+  { name, render, later }: { readonly name: string; readonly render: Render; readonly later: readonly Render[] },
   { revisions, signal }: { readonly revisions: RevisionReader | undefined; readonly signal: AbortSignal },
 ): Promise<readonly string[]> {
-  if (revisions === undefined || id === undefined) return [];
+  if (revisions === undefined) return [];
+  const digestsIn = async (chosen: readonly RevisionSummary[]): Promise<readonly string[]> => {
+    const members = await Promise.all(chosen.map(({ revision }) => revisions.members(revision, signal)));
+    return members.flatMap((each) =>
+      [...each.values()].flatMap((entry) => (addonOfEntry(entry) === name ? entry.digest : [])),
+    );
+  };
   try {
-    const last = (await revisions.list(signal)).findLast(({ renders }) => renders?.[name] === id);
-    const entries = last === undefined ? [] : [...(await revisions.members(last.revision, signal)).values()];
-    return entries.flatMap((entry) => (addonOfEntry(entry) === name ? entry.digest : []));
+    const all = await revisions.list(signal);
+    const having = (of: readonly Render[]): readonly RevisionSummary[] =>
+      all.filter(({ renders }) => of.some(({ id }) => id !== undefined && renders?.[name] === id));
+    const shared = new Set(await digestsIn(having(later)));
+    return (await digestsIn(having([render]).slice(-1))).filter((digest) => !shared.has(digest));
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
     return [];

@@ -149,7 +149,7 @@ async function isRunning(
   const between = earlier.slice(earlier.findLastIndex((each) => isSameRender(each, render)) + 1);
   const later = [...(await earlierOf({ earlier: between }, { ports, term })), active];
   const context = { ...ports, ...term };
-  return stillRuns(render, later, { ...context, recorded: await recordedDigests({ name, id: render.id }, context) });
+  return stillRuns(render, later, { ...context, recorded: await recordedDigests({ name, render, later }, context) });
 }
 
 /**
