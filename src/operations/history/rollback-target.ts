@@ -25,24 +25,29 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
   const versions = [...stored.entries()].filter(
     ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
   );
+  const isRejected = (version: AddonInRevision): boolean => rejected.some((each) => wasRejected(version, each));
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, version]) => {
     // Versions that were rolled back automatically are normally skipped. Make an exception for the running version: if it
     // runs despite such a rollback, a user may have restored it with `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
-    const isAllowed = isRunning || !rejected.some((each) => wasRejected(version, each));
-    return canRestore(version.members) && isApplied(stored, at) && !isContinued(stored, at) && isAllowed;
+    const isAllowed = isRunning || !isRejected(version);
+    return canRestore(version.members) && isApplied(stored, at) && !isContinued(stored, at, isRejected) && isAllowed;
   });
   return found?.[1].summary.revision;
 }
 
 /**
- * Whether the version at `stored[at]` kept running through later changes. For example, the source went from A to B and back
- * to A, but B was never applied.
+ * Whether the version at `stored[at]` runs again after changes that do not count. For example, the source went from A to B
+ * and back to A, but B was never applied, or was rolled back automatically.
  */
-function isContinued(stored: readonly AddonInRevision[], at: number): boolean {
+function isContinued(
+  stored: readonly AddonInRevision[],
+  at: number,
+  isRejected: (version: AddonInRevision) => boolean,
+): boolean {
   const later = [...stored.entries()].filter(([index, { change }]) => index > at && change !== undefined);
   const returned = later.findIndex(
-    ([index, { members }]) => canRestore(members) && outcomeOf(stored, index) !== "abandoned",
+    ([index, each]) => canRestore(each.members) && outcomeOf(stored, index) !== "abandoned" && !isRejected(each),
   );
   // To identify the version, use the last revision that contains it, not the first (`stored[at]`). An object may have moved
   // to another add-on in between. That changes the version's digest, but does not count as a new version.
