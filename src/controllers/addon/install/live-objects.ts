@@ -43,6 +43,11 @@ export interface LiveObjects {
    */
   isUninstalled(name: string): boolean;
   /**
+   * Whether the workloads among these objects of the package were deleted, and every other object is held by a prune rule
+   * or declared by another add-on. That add-on may be paused, so the object can keep the package's annotation for long.
+   */
+  isUninstalledExceptHeld(name: string, objects?: readonly ManifestObject[]): boolean;
+  /**
    * Like `isUninstalled`, but objects may still be terminating, because a post-delete hook may be needed to remove
    * their finalizers.
    */
@@ -105,6 +110,14 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
         all.some((each) => each.kind === "waiting" && each.filter === HOOKS_FIRST)
       );
     },
+    isUninstalledExceptHeld(name, objects = []) {
+      // Look the workloads up by key too, because they may keep running in another add-on.
+      const workloads = objects.map(refOfManifest).filter(isLongRunning).map(refKey);
+      const isLeft = ({ key, ref }: LiveRecord): boolean =>
+        !isLongRunning(ref) && (engine.desired.objects.has(key) || staysForNow(engine.statusOfObject(key)));
+      const areGone = workloads.length > 0 && workloads.every((key) => engine.object(key)?.live === undefined);
+      return engine.health.isSynced && areGone && objectsOf(name).every(isLeft);
+    },
     isDeleted: (name) =>
       engine.health.isSynced &&
       objectsOf(name).every(
@@ -136,6 +149,10 @@ function isDone({ key, desired, live, decision, failure }: ObjectRow, { event }:
   // previous render must not block the upgrade that fixes it.
   const isStuck = failure !== undefined || decision.kind === "blocked" || decision.kind === "paused";
   return isStuck && event.startsWith("pre-") && !isFromCrds(desired.manifest);
+}
+
+function staysForNow(status: ObjectStatus): boolean {
+  return status.kind === "waiting" ? status.reason !== undefined : status.kind === "kept" || status.kind === "ignored";
 }
 
 function staysForGood(objectStatus: ObjectStatus): boolean {

@@ -39,6 +39,8 @@ interface ChangeContext {
   readonly term: Term;
   /** True to render as `keelson plan` does. */
   readonly isPlan: boolean;
+  /** True if the package was uninstalled, so that its remaining objects do not make it count as installed. */
+  readonly isReinstalled?: boolean;
 }
 
 /** Updates a record for a change that needs no render. */
@@ -197,7 +199,8 @@ async function reinstalledRecord(
   const { name } = record;
   if (active?.input === found.input)
     return withRender({ ...record, active: undefined }, await withLiveHookSecrets(active, term), randomUUID());
-  if (!(await hasLeftovers(record, term))) return renderedRecord({ ...record, active: undefined }, found, context);
+  if (!(await hasLeftovers(record, term)))
+    return renderedRecord({ ...record, active: undefined }, found, { ...context, isReinstalled: true });
   const accepted = acceptedRelease(ports.situation());
   if (accepted === undefined && active?.namespace === found.descriptor.metadata.namespace) {
     const message = `the uninstall of package ${name} left its volumes and their generated passwords, and its input has changed since. Nothing was written: restore its earlier chart and values, delete the leftovers with keelson prune ${name}, or install it with new generated values with keelson adopt helm/${name}`;
@@ -248,7 +251,9 @@ export async function renderedRecord(
   const { namespace } = found.descriptor.metadata;
   // If the record was lost, treat the package as installed when it has live objects: its install hooks have already run.
   const wasInstalled =
-    before.isInstalled || owesHooks === true || (latestOf(before) === undefined && live.isRunning(name));
+    before.isInstalled ||
+    owesHooks === true ||
+    (latestOf(before) === undefined && context.isReinstalled !== true && live.isRunning(name));
   const record = { ...before, next: undefined, run: undefined, refreshed: refresh, isInstalled: wasInstalled };
   if (found.tree === undefined)
     return withRender(record, { ...detailsOf(found), objects: renderManifests(found), hooks: [] }, "");

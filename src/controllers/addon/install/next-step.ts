@@ -249,16 +249,23 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
   const { name, run } = record;
   if (run !== undefined && isRemoval(run)) return isDue(record, situation, live) ? { kind: "hook", run } : undefined;
   if (hasDeleteHooks(record, situation) && live.isRemovalConfirmed(name)) return { kind: "uninstall" };
-  if (situation.isRemoved !== true || situation.isPaused || !live.isUninstalled(name)) return undefined;
+  if (situation.isRemoved !== true || situation.isPaused) return undefined;
+  // Mark the package as uninstalled once its workloads are gone, so that a return runs its install hooks. A held deletion
+  // could delay that indefinitely.
+  const isEnded =
+    live.isUninstalled(name) ||
+    (!hasDeleteHooks(record, situation) && live.isUninstalledExceptHeld(name, record.active?.objects));
+  if (!isEnded) return undefined;
   return record.isUninstalled === true && keepsRender(record, live) ? undefined : { kind: "forget" };
 }
 
 /**
- * Whether to keep an uninstalled package's render. It is kept while any of its generated password Secrets still exists.
- * Keelson does not watch Secrets that hooks created, so it assumes that they exist while the package has
- * PersistentVolumeClaims.
+ * Whether to keep an uninstalled package's render. It is kept while one of its objects may still be deleted, or any of its
+ * generated password Secrets exists. Keelson does not watch Secrets that hooks created, so it assumes that they exist while
+ * the package has PersistentVolumeClaims.
  */
 export function keepsRender(record: PackageRecord, live: LiveObjects): boolean {
+  if (!live.isUninstalled(record.name)) return true;
   // An EnsureExists package needs no stored render, because an uninstall deletes none of its objects. If the package is
   // added again, Keelson takes over those objects with their live values.
   const own = record.active?.isEnsureExists === true ? [] : passwordsOf(record);
