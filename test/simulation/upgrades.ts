@@ -28,8 +28,8 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   await world.stop(leader);
   world.start(leader);
   // The previous Keelson release deletes old revisions when it stores a new one, so earlier versions of any add-on may be
-  // gone. With "idle" nothing was upgraded, so it stored no revision.
-  if (how !== "idle") simulation.beliefs.mayLackVersions = true;
+  // gone. With "idle" it stores one only beside a broken chart, for whose files it computes another digest.
+  if (how !== "idle" || simulation.beliefs.hasBrokenNeighbour) simulation.beliefs.mayLackVersions = true;
   if (how !== "image") return;
   await simulation.settle();
   await change(simulation, source, addon);
