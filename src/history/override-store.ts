@@ -34,6 +34,8 @@ const CONTENT = v.pipe(
     mounts: v.array(v.string()),
     generation: v.optional(v.string()),
     environment: v.optional(v.array(v.string())),
+    /** Where some builds have stored the digests instead of in the annotation. */
+    earlier: v.optional(v.array(v.string())),
   }),
 );
 
@@ -70,9 +72,9 @@ export class OverrideStore {
         name: secret.metadata.annotations?.[OVERRIDES] ?? "",
         chunks: [packedValueOf(secret)],
       });
-      const { files, ...rest } = v.parse(CONTENT, text);
+      const { files, earlier = [], ...rest } = v.parse(CONTENT, text);
       const decoded = new Map(files.map(([path, bytes]) => [path, Buffer.from(bytes, "latin1")]));
-      const digests = secret.metadata.annotations?.[DIGESTS]?.split(",") ?? [];
+      const digests = secret.metadata.annotations?.[DIGESTS]?.split(",") ?? earlier;
       return { overrides: { files: decoded, digests, ...rest }, digest: digestOfJson(text) };
     } catch (error) {
       if (isKeelsonError(error, "Unreadable") || v.isValiError(error)) return undefined;

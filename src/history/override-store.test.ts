@@ -1,0 +1,41 @@
+import { expect, it, onTestFinished } from "vitest";
+import { clientOfServer, startServer } from "../setup/index.ts";
+import { OverrideStore } from "./override-store.ts";
+
+const { signal } = new AbortController();
+const stored = (text: string, digests: string[]) => ({
+  files: new Map([["a.yaml", Buffer.from(text)]]),
+  mounts: [],
+  digests,
+});
+const PATH = "/api/v1/namespaces/keelson-system/secrets/keelson-overrides";
+
+async function setUp() {
+  const server = await startServer({ controllers: false });
+  const client = clientOfServer(server);
+  onTestFinished(async () => {
+    client.close();
+    await server.close();
+  });
+  const open = () => new OverrideStore({ client, set: "", namespace: "keelson-system" });
+  const store = open();
+  await store.save(stored("one", ["a"]), signal);
+  return { client, store, open };
+}
+
+it("keeps the digests when a writer that does not know them applies the Secret", async () => {
+  const { open } = await setUp();
+
+  await open().save(stored("two", []), signal);
+
+  expect(await open().load(signal)).toMatchObject(stored("two", ["a"]));
+});
+
+it("stores the digests again with a lost Secret", async () => {
+  const { client, store, open } = await setUp();
+  await client.raw("DELETE", PATH);
+
+  await store.save(stored("one", ["a"]), signal, true);
+
+  expect(await open().load(signal)).toMatchObject(stored("one", ["a"]));
+});
