@@ -234,8 +234,8 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     weight: 5,
     variants: ["addon", "all"],
     play: async (simulation, addon, { how }) => {
-      if (how === "addon") await order(simulation, addon, "resume");
-      else if ((await simulation.command(["resume"])).code === 0) resumedAll(simulation);
+      if (how === "all" && (await simulation.command(["resume"])).code === 0) resumedAll(simulation);
+      if (how === "addon" && !hasLostName(simulation, addon)) await order(simulation, addon, "resume");
     },
   },
   "pause-or-unpause": {
