@@ -143,7 +143,8 @@ export class SetClaim {
         await this.#guard.announce(signal);
         changeLog.clear("claim");
         changeLog.clear("waiting");
-        if (isActing) engine.setPrune(true);
+        // Enable pruning even if this claim never failed, because a claim in an earlier leadership term may have.
+        engine.setPrune(true);
         ready();
         return;
       } catch (error) {
