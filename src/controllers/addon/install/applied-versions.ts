@@ -93,8 +93,7 @@ async function notYetReplaced(
     // restored from a backup but the revision history was not.
     const last = all.findLastIndex(({ renders }) => renders?.[name] === id);
     for (const { revision, failed, unapplied } of all.slice(0, last < 0 ? undefined : last + 1).toReversed()) {
-      for (const entry of (await store.members(revision, signal)).values())
-        if (addonOfEntry(entry) === name) digests.add(entry.digest);
+      for (const digest of await digestsIn(revision, name, { revisions: store, signal })) digests.add(digest);
       // Stop at the newest revision that contains the package and was fully applied. The latest revisions may lack the
       // package, if it was removed and its prune is held.
       if (digests.size > 0 && failed === 0 && unapplied?.includes(name) !== true) break;
@@ -163,10 +162,8 @@ export async function renderedIn(
   { revisions, signal }: { readonly revisions: RevisionReader | undefined; readonly signal: AbortSignal },
 ): Promise<{ readonly revision: RevisionSummary; readonly isRestored?: boolean; readonly isUncertain?: boolean }> {
   if (revisions === undefined || running.inputs?.[name] !== undefined) return { revision: running };
-  const contentOf = async ({ revision }: RevisionSummary): Promise<string> => {
-    const entries = [...(await revisions.members(revision, signal)).values()];
-    return entries.flatMap((entry) => (addonOfEntry(entry) === name ? entry.digest : [])).join();
-  };
+  const contentOf = async ({ revision }: RevisionSummary): Promise<string> =>
+    (await digestsIn(revision, name, { revisions, signal })).join();
   try {
     const [content, all] = [await contentOf(running), await revisions.list(signal)];
     const [first, next] = await firstStretch(all, async (each) => (await contentOf(each)) === content);
@@ -251,18 +248,14 @@ export async function recordedDigests(
   { revisions, signal }: { readonly revisions: RevisionReader | undefined; readonly signal: AbortSignal },
 ): Promise<readonly string[]> {
   if (revisions === undefined) return [];
-  const digestsIn = async (chosen: readonly RevisionSummary[]): Promise<readonly string[]> => {
-    const members = await Promise.all(chosen.map(({ revision }) => revisions.members(revision, signal)));
-    return members.flatMap((each) =>
-      [...each.values()].flatMap((entry) => (addonOfEntry(entry) === name ? entry.digest : [])),
-    );
-  };
+  const digestsOfAll = async (chosen: readonly RevisionSummary[]): Promise<readonly string[]> =>
+    (await Promise.all(chosen.map(({ revision }) => digestsIn(revision, name, { revisions, signal })))).flat();
   try {
     const all = await revisions.list(signal);
     const having = (of: readonly Render[]): readonly RevisionSummary[] =>
       all.filter(({ renders }) => of.some(({ id }) => id !== undefined && renders?.[name] === id));
-    const shared = new Set(await digestsIn(having(later)));
-    return (await digestsIn(having([render]).slice(-1))).filter((digest) => !shared.has(digest));
+    const shared = new Set(await digestsOfAll(having(later)));
+    return (await digestsOfAll(having([render]).slice(-1))).filter((digest) => !shared.has(digest));
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
     return [];
@@ -311,6 +304,16 @@ export async function withLiveHookSecrets(render: Render, term: Term): Promise<R
   });
   // Copy the `objects` array, so that the render is stored again. The store skips a render whose array it has already seen.
   return { ...render, objects: [...render.objects], hooks };
+}
+
+/** The digests of a package's objects in one revision. */
+async function digestsIn(
+  revision: number,
+  name: string,
+  { revisions, signal }: { readonly revisions: RevisionReader; readonly signal: AbortSignal },
+): Promise<readonly string[]> {
+  const entries = [...(await revisions.members(revision, signal)).values()];
+  return entries.flatMap((entry) => (addonOfEntry(entry) === name ? entry.digest : []));
 }
 
 function isReconciled({ labels }: ManifestObject): boolean {
