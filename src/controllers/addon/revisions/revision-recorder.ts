@@ -328,7 +328,6 @@ export class RevisionRecorder {
       objects,
       now: clock.now(),
       instance,
-      failed: engine.status().failures.size,
       ...stuckObjectsOf(engine),
       unpruned: unprunedIn(objects, desired, this.#ports.evidence),
       journal: journal?.state.tail,

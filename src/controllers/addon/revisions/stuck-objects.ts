@@ -1,9 +1,14 @@
 import { type Engine, isLongRunning } from "../../../engine/index.ts";
-import type { StuckObjects } from "../../../history/index.ts";
+import type { RevisionDraft, StuckObjects } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 
-/** The desired objects whose change is not applied yet. Drift does not count: the object's change was applied before. */
-export function stuckObjectsOf(engine: Pick<Engine, "desired" | "status" | "plan" | "object">): Required<StuckObjects> {
+/**
+ * The desired objects whose change is not applied yet. Drift does not count: the object's change was applied before. `failed`
+ * counts all failures, including those of drift repair.
+ */
+export function stuckObjectsOf(
+  engine: Pick<Engine, "desired" | "status" | "plan" | "object">,
+): Required<StuckObjects> & Pick<RevisionDraft, "failed"> {
   const unapplied = (keys: readonly string[]): readonly (readonly [key: string, addon: string])[] =>
     keys.flatMap((key) => {
       const { desired, live } = engine.object(key) ?? {};
@@ -13,6 +18,7 @@ export function stuckObjectsOf(engine: Pick<Engine, "desired" | "status" | "plan
   const status = engine.status(plan);
   const paused = unapplied(status.paused.map(({ step }) => step.key));
   return {
+    failed: status.failures.size,
     stuck: new Map([...unapplied([...status.failures.keys()]), ...paused]),
     paused: paused.map(([key]) => key),
     unfinished: unapplied(plan.steps.map(({ key }) => key)).map(([, addon]) => addon),
