@@ -7,8 +7,8 @@ const map = (v: string, mode?: string) =>
   `---\n{apiVersion: v1, kind: ConfigMap, ${metadata("app", mode)}, data: {v: ${v}}}\n`;
 const claim = (mode?: string, annotations?: string) =>
   `---\n{apiVersion: v1, kind: PersistentVolumeClaim, ${metadata("data", mode, annotations)}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n`;
-const deployment = (tag: string, minReadySeconds = 0, annotations = "") =>
-  `---\n{apiVersion: apps/v1, kind: Deployment, ${metadata("app", "Reconcile", annotations)}, spec: {minReadySeconds: ${minReadySeconds}, selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: "example.test/a:${tag}"}]}}}}\n`;
+const deployment = (tag: string, minReadySeconds = 0) =>
+  `---\n{apiVersion: apps/v1, kind: Deployment, ${metadata("app")}, spec: {minReadySeconds: ${minReadySeconds}, selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: "example.test/a:${tag}"}]}}}}\n`;
 
 /** Applies each text in turn as the add-on `db.yaml`. */
 async function applied(...versions: string[]) {

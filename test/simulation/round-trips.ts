@@ -6,9 +6,14 @@ import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, has } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
+import type { World } from "./world.ts";
 
 const isIdle = (simulation: Simulation): boolean =>
   isPlain(simulation) && !simulation.beliefs.hasBrokenNeighbour && simulation.beliefs.refreshing.size === 0;
+
+function passwordOf({ cluster }: World, { id }: Addon): string | undefined {
+  return cluster.effects.live(`Secret/${id}-generated`)?.data.password;
+}
 
 async function upgrade(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   await change(simulation, changed(simulation.source, addon.id, { release: edited(simulation, addon, how) }), addon);
@@ -40,8 +45,7 @@ async function emptyFile(simulation: Simulation, addon: Addon, how: string): Pro
 async function refreshUnderPin(simulation: Simulation, addon: Addon): Promise<void> {
   if (!isIdle(simulation)) return;
   const { source, beliefs, calm } = simulation;
-  const password = (): string | undefined => calm.cluster.effects.live(`Secret/${addon.id}-generated`)?.data.password;
-  const before = password();
+  const before = passwordOf(calm, addon);
   await upgrade(simulation, addon, "version");
   await simulation.command(["rollback", "ADDON", "--yes"], addon);
   await simulation.settle();
@@ -52,7 +56,11 @@ async function refreshUnderPin(simulation: Simulation, addon: Addon): Promise<vo
     beliefs.commanded(verb, addon.id);
   }
   await simulation.settle();
-  simulation.require(password() !== before, "Truth/refresh", `the refresh of ${addon.id} kept its password`);
+  simulation.require(
+    passwordOf(calm, addon) !== before,
+    "Truth/refresh",
+    `the refresh of ${addon.id} kept its password`,
+  );
 }
 
 /** Rolls back an upgrade whose hook fails. Checks that `keelson wait` accepts the pinned version. */
@@ -87,8 +95,7 @@ async function returnDuringUninstall(simulation: Simulation, addon: Addon): Prom
 async function uninstallAfterRollback(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, addons, beliefs, calm } = simulation;
   if (!isIdle(simulation) || source.owners.claim !== addon.id || addons.some(({ after }) => after === addon.id)) return;
-  const password = (): string | undefined => calm.cluster.effects.live(`Secret/${addon.id}-generated`)?.data.password;
-  const before = password();
+  const before = passwordOf(calm, addon);
   await upgrade(simulation, addon, "version");
   for (const verb of ["rollback", "resume"]) {
     await simulation.command([verb, "ADDON", ...(verb === "rollback" ? ["--yes"] : [])], addon);
@@ -97,7 +104,8 @@ async function uninstallAfterRollback(simulation: Simulation, addon: Addon): Pro
     await change(simulation, changed(source, addon.id, { isRemoved: verb === "rollback" }), addon);
     await simulation.settle();
   }
-  const isBack = calm.cluster.effects.live(`Deployment/${addon.id}`) !== undefined && password() === before;
+  const isBack =
+    calm.cluster.effects.live(`Deployment/${addon.id}`) !== undefined && passwordOf(calm, addon) === before;
   simulation.require(isBack, "Undo/reinstall", `${addon.id} did not return with the password of its claim`);
 }
 
@@ -144,8 +152,7 @@ async function revertPartialUpgrade(simulation: Simulation, addon: Addon, { how 
   if (!isIdle(simulation)) return;
   const { source, calm } = simulation;
   const { id } = addon;
-  const password = (): string | undefined => calm.cluster.effects.live(`Secret/${id}-generated`)?.data.password;
-  const [before, deployment] = [password(), `deployment/${NAMESPACE}/${id}`];
+  const [before, deployment] = [passwordOf(calm, addon), `deployment/${NAMESPACE}/${id}`];
   if (how === "paused") await simulation.command(["pause", deployment]);
   for (let count = 0; count <= n % 2; count += 1) await upgrade(simulation, addon, how === "paused" ? "version" : how);
   const mark = calm.cluster.effects.all.length;
@@ -157,7 +164,7 @@ async function revertPartialUpgrade(simulation: Simulation, addon: Addon, { how 
   await simulation.settle();
   const hooks = calm.cluster.effects.all.slice(mark).filter(({ key }) => key === `Job/${id}-migrate`);
   const message = `the Deployment of ${id} was never upgraded, but the revert replaced its password or ran its migration`;
-  simulation.require(password() === before && hooks.length === 0, "Undo/partial-upgrade", message);
+  simulation.require(passwordOf(calm, addon) === before && hooks.length === 0, "Undo/partial-upgrade", message);
 }
 
 /** In the disturbed run, adds a file that a tool has left in a chart's folder, or removes it again. */
