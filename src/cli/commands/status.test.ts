@@ -98,8 +98,8 @@ describe("keelson wait", () => {
     expect(ran.map(({ code }) => code)).toEqual([0, 4]);
   });
 
-  it("treats in-sync objects as converged, ready or not", async () => {
-    const ran = await runCli(["wait", "--for", "converged", "--timeout", "5s"], { operations: withStatus(report) });
+  it("treats in-sync objects as converged, ready or not, even with a timeout shorter than --stable", async () => {
+    const ran = await runCli(["wait", "--for", "converged", "--timeout", "1s"], { operations: withStatus(report) });
 
     expect(ran).toMatchObject({ code: 0, out: expect.stringMatching(/^Phase: +unhealthy$/m) });
   });

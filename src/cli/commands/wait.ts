@@ -70,7 +70,7 @@ export const waitCommand: Command = {
     // Read the expected manifests once before waiting. If the user lacks permission to read their ConfigMaps, the command
     // then fails now instead of after the wait.
     await wait.delivered.lack(await warnIfNoDaemon(invocation));
-    const end = withTimeout(io.signal, timeoutMs + stableMs);
+    const end = withTimeout(io.signal, timeoutMs);
     while (!end.aborted) {
       const report = await wait.attempt(end);
       if (report === undefined) continue;
@@ -108,8 +108,8 @@ class Wait {
   }
 
   /**
-   * Waits until the condition is met. Resolves to the status if the condition then stays true for long enough, otherwise to
-   * undefined.
+   * Waits until the condition is met, or until `end` aborts. Resolves to the status if the condition then stays true for long
+   * enough, otherwise to undefined. That second wait may continue after `end`.
    */
   async attempt(end: AbortSignal): Promise<StatusReport | undefined> {
     const isMet = await this.#until(end, (report) => {
@@ -122,12 +122,13 @@ class Wait {
     if (rejection !== undefined) throw new KeelsonError("Refused", rejection);
     const [compared, lack] = [this.#versionOf(this.#last), await this.#readLack(this.#last)];
     if (lack !== undefined) this.#showWaiting(lack);
+    const { signal } = this.#invocation.io;
     const hasChanged = await this.#until(
-      withTimeout(end, lack === undefined ? this.#steadyMs : COMPARE_AGAIN_MS),
+      lack === undefined ? withTimeout(signal, this.#steadyMs) : withTimeout(end, COMPARE_AGAIN_MS),
       (report) => this.#lackOf(report) !== undefined || this.#versionOf(report) !== compared,
     );
     const last = this.#last;
-    if (hasChanged || lack !== undefined || end.aborted || last === undefined) return undefined;
+    if (hasChanged || lack !== undefined || signal.aborted || last === undefined) return undefined;
     // Check that the daemon is still running. If it has stopped, this status may be out of date.
     this.#stopped = await stoppedDaemon(this.#invocation, last);
     return (this.#stopped ?? (await this.#readLack(last))) === undefined ? last : undefined;
