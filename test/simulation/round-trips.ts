@@ -4,7 +4,7 @@ import { isPlain } from "./backups.ts";
 import { NAMESPACE } from "./files.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed, has } from "./source.ts";
+import { type Addon, changed, has, isPackage } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 import type { World } from "./world.ts";
 
@@ -167,6 +167,30 @@ async function revertPartialUpgrade(simulation: Simulation, addon: Addon, { how 
   simulation.require(passwordOf(calm, addon) === before && hooks.length === 0, "Undo/partial-upgrade", message);
 }
 
+/**
+ * Upgrades a package and edits its override in one change. The upgrade may have to wait for a pause, or for the upgrade of
+ * its dependency. The edited override must not reach the old version meanwhile.
+ */
+async function upgradeWithOverride(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { source, calm, addons } = simulation;
+  const [{ id }, before] = [addon, simulation.running(addon)];
+  const replicas = 1 + (source.addons[id]!.replicas % 3);
+  let next = changed(source, id, { release: edited(simulation, addon, "version"), replicas });
+  const dependency = addons.find((each) => each.id === addon.after);
+  if (dependency) next = changed(next, dependency.id, { release: edited(simulation, dependency, "version") });
+  const mark = calm.cluster.effects.all.length;
+  if (how === "paused") await simulation.command(["pause", "ADDON"], addon);
+  await change(simulation, next, addon);
+  await simulation.settle();
+  if (how === "paused") await simulation.command(["unpause", "ADDON"], addon);
+  await simulation.settle();
+  const isOld = calm.cluster.effects.all
+    .slice(mark)
+    .some((each) => each.key === `Deployment/${id}` && each.stamp === before);
+  simulation.require(!isOld, "Prediction/override", `the edited override of ${id} was applied to its old version`);
+}
+
 /** In the disturbed run, adds a file that a tool has left in a chart's folder, or removes it again. */
 async function leaveStrayFile(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { disturbed } = simulation;
@@ -188,6 +212,12 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
     fits: (addon) => has(addon, "generated") && !has(addon, "auto-rollback"),
     hasNumber: true,
     play: revertPartialUpgrade,
+  },
+  "upgrade-with-override": {
+    weight: 2,
+    variants: ["following", "paused"],
+    fits: isPackage,
+    play: (simulation, addon, { how }) => upgradeWithOverride(simulation, addon, how!),
   },
   "stray-file": {
     law: "Layout",

@@ -280,8 +280,7 @@ export class SetParts {
         !prune.isOff,
       awaitedBy: (found) => {
         const file = this.pipeline.invalidOverrideOf(found.name);
-        if (file !== undefined) return { awaited: `a fix of ${file}` };
-        return { awaited: this.dependencies.awaitedBy(found), isWaitBrief: !this.dependencies.isUnready(found.name) };
+        return file === undefined ? this.dependencies.awaitedBy(found) : `a fix of ${file}`;
       },
       onChange: () => {
         this.#updatePackages();

@@ -1,5 +1,5 @@
 // One change can both upgrade a package and edit its overrides, for example to drop an override that the new version makes
-// unnecessary. The edited overrides must not reach the old version while the new one is being rendered or runs its pre hooks.
+// unnecessary. The edited overrides must not reach the old version while the new one waits, is rendered or runs its pre hooks.
 import { throwIfAborted, withTimeout } from "../../../async/index.ts";
 import type { Revision, RevisionStore } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
@@ -27,7 +27,7 @@ const READ_WITHIN_MS = 5_000;
 
 /**
  * Keeps the overrides that a package had when its upgrade began. The package gets the current overrides once its new
- * version becomes active, fails, or has to wait for a pause or an unready dependency.
+ * version becomes active or fails.
  */
 export class EarlierOverrides {
   readonly #ports: EarlierOverridesPorts;
@@ -110,9 +110,8 @@ export class EarlierOverrides {
   }
 }
 
-function isUpgrading({ rendered, input, state, waitsFor, isWaitBrief = false }: PackageView): boolean {
-  const isProceeding = state === "progressing" && (waitsFor === undefined || isWaitBrief);
-  return rendered !== input && (state === "rendering" || isProceeding);
+function isUpgrading({ rendered, input, state }: PackageView): boolean {
+  return rendered !== input && (state === "rendering" || state === "progressing");
 }
 
 function keyOf(object: ManifestObject): string {
