@@ -109,20 +109,25 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
     expect((await run("apply DIR --timeout 1s")).out).toMatch(/ConfigMap default\/app +paused until/);
   });
 
-  it("is upgraded by a revert that also drops the override which hid the last upgrade", async () => {
+  it.each([
+    { upgrade: "changed a ConfigMap", more: "", isUpgraded: true },
+    { upgrade: "was rejected", more: "immutable: true\n", isUpgraded: false },
+  ])("is reverted without the override that hid an upgrade which $upgrade", async ({ more, isUpgraded }) => {
+    const template = `${configMap("hook", "1", "helm.sh/hook: pre-upgrade")}${configMap("app", "{{ .Values.v }}")}${more}`;
+    const at = (v: string): Files => ({ ...db(v), "db/chart/templates/all.yaml": template });
     const path = "db/chart/templates/web.yaml";
     const head = "apiVersion: apps/v1, kind: Deployment, metadata: {name: web, namespace: default}";
     const pod = (image: string): string => `spec: {containers: [{name: a, image: "${image}"}]}`;
     const web = `{${head}, spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, ${pod("a:{{ .Values.v }}")} } } }\n`;
     const pinned = `{${head}, spec: {template: {${pod("a:pinned")}}}}\n`;
-    const { root, run, write } = await inProd({ ...db("one"), [path]: web, [PATCH]: pinned });
-    write(db("two"));
+    const { root, run, write } = await inProd({ ...at("one"), [path]: web, [PATCH]: pinned });
+    write(at("two"));
     await run("apply DIR");
 
     rmSync(join(root, PATCH));
-    write(db("one"));
+    write(at("one"));
 
-    expect((await run("plan DIR")).out).toContain("runs the hook pre-upgrade");
+    expect((await run("plan DIR")).out.includes("runs the hook pre-upgrade")).toBe(isUpgraded);
   });
 
   it("that is reverted after a rollback has its overrides in the plan", async () => {

@@ -27,6 +27,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { withOverrides } from "../candidates/pipeline.ts";
 import { inputKey } from "../versions/digests.ts";
+import { byIdentity } from "./object-identity.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import { type AliasedPackage, inMode, mergedOf } from "./record-sync.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
@@ -203,12 +204,12 @@ async function firstStretch(
  * - The new objects are paused, the API server rejected them, or the leader stopped before applying them.
  * - The active render has another namespace or `mode: EnsureExists`, so it never replaces the earlier objects.
  *
- * `recorded` has further digests of the earlier render's objects: see {@link recordedDigests}.
+ * `recorded` has further digests of the earlier render's objects.
  */
 export async function stillRuns(
   earlier: Render,
   later: readonly Render[],
-  context: DryRunContext & { readonly recorded?: readonly string[] },
+  context: DryRunContext & { readonly recorded?: RecordedDigests },
 ): Promise<boolean> {
   const active = later.at(-1);
   if (active === undefined) return false;
@@ -222,7 +223,8 @@ export async function stillRuns(
       objects.filter((each) => !isFromCrds(each)),
       (object) => locate(object, context),
     );
-  const ran = new Set([...known, ...(context.recorded ?? [])]);
+  const { own: recorded = [], shared = [] } = context.recorded ?? {};
+  const ran = new Set([...known, ...recorded]);
   const runs = ({ live }: Located): boolean => ran.has(appliedOf(live) ?? "");
   const runsAll = (all: readonly Located[]): boolean =>
     all.some(runs) && all.every((each) => each.live === undefined || runs(each));
@@ -233,32 +235,43 @@ export async function stillRuns(
   const changed = later.map(({ objects }) =>
     context.overridden(objects).filter((each) => !known.has(each.digest) && isReconciled(each)),
   );
+  const telling = async (objects: readonly ManifestObject[]): Promise<readonly Located[]> =>
+    (await locateAll([...byIdentity(objects).values()])).filter(({ live }) => !shared.includes(appliedOf(live) ?? ""));
+  const hasLongRunning = (objects: readonly ManifestObject[]): boolean =>
+    objects.map(groupVersionKindOf).some(isLongRunning);
   // If each later render changes workloads, those alone show whether any of the renders has taken effect.
-  const workloads = changed.map((objects) => objects.filter((each) => isWorkload(groupVersionKindOf(each))));
-  const changesWorkloads = workloads.every((objects) => objects.map(groupVersionKindOf).some(isLongRunning));
-  return runsAll(await locateAll(changesWorkloads ? workloads.flat() : (changed.at(-1) ?? [])));
+  const workloads = changed.every(hasLongRunning)
+    ? await telling(changed.flat().filter((each) => isWorkload(groupVersionKindOf(each))))
+    : [];
+  const areDecisive = hasLongRunning(workloads.map(({ object }) => object));
+  return runsAll(areDecisive ? workloads : await telling(changed.at(-1) ?? []));
 }
 
-/**
- * The digests of a render's objects in its last revision. They include the overrides of that time, which may have changed.
- * Omits the digests that one of the `later` renders had too, because an override can hide the difference between renders.
- */
+/** The digests of a render's objects in its last revision. They include the overrides of that time, which may have changed. */
+interface RecordedDigests {
+  readonly own: readonly string[];
+  /** The digests that a later render had too, for example because an override hid the difference. They prove nothing. */
+  readonly shared: readonly string[];
+}
+
+/** Reads the digests of `render` from the revisions, and compares them with those of the `later` renders. */
 export async function recordedDigests(
   { name, render, later }: { readonly name: string; readonly render: Render; readonly later: readonly Render[] },
   { revisions, signal }: { readonly revisions: RevisionReader | undefined; readonly signal: AbortSignal },
-): Promise<readonly string[]> {
-  if (revisions === undefined) return [];
+): Promise<RecordedDigests> {
+  if (revisions === undefined) return { own: [], shared: [] };
   const digestsOfAll = async (chosen: readonly RevisionSummary[]): Promise<readonly string[]> =>
     (await Promise.all(chosen.map(({ revision }) => digestsIn(revision, name, { revisions, signal })))).flat();
   try {
     const all = await revisions.list(signal);
     const having = (of: readonly Render[]): readonly RevisionSummary[] =>
       all.filter(({ renders }) => of.some(({ id }) => id !== undefined && renders?.[name] === id));
-    const shared = new Set(await digestsOfAll(having(later)));
-    return (await digestsOfAll(having([render]).slice(-1))).filter((digest) => !shared.has(digest));
+    const ofLater = new Set(await digestsOfAll(having(later)));
+    const digests = await digestsOfAll(having([render]).slice(-1));
+    return { own: digests.filter((each) => !ofLater.has(each)), shared: digests.filter((each) => ofLater.has(each)) };
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
-    return [];
+    return { own: [], shared: [] };
   }
 }
 
