@@ -43,6 +43,38 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that returns", { timeout: 60_000 }, () 
     expect(await password()).toBe(before);
   });
 
+  it("with other values while a deletion is held, is installed, and had kept its hook objects", async () => {
+    const { root, apply, run, json, client } = await cluster();
+    const deployment = (metadata: string, more = ""): string => `---
+{apiVersion: apps/v1, kind: Deployment, metadata: {${metadata}}, spec: {selector: {matchLabels: {a: b}},
+ template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: a${more}}]} } } }\n`;
+    const user = "name: user, namespace: default, labels: {addonmanager.kubernetes.io/mode: Reconcile}";
+    const templates = {
+      "db/chart/templates/all.yaml": `${configMap("a", "{{ .Values.v }}")}${HOOKS.join("")}${deployment("name: db")}`,
+    };
+    const names = async (): Promise<readonly string[]> =>
+      JSON.parse((await client.raw("GET", "/api/v1/namespaces/default/configmaps")).body)
+        .items.map(({ metadata }: { metadata: { name: string } }) => metadata.name)
+        .filter((name: string) => ["a", "pre-install"].includes(name));
+    await apply({
+      ...db("one"),
+      ...templates,
+      "user.yaml": deployment(user, ", envFrom: [{configMapRef: {name: a}}]"),
+    });
+    rmSync(join(root, "db"), { recursive: true });
+    await run("apply -R -f DIR");
+    expect(await names()).toEqual(["a", "pre-install"]);
+
+    writeFiles(root, { ...db("two"), ...templates });
+    expect((await json("plan DIR")).packages).toMatchObject([
+      { action: "install", hooks: ["pre-install ConfigMap pre-install"] },
+    ]);
+
+    for (const path of ["db", "user.yaml"]) rmSync(join(root, path), { recursive: true });
+    await apply();
+    expect(await names()).toEqual([]);
+  });
+
   it("to the namespace in which it still runs, is upgraded there", async () => {
     const { root, apply, run, json } = await cluster();
     await apply(db("one"));

@@ -80,7 +80,7 @@ export {
 export { contentOf, diffRevisions, type RevisionChange } from "./revision-diff.ts";
 export type { IndexEntry } from "./revision-index.ts";
 export { addonOfEntry } from "./revision-index.ts";
-export { failuresName, overridesName, renderName } from "./revision-secrets.ts";
+export { failuresName, overridesName, renderName, SECRETS } from "./revision-secrets.ts";
 export { type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
 export { unservedKinds } from "./served.ts";
 export { FIRST_REVISION, listedRevisions, oldestListed } from "./set-history.ts";

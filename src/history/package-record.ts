@@ -29,6 +29,8 @@ export interface PackageRecord<R = Render> {
    * uninstall left behind.
    */
   readonly isUninstalled?: boolean | undefined;
+  /** The package is uninstalled, but some deletions are held. Its hook objects stay until those deletions are done. */
+  readonly owesCleanup?: boolean | undefined;
   /**
    * The keys of Secrets with generated values, such as passwords, that must be kept although the chart no longer renders
    * them. An upgrade removed both these Secrets and a volume from the chart. The passwords may still be needed to access the

@@ -85,6 +85,7 @@ const HEAD: v.GenericSchema<string, Head> = v.pipe(
     ),
     isOrphaning: FLAG,
     isUninstalled: FLAG,
+    owesCleanup: FLAG,
     leftPasswords: v.optional(TEXTS),
     verifiedAt: v.optional(v.number()),
     isInstalled: v.boolean(),

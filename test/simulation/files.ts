@@ -229,3 +229,15 @@ export function taskFiles(run: number, asPackage: boolean): Delivery["files"] {
   const descriptor = `${descriptorHead(TASK)}  namespace: ${NAMESPACE}\nspec:\n  manifests: [job.yaml]\n`;
   return { [`addons/${TASK}/job.yaml`]: job, ...(asPackage && { [`addons/${TASK}/keelson.yaml`]: descriptor }) };
 }
+
+/** The name of an add-on whose Deployment uses another add-on's ConfigMap. */
+export const CONSUMER = "consumer";
+
+export function consumerFiles(configMap: string): Delivery["files"] {
+  const text = `${head({ id: CONSUMER, kind: "file", traits: [] }, "apps/v1 Deployment", CONSUMER, [`${ADDON}: ${CONSUMER}`])}spec:
+  selector: {matchLabels: {app: ${CONSUMER}}}
+  template:
+    metadata: {labels: {app: ${CONSUMER}}}
+    spec: {${podSpec(`${CONSUMER}:1`)}, volumes: [{name: config, configMap: {name: ${configMap}}}]}\n`;
+  return { [`addons/${CONSUMER}.yaml`]: text };
+}

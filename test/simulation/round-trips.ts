@@ -1,7 +1,7 @@
 // Simulation steps that each run a fixed sequence of operations. Random single steps would rarely produce these sequences.
 // A step starts only if every add-on runs the version that is in the source.
 import { isPlain } from "./backups.ts";
-import { NAMESPACE } from "./files.ts";
+import { CONSUMER, consumerFiles, NAMESPACE } from "./files.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, has, isPackage } from "./source.ts";
@@ -86,6 +86,33 @@ async function returnDuringUninstall(simulation: Simulation, addon: Addon): Prom
   await simulation.command(["prune", "ADDON", "--yes"], addon);
   await simulation.machine.sleep(6_000);
   await change(simulation, source, addon);
+}
+
+/**
+ * Removes a chart while another add-on's Deployment uses its ConfigMap, which holds that deletion. The chart's hook Secret
+ * must stay meanwhile. The chart then returns, unchanged or upgraded, and the general checks require its install hook.
+ */
+async function returnWhileHeld(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  const { source, addons, worlds } = simulation;
+  const { id } = addon;
+  if (!isIdle(simulation) || addons.some(({ after }) => after === id)) return;
+  const hasToken = (): boolean => worlds.every(({ cluster }) => cluster.effects.live(`Secret/${id}-token`));
+  const hadToken = hasToken();
+  simulation.touch(CONSUMER);
+  for (const world of worlds) world.neighbours.set(CONSUMER, consumerFiles(`${id}-config`));
+  await simulation.both((world) => simulation.publish(world));
+  await simulation.settle();
+  await change(simulation, changed(source, id, { isRemoved: true }), addon);
+  await simulation.settle();
+  simulation.require(hasToken() === hadToken, "Truth/hook-objects", `the hook Secret of ${id} was deleted too early`);
+  await change(
+    simulation,
+    how === "same" ? source : changed(source, id, { release: edited(simulation, addon, how) }),
+    addon,
+  );
+  await simulation.settle();
+  for (const world of worlds) world.neighbours.delete(CONSUMER);
+  await simulation.both((world) => simulation.publish(world));
 }
 
 /**
@@ -238,6 +265,12 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
     weight: 2,
     fits: (addon) => has(addon, "generated") && !has(addon, "delete-hook"),
     play: uninstallAfterRollback,
+  },
+  "return-while-held": {
+    weight: 1,
+    variants: ["same", "version"],
+    fits: (addon) => addon.kind === "chart" && !has(addon, "delete-hook"),
+    play: (simulation, addon, { how }) => returnWhileHeld(simulation, addon, how!),
   },
   "return-during-uninstall": {
     weight: 1,

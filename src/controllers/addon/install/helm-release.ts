@@ -3,8 +3,8 @@
 import { gunzipSync } from "node:zlib";
 import * as v from "valibot";
 import { isAborted, isKeelsonError, KeelsonError } from "../../../errors/index.ts";
-import type { Render } from "../../../history/index.ts";
-import { defineResource, type Target } from "../../../kube/index.ts";
+import { type Render, SECRETS } from "../../../history/index.ts";
+import type { Target } from "../../../kube/index.ts";
 import { compareText, fieldOf, type KubeObject, PART_OF_LABEL } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds, MAX_PACKAGE_BYTES } from "../../../source/index.ts";
@@ -14,7 +14,6 @@ import { absorb, isHelmCommand } from "./take-over-managers.ts";
 /** The value that `keelson adopt` records instead of a Helm revision, for objects that have no release. */
 export const NO_RELEASE = "none";
 
-const SECRETS = defineResource("v1", "Secret", "secrets");
 const BACKUP = "keelson.dev/helm-backup";
 
 /** Go writes an empty list or map as null. */

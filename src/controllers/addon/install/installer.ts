@@ -19,7 +19,7 @@ import {
 } from "./next-step.ts";
 import { describeHook, type PackageState } from "./package-view.ts";
 import { keepingAlias, needsMasking } from "./record-sync.ts";
-import { isRemoval, latestOf, newRun } from "./records.ts";
+import { isRemoval, latestOf, newRun, uninstalled } from "./records.ts";
 
 /** The dependencies of an {@link Installer}. */
 export interface InstallerPorts extends RecordPorts {
@@ -233,6 +233,8 @@ export class Installer {
         return advanceHooks(record, step.run, { ...this.#ports, ...term, save });
       case "uninstall":
         return save(uninstalling(record));
+      case "mark-uninstalled":
+        return save({ ...uninstalled(record), owesCleanup: true });
       case "forget":
         return forget(record, { ...this.#ports, ...term, save });
     }

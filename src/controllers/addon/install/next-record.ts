@@ -1,7 +1,8 @@
 // Computes a package's next record for the steps `render`, `sync` and `verify`. The caller stores it.
 import { randomUUID } from "node:crypto";
 import { KeelsonError } from "../../../errors/index.ts";
-import type { PackageRecord, Render, RenderStore } from "../../../history/index.ts";
+import { type PackageRecord, type Render, type RenderStore, SECRETS } from "../../../history/index.ts";
+import { parseRefKey } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
 import {
@@ -14,6 +15,7 @@ import {
   stillRuns,
   withLiveHookSecrets,
 } from "./applied-versions.ts";
+import { unlessGone } from "./hook-objects.ts";
 import type { HookPorts } from "./hook-steps.ts";
 import { continuingNext, continuingWith, isSameRender } from "./kept-versions.ts";
 import { hasLostNamespace, isRefreshed, returnedTo, returnsToChosen, type Situation } from "./next-step.ts";
@@ -34,13 +36,11 @@ export interface RecordPorts extends HookPorts, RevisionInputPorts {
   readonly programs: () => Promise<ProgramRenders>;
 }
 
-interface ChangeContext {
+interface ChangeContext extends Pick<TakeOverContext, "isReinstalled"> {
   readonly ports: RecordPorts;
   readonly term: Term;
   /** True to render as `keelson plan` does. */
   readonly isPlan: boolean;
-  /** True if the package was uninstalled, so that its remaining objects do not make it count as installed. */
-  readonly isReinstalled?: boolean;
 }
 
 /** Updates a record for a change that needs no render. */
@@ -195,7 +195,14 @@ async function reinstalledRecord(
   const { refresh = before.refreshed } = situation().requests;
   const renders = [before.active ?? [], (await earlierOf(before, context)).toReversed()].flat();
   const active = (await renderOfLivePasswords(before, renders, { ...term, overridden })) ?? before.active;
-  const record = { ...before, active, isUninstalled: undefined, run: undefined, refreshed: refresh };
+  const record = {
+    ...before,
+    active,
+    isUninstalled: undefined,
+    owesCleanup: undefined,
+    run: undefined,
+    refreshed: refresh,
+  };
   const { name } = record;
   if (active?.input === found.input)
     return withRender({ ...record, active: undefined }, await withLiveHookSecrets(active, term), randomUUID());
@@ -222,7 +229,11 @@ async function reinstalledRecord(
  */
 async function hasLeftovers(record: PackageRecord, term: Term): Promise<boolean> {
   const found = await mapInParallel(dataObjectsOf(record), (object) => locate(object, term));
-  return found.some(({ live }) => live !== undefined && live.metadata.deletionTimestamp === undefined);
+  const left = await mapInParallel(record.leftPasswords ?? [], (key) =>
+    term.client.get(SECRETS, parseRefKey(key), { signal: term.signal }).catch(unlessGone),
+  );
+  const all = [...found.map(({ live }) => live), ...left];
+  return all.some((live) => live !== undefined && live.metadata.deletionTimestamp === undefined);
 }
 
 /** The Helm revision that a recent `keelson adopt` has accepted. */
@@ -264,6 +275,7 @@ export async function renderedRecord(
       accepted,
       isPlan,
       overridden,
+      isReinstalled: context.isReinstalled,
       isRolledBack: situation.running !== undefined,
     });
   const isMoved = active !== undefined && active.namespace !== namespace;

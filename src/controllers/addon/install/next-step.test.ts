@@ -135,7 +135,7 @@ const ROWS: readonly Row[] = [
     step: "uninstall",
   },
   ...[
-    { name: "a held deletion does not keep a package without workloads installed", step: "forget" },
+    { name: "a held deletion does not keep a package without workloads installed", step: "mark-uninstalled" },
     { name: "that is stored only once", record: { isUninstalled: true } },
     { name: "and never skips delete hooks", record: { active: render("1", { hooks: [hook("post-delete")] }) } },
   ].map((row) => ({ ...row, found: undefined, isRemoved: true, live: { isUninstalledExceptHeld: () => true } })),

@@ -66,7 +66,7 @@ export type PackageStep =
    */
   | { readonly kind: "render" | "rerender" | "sync" | "return"; readonly found: AliasedPackage }
   | { readonly kind: "hook"; readonly run: HookRun }
-  | { readonly kind: "verify" | "migrate" | "orphan" | "uninstall" | "forget" };
+  | { readonly kind: "verify" | "migrate" | "orphan" | "uninstall" | "mark-uninstalled" | "forget" };
 
 /** The package's next step; undefined if there is none, or it has to wait. */
 export function nextStep(record: PackageRecord, situation: Situation, live: LiveObjects): PackageStep | undefined {
@@ -248,22 +248,21 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
   if (run !== undefined && isRemoval(run)) return isDue(record, situation, live) ? { kind: "hook", run } : undefined;
   if (hasDeleteHooks(record, situation) && live.isRemovalConfirmed(name)) return { kind: "uninstall" };
   if (situation.isRemoved !== true || situation.isPaused) return undefined;
+  const isMarked = record.isUninstalled === true;
+  if (live.isUninstalled(name))
+    return isMarked && record.owesCleanup !== true && keepsRender(record, live) ? undefined : { kind: "forget" };
   // Mark the package as uninstalled once its workloads are gone, so that a return runs its install hooks. A held deletion
   // could delay that indefinitely.
-  const isEnded =
-    live.isUninstalled(name) ||
-    (!hasDeleteHooks(record, situation) && live.isUninstalledExceptHeld(name, record.active?.objects));
-  if (!isEnded) return undefined;
-  return record.isUninstalled === true && keepsRender(record, live) ? undefined : { kind: "forget" };
+  const isStopped = !hasDeleteHooks(record, situation) && live.isUninstalledExceptHeld(name, record.active?.objects);
+  return !isMarked && isStopped ? { kind: "mark-uninstalled" } : undefined;
 }
 
 /**
- * Whether to keep an uninstalled package's render. It is kept while one of its objects may still be deleted, or any of its
- * generated password Secrets exists. Keelson does not watch Secrets that hooks created, so it assumes that they exist while
- * the package has PersistentVolumeClaims.
+ * Whether to keep an uninstalled package's render. It is kept while any of its generated password Secrets still exists.
+ * Keelson does not watch Secrets that hooks created, so it assumes that they exist while the package has
+ * PersistentVolumeClaims.
  */
 export function keepsRender(record: PackageRecord, live: LiveObjects): boolean {
-  if (!live.isUninstalled(record.name)) return true;
   // An EnsureExists package needs no stored render, because an uninstall deletes none of its objects. If the package is
   // added again, Keelson takes over those objects with their live values.
   const own = record.active?.isEnsureExists === true ? [] : passwordsOf(record);

@@ -107,7 +107,7 @@ export function withStart(record: PackageRecord, run: HookRun, now: number): Pac
 
 /** The record of a package whose objects were deleted. It keeps the last render. */
 export function uninstalled(record: PackageRecord): PackageRecord {
-  const ended = { next: undefined, run: undefined, owesHooks: false, isInstalled: false };
+  const ended = { next: undefined, run: undefined, owesHooks: false, owesCleanup: undefined, isInstalled: false };
   return { ...record, ...ended, active: record.active ?? record.next, isUninstalled: true };
 }
 

@@ -18,6 +18,8 @@ export interface TakeOverContext extends DryRunContext {
   /** The Helm revision that `keelson adopt` has accepted (the uid of its Secret), or `NO_RELEASE`. */
   readonly accepted: string | undefined;
   readonly renders: Renders;
+  /** True if the package was uninstalled, so that its remaining objects do not make it count as installed. */
+  readonly isReinstalled?: boolean | undefined;
 }
 
 /** The live objects or Helm release that a package would take over. */

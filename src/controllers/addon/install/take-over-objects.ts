@@ -97,7 +97,7 @@ async function existingObjects(
   const all = (await mapInParallel(ordinary, (object) => locate(object, context))).filter(
     ({ live }) => !isPruneDisabled(live?.metadata.annotations ?? {}),
   );
-  const isStored = latestOf(record) !== undefined;
+  const isStored = latestOf(record) !== undefined || context.isReinstalled === true;
   const isOwn = ({ live }: Located): boolean => live?.metadata.labels?.[PACKAGE_LABEL] === record.name;
   const existing = all.filter(
     (each) =>
