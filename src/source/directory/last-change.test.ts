@@ -156,6 +156,7 @@ describe("a snapshot", () => {
     if (mounted.status !== 0) return context.skip(`mounting needs root: ${mounted.stderr ?? mounted.error}`);
     const unmount = (): void => void spawnSync("umount", ["--lazy", mount]);
     onTestFinished(unmount);
+    fixture.putOld("with blank/a.yaml", configMap("a"));
 
     const before = await loadDirectoryOnce(fixture.path, fixture.signal);
     unmount();

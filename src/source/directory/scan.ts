@@ -52,7 +52,7 @@ export interface ScanResult {
   readonly ignored: readonly IgnoredFile[];
   /** The directories to watch, keyed by absolute real path. */
   readonly watchTargets: ReadonlyMap<string, WatchTarget>;
-  /** The folders that are mount points, as paths relative to the root. The root itself is "". */
+  /** The folders that are mount points, except empty sub-folders. Paths are relative to the root, which is "". */
   readonly mounts: ReadonlySet<string>;
   /** The names of the folders in `_environments`, sorted. Undefined if `_environments` does not exist. */
   readonly environments?: readonly string[] | undefined;
@@ -177,15 +177,17 @@ class Scan {
     // Ignore the timestamp of `_environments` itself. It changes whenever any environment is added or removed, but only the
     // selected environments may count as a change.
     this.#targets.set(real, { inode: stat.inode, changedMs: listsEnvironments ? 0 : stat.changedMs, names: undefined });
-    if (this.#mountPoints.has(real)) this.#mounts.add(path);
+    const isVolume = entries.some(({ name }) => name === "..data");
+    // A sub-folder whose volume is empty counts as unmounted. The kubelet empties an optional volume while its ConfigMap is
+    // missing.
+    const isMounted = this.#mountPoints.has(real) || (isVolume && path !== "");
+    if (isMounted && (path === "" || entries.some(({ name }) => !name.startsWith(".")))) this.#mounts.add(path);
     // Report an empty directory with a manifest's name as unreadable, so that it does not count as a removed file.
     // Container runtimes create such a directory when they bind-mount a missing file.
     if (entries.length === 0 && path !== "" && ruleFor(basename(path)).kind === "manifest") {
       this.#unreadable(path, "EISDIR", "it is an empty directory, not a file");
     }
-    const dataDirectory = entries.some(({ name }) => name === "..data")
-      ? this.#resolve(join(real, "..data"))
-      : undefined;
+    const dataDirectory = isVolume ? this.#resolve(join(real, "..data")) : undefined;
     const visited = listsEnvironments ? this.#selectedAmong(real, entries) : this.#outsideTree(directory, entries);
     for (const entry of visited) {
       // Concatenate paths instead of calling `join`, which is too slow to run for every entry every few seconds.

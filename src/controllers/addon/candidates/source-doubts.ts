@@ -160,7 +160,7 @@ function blankDoubt(file: string, since: number): Doubt {
 
 function unmountedDoubt(folder: string, since: number): Doubt {
   const what = folder === "" ? "the directory" : `the folder ${folder}`;
-  return { since, reason: `${what} is no longer mounted: mount it again` };
+  return { since, reason: `${what} is no longer mounted, or its volume is empty: restore it` };
 }
 
 function newest(doubts: readonly Doubt[]): Doubt | undefined {
