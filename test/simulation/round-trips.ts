@@ -249,7 +249,7 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
   "stray-file": {
     law: "Layout",
     weight: 2,
-    variants: [".DS_Store", "values.yaml.bak", "._Chart.yaml"],
+    variants: [".DS_Store", "values.yaml.bak", "._Chart.yaml", ".values.yaml.Ab3xYz"],
     fits: ({ kind }) => kind === "chart",
     play: (simulation, addon, { how }) => leaveStrayFile(simulation, addon, how!),
   },

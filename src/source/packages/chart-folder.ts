@@ -8,8 +8,13 @@ type Rule = (path: string, isFolder: boolean) => boolean;
 /** The file with a chart's ignore rules. */
 export const HELMIGNORE = ".helmignore";
 
-const FOLDER_METADATA = /(?:^|\/)(?:\.DS_Store|Thumbs\.db|desktop\.ini)$/;
-const BACKUP = /(?:^|\/)(?:Chart|values[^/]*)\.yaml\.(?:bak|orig)$/;
+const STRAY_FILES: readonly RegExp[] = [
+  /(?:^|\/)(?:\.DS_Store|Thumbs\.db|desktop\.ini)$/,
+  /^\.(?:idea|vscode)\//,
+  /(?:^|\/)(?:Chart|values[^/]*)\.yaml\.(?:bak|orig|rej)$/,
+  // rsync writes `values.yaml` as `.values.yaml.Ab3xYz`, and leaves that file behind if it is killed.
+  /(?:^|\/)\.[^/]+\.(?:ya?ml|json|tpl|tgz|lock|md|txt)\.[A-Za-z0-9]{6}$/,
+];
 
 /** The files that Helm loads from a chart's folder, plus the `.helmignore` file, keyed by their path in the chart. */
 export function chartFolder(tree: PackageFiles, folder: string): PackageFiles {
@@ -26,12 +31,12 @@ export function chartFolder(tree: PackageFiles, folder: string): PackageFiles {
 }
 
 /**
- * Omits the files that tools leave in a chart: metadata of macOS and Windows, and backups of `Chart.yaml` and of values files.
- * Other backups stay, because a template may read them.
+ * Omits the files that tools leave in a chart: metadata of macOS, Windows and editors, temporary files of rsync, and backups
+ * of `Chart.yaml` and of values files. Other backups stay, because a template may read them.
  */
 export function withoutStrayFiles(files: PackageFiles): PackageFiles {
   return new Map(
-    [...files].filter(([path]) => !isMacMetadata(path) && !FOLDER_METADATA.test(path) && !BACKUP.test(path)),
+    [...files].filter(([path]) => !isMacMetadata(path) && !STRAY_FILES.some((pattern) => pattern.test(path))),
   );
 }
 
