@@ -39,3 +39,26 @@ describe.skipIf(LACKS_PROGRAMS).each(["envs", "files"])("a generator's file in %
     expect(await data("app")).toEqual(before);
   });
 });
+
+it.skipIf(LACKS_PROGRAMS)(
+  "a plan names what a paused kustomization drops, and offers no confirmation",
+  async () => {
+    const kustomization = (name: string): string =>
+      `resources: [web.yaml]\nconfigMapGenerator: [{name: app, literals: [a=${name}]}]\n`;
+    const { run, write } = await cluster({
+      "db/keelson.yaml":
+        "apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: db, namespace: default}\nspec: {kustomize: k}\n",
+      "db/k/kustomization.yaml": kustomization("one"),
+      "db/k/web.yaml": `{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {selector: {matchLabels: {a: b}},
+ template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: a, envFrom: [{configMapRef: {name: app}}]}]}}}}\n`,
+    });
+    for (const line of ["apply DIR", "pause db"]) expect((await run(line)).code).toBe(0);
+
+    write({ "db/k/kustomization.yaml": kustomization("two") });
+
+    const { out } = await run("plan DIR");
+    expect(out).toContain("when its pause ends, it drops ConfigMap app-");
+    expect(out).not.toContain("--confirm");
+  },
+  60_000,
+);

@@ -9,6 +9,7 @@ type Warnings = NonNullable<PlanReport["warnings"]>;
  * Collects the warnings for a plan. They are about:
  * - upgrades that automatic rollback would not protect;
  * - stuck StatefulSet Pods;
+ * - objects that a paused kustomization drops;
  * - charts that may render more objects once this plan has added an API, such as a CRD.
  */
 export async function planWarnings(
@@ -32,8 +33,18 @@ export async function planWarnings(
   return [
     ...unprotected.flat(),
     ...stuck.map(([addon, message]) => ({ addon, message })),
+    ...ofPausedDrops(parts),
     ...(await ofNewApis(parts, steps, signal)),
   ];
+}
+
+function ofPausedDrops({ packages }: SetParts): Warnings {
+  return packages.views.flatMap(({ name: addon }) =>
+    packages.droppedBy(addon).map(({ kind, name }) => ({
+      addon,
+      message: `when its pause ends, it drops ${kind} ${name}, which then becomes subject to pruning`,
+    })),
+  );
 }
 
 /**

@@ -9,7 +9,7 @@ import { identityOf, missingFrom } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
 import { passwordsLeftBy } from "./passwords.ts";
 import { mergedOf, synced } from "./record-sync.ts";
-import { afterHooks, hookNames, hooksToRun, isRemoval, latestOf, postEventOf } from "./records.ts";
+import { afterHooks, hookNames, hooksToRun, isFromProgram, isRemoval, latestOf, postEventOf } from "./records.ts";
 
 /** The steps that reconciling a chart would run, apart from applying its objects. */
 export interface PackagePlan {
@@ -118,16 +118,23 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
     return previewed.run?.event === "pre-delete" ? { ...state, record: afterHooks(previewed, previewed.run) } : state;
   const { name, isRestored, refreshed } = previewed;
   const latest = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
-  // Keep the objects that a paused chart's upgrade would drop. The daemon does not render the upgrade until the pause ends,
-  // so the plan must not offer their deletions for confirmation yet.
-  const staying =
-    latest && state.situation.isPaused && latest.chart ? missingFrom(latest.objects, state.record.active?.objects) : [];
+  // Keep the objects that a paused upgrade would drop. The daemon does not render the upgrade until the pause ends, so the
+  // plan must not offer their deletions for confirmation yet.
+  const staying = droppedAfterPause(state, previewed);
   const active = latest && staying.length > 0 ? { ...latest, objects: [...latest.objects, ...staying] } : latest;
   // After a revert, the new active render is also still listed in `earlier`. Remove it from that list, as storing the record
   // would. Otherwise the revert would look unfinished, and the plan would keep the pinned revision.
   const earlier = previewed.earlier?.filter((each) => !isSameRender(each, active));
   const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);
   return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords } };
+}
+
+/** The objects that the previewed upgrade of a paused chart or kustomization drops. Pure. */
+export function droppedAfterPause({ record, situation }: PackageState, previewed: PackageRecord): Render["objects"] {
+  const render = latestOf(previewed);
+  return render && situation.isPaused && isFromProgram(render)
+    ? missingFrom(render.objects, record.active?.objects)
+    : [];
 }
 
 function generatedIn(

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { type Clock, Limiter } from "../../../async/index.ts";
+import type { Clock } from "../../../async/index.ts";
 import { isAborted, messageOf } from "../../../errors/index.ts";
 import type { PackageRecord, RenderDetails, RenderStore } from "../../../history/index.ts";
 import type { Logger } from "../../../log/index.ts";
@@ -12,7 +12,7 @@ import { type FoundPackage, findPackages, referencesOf, renderManifests } from "
 import type { PackageView } from "../candidates/package-view.ts";
 import type { Control } from "../state/control.ts";
 import { addonIdentity, type SetNames } from "../state/identity.ts";
-import { type PackageFolders, writePackageFolders } from "../state/package-folders.ts";
+import { FolderList, type PackageFolders } from "../state/package-folders.ts";
 import { withinInterval } from "../state/retry.ts";
 import type { RemovalGuards } from "../versions/desired.ts";
 import { CapabilityReader } from "./capabilities.ts";
@@ -23,7 +23,7 @@ import { Installer, type InstallerPorts } from "./installer.ts";
 import type { LiveObjects } from "./live-objects.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
 import { isOrphaned, type PackageStep, type Situation } from "./next-step.ts";
-import { type PackagePlan, planOf, stateAfterHooks } from "./package-plan.ts";
+import { droppedAfterPause, type PackagePlan, planOf, stateAfterHooks } from "./package-plan.ts";
 import { activeKinds, holdOf, keptPasswords, type PackageState, viewOf } from "./package-view.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { hasLegacyRender, withAlias } from "./record-sync.ts";
@@ -66,10 +66,8 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
 export class Packages {
   readonly capabilities: CapabilityReader;
   readonly #ports: PackagesPorts;
-  readonly #folderWrites: Limiter = new Limiter(1);
+  readonly #folders: FolderList;
   #found: readonly FoundPackage[] = [];
-  /** The package folders in the status ConfigMap. */
-  #folders: PackageFolders = new Map();
   #requests: Control["packages"];
   readonly #installers: Map<string, Installer> = new Map();
   #programs: Promise<ProgramRenders> | undefined;
@@ -87,6 +85,7 @@ export class Packages {
 
   constructor(ports: PackagesPorts) {
     this.#ports = ports;
+    this.#folders = new FolderList(ports.names);
     this.#webhooks = new NewWebhooks(ports.clock);
     this.#values = new ClusterValues(ports);
     // Do not wait for the files to stop changing in a single pass, which reads the directory only once.
@@ -96,13 +95,13 @@ export class Packages {
 
   /** Forces a reload of the stored renders. Called at startup and on becoming leader: another leader may have changed them. */
   reset(folders: PackageFolders): void {
-    this.#folders = folders;
+    this.#folders.restore(folders);
     this.#isLoaded = false;
   }
 
   /** The names of the packages that have a stored render, by folder. */
   get known(): ReadonlyMap<string, string> {
-    return new Map([...this.#folders].map(([name, folder]) => [folder, name]));
+    return new Map([...this.#folders.all].map(([name, folder]) => [folder, name]));
   }
 
   /** Updates the packages from the directory's files. If there are overrides, pass the overridden packages as `found`. */
@@ -132,7 +131,7 @@ export class Packages {
   async load(signal: AbortSignal): Promise<void> {
     if (!this.#isLoaded) await this.#read(signal);
     if (!this.#isLoaded) return;
-    const names = new Set([...this.#folders.keys(), ...this.#found.flatMap(({ name }) => name ?? [])]);
+    const names = new Set([...this.#folders.all.keys(), ...this.#found.flatMap(({ name }) => name ?? [])]);
     for (const name of names) if (!this.#installers.has(name)) this.#add({ name, isInstalled: false });
   }
 
@@ -156,7 +155,7 @@ export class Packages {
   /** The names of the packages that have a record and no files. */
   get removed(): readonly string[] {
     const present = new Set(this.#found.map(({ name }) => name));
-    return [...new Set([...this.#installers.keys(), ...this.#folders.keys()])].filter((name) => !present.has(name));
+    return [...new Set([...this.#installers.keys(), ...this.#folders.all.keys()])].filter((name) => !present.has(name));
   }
 
   /** The package steps that are running or can start now. */
@@ -179,9 +178,15 @@ export class Packages {
     return this.#active.flatMap(({ state, previewed }) => planOf(state, previewed) ?? []);
   }
 
+  /** For a plan: the objects that a paused kustomization drops. Those of a chart are listed in {@link plans}. */
+  droppedBy(name: string): readonly ManifestObject[] {
+    const { state, previewed } = this.#installers.get(name) ?? {};
+    return state && previewed && latestOf(previewed)?.chart === undefined ? droppedAfterPause(state, previewed) : [];
+  }
+
   /** No package is in the directory, and none is stored. */
   get isEmpty(): boolean {
-    return this.#found.length + this.#folders.size + this.#installers.size === 0;
+    return this.#found.length + this.#folders.all.size + this.#installers.size === 0;
   }
 
   /** Whether the stored renders are known. */
@@ -252,9 +257,9 @@ export class Packages {
 
   /** Stores again any records and renders that were deleted from the cluster. */
   async storeAgain(term: Term, isStatusLost: boolean): Promise<void> {
-    const { store, names } = this.#ports;
-    if (this.#folders.size === 0) return;
-    if (isStatusLost) await this.#folderWrites.run(() => writePackageFolders(term, names, this.#folders), term.signal);
+    const { store } = this.#ports;
+    if (this.#folders.all.size === 0) return;
+    if (isStatusLost) await this.#folders.storeAgain(term);
     const stored = this.states.map(({ record }) => record).filter((record) => latestOf(record) !== undefined);
     for (const { name } of await store.lost(stored, term.signal)) await this.#installers.get(name)?.storeAgain(term);
   }
@@ -331,7 +336,7 @@ export class Packages {
   }
 
   async #save(record: PackageRecord, before: PackageRecord, term: Term): Promise<void> {
-    await this.#setFolder(record.name, latestOf(record)?.folder ?? before.active?.folder, term);
+    await this.#folders.set(record.name, latestOf(record)?.folder ?? before.active?.folder, term);
     await this.#ports.store.save(record, term.signal);
     const kept = [record.active?.objects, record.next?.objects];
     this.#hasGarbage ||= [before.active, before.next].some(
@@ -342,20 +347,9 @@ export class Packages {
 
   async #forget(name: string, term: Term): Promise<void> {
     await this.#ports.store.forget(name, term.signal);
-    await this.#setFolder(name, undefined, term);
+    await this.#folders.set(name, undefined, term);
     this.#hasGarbage = true;
     if (!this.#found.some((found) => found.name === name)) this.#installers.delete(name);
-  }
-
-  #setFolder(name: string, folder: string | undefined, term: Term): Promise<void> {
-    return this.#folderWrites.run(async () => {
-      if (this.#folders.get(name) === folder) return;
-      const folders = new Map(this.#folders);
-      if (folder === undefined) folders.delete(name);
-      else folders.set(name, folder);
-      await writePackageFolders(term, this.#ports.names, folders);
-      this.#folders = folders;
-    }, term.signal);
   }
 
   #stateOf(name: string): PackageState {
@@ -385,7 +379,7 @@ export class Packages {
       isPaused: this.#ports.live.isPaused(name),
       cannotReturn: noReturnTo === found?.input,
       awaited: found?.kind === "valid" ? this.#ports.awaitedBy(found) : undefined,
-      isListed: found !== undefined && this.#folders.get(name) === found.folder,
+      isListed: found !== undefined && this.#folders.all.get(name) === found.folder,
       requests: this.#requests?.get(name) ?? {},
       namespaceUid: namespace && this.#ports.live.namespaceUid(namespace),
       capabilities: this.capabilities.settled,
