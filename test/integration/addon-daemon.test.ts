@@ -1,5 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { systemClock } from "../../src/async/index.ts";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { KubeObject } from "../../src/object/index.ts";
 import { DirectorySource, type Source } from "../../src/source/index.ts";
 import { eventually, pause } from "../control-plane/index.ts";
@@ -324,8 +323,7 @@ describeWithApiServer(
       // Kill the daemon right after the create, while its status update is still pending.
       await eventually("it is created", () => admin.get(pathOf(configMap("leftover"))));
       await daemon.kill();
-      const timers = vi.spyOn(systemClock, "after");
-      onTestFinished(() => timers.mockRestore());
+      const timers = vi.spyOn(daemon.clock, "after");
 
       await pause(2_000);
 

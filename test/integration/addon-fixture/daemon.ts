@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
-import { systemClock } from "../../../src/async/index.ts";
+import { type Clock, systemClock } from "../../../src/async/index.ts";
 import type { PauseTarget } from "../../../src/controllers/addon/index.ts";
 import {
   AddonController,
@@ -70,6 +70,8 @@ export class Daemon {
   /** Resolves when the daemon has exited, or rejects with the daemon's error. */
   readonly ended: Promise<void>;
   readonly recorder: EventRecorder;
+  /** A separate object for each daemon, so that a test can spy on its timers. */
+  readonly clock: Clock = { ...systemClock };
   readonly #stop: AbortController = new AbortController();
   readonly #client: KubeClient;
 
@@ -114,7 +116,7 @@ export class Daemon {
     const { recorder } = this;
     const journal = { append: (entry: Daemon["journal"][number]) => this.journal.push(entry), flush: () => {}, state };
     this.controller = new AddonController(
-      { client, clock: systemClock, log, recorder, source, admission, elector, journal, health: options.health },
+      { client, clock: this.clock, log, recorder, source, admission, elector, journal, health: options.health },
       settings,
     );
     this.ended = this.controller.run(this.#stop.signal);
