@@ -4,7 +4,7 @@ import { isPlain } from "./backups.ts";
 import { CONSUMER, consumerFiles, NAMESPACE } from "./files.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed, has, isPackage } from "./source.ts";
+import { type Addon, changed, has, isPackage, stampOf } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 import type { World } from "./world.ts";
 
@@ -72,6 +72,25 @@ async function rollBackFailedHook(simulation: Simulation, addon: Addon, flaw: st
   await simulation.settle();
   const { code, err } = await simulation.command(["wait", "ADDON", "--timeout=4s"], addon);
   simulation.require(code === 0, "Truth/pinned-wait", `the pinned version of ${addon.id} is ready, but: ${err}`);
+}
+
+/**
+ * Lets two upgrades be rolled back automatically, returns the files to the first of them, and runs `keelson resume`. That
+ * must retry the version in the files.
+ */
+async function resumeEarlierRejection(simulation: Simulation, addon: Addon): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { id } = addon;
+  await upgrade(simulation, addon, "image");
+  const first = simulation.source;
+  await upgrade(simulation, addon, "image");
+  await change(simulation, first, addon);
+  await simulation.settle();
+  await simulation.command(["resume", "ADDON"], addon);
+  simulation.beliefs.commanded("resume", id);
+  await simulation.settle();
+  const running = simulation.running(addon);
+  simulation.require(running === stampOf(first, id), "Truth/resume", `${id} was resumed, but runs ${running}`);
 }
 
 /** Uninstalls a chart, and restores its folder while its post-delete hook runs. */
@@ -259,6 +278,11 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
     variants: ["pre-fails", "post-fails"],
     fits: (addon, how) => has(addon, how === "pre-fails" ? "pre-hooks" : "post-hook") && !has(addon, "auto-rollback"),
     play: (simulation, addon, { how }) => rollBackFailedHook(simulation, addon, how!),
+  },
+  "resume-earlier-rejection": {
+    weight: 1,
+    fits: (addon) => has(addon, "auto-rollback") && addon.after === undefined,
+    play: resumeEarlierRejection,
   },
   "abandon-uninstall": { weight: 2, fits: (addon) => has(addon, "delete-hook"), play: abandonUninstall },
   "uninstall-after-rollback": {

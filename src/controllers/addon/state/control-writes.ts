@@ -169,6 +169,21 @@ export function writeAutomaticPin(
   });
 }
 
+/** Chooses the rejected version that `keelson resume` retries, by its digests. All other rejected versions stay blocked. */
+export function retargetAutomaticPin(
+  term: Term,
+  names: SetNames,
+  { pin, retried }: { readonly pin: Pin; readonly retried: readonly Digest[] },
+): Promise<boolean> {
+  const { addon = "", rejected = [] } = pin;
+  const barred = rejected.filter((each) => !retried.includes(each));
+  return compareAndSwap(term, names, ({ pins = [], rejected: all }) =>
+    pins.some((each) => each.addon === addon && isSamePin(each, pin))
+      ? { [addonKey("rejected", addon)]: { addon, rejected, barred, versions: all?.get(addon)?.versions } }
+      : undefined,
+  );
+}
+
 /**
  * Ends an automatic rollback, unless a user has replaced its pin. The versions that the pin rejected stay blocked, except
  * for the one that is about to be applied. `tried` is that version's input digest.

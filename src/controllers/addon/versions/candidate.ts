@@ -73,5 +73,6 @@ function progressOf(view: PackageView | undefined): Candidate {
     reason,
     isReady,
     isRefused: waitsFor === "rejected",
+    ...(waitsFor === "rejected" && { refusedKey: view.keys?.files }),
   };
 }

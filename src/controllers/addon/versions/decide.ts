@@ -54,6 +54,8 @@ export interface Candidate {
   readonly digests?: CandidateDigests | undefined;
   /** True if the package is not rendered, because a version with the same files and values was rolled back before. */
   readonly isRefused?: boolean;
+  /** If `isRefused`, the digest of those files and values. */
+  readonly refusedKey?: Digest | undefined;
   /** The package is missing from the source but is not uninstalled yet, so it may return. */
   readonly isAway?: boolean | undefined;
   /** True if the add-on is a chart or kustomization that a user has paused. */
@@ -126,7 +128,9 @@ export interface Decision {
   /** Set if `version` replaces `AddonRecord.active`. The change is stored before the version is applied. */
   readonly activates?: true | undefined;
   /** The change that the leader writes to the control ConfigMap. */
-  readonly action?: "pin" | "unpin" | undefined;
+  readonly action?: "pin" | "unpin" | "retarget" | undefined;
+  /** For `retarget`: the digests of the rejected version in the source, which `keelson resume` must retry. */
+  readonly retried?: readonly Digest[];
 }
 
 /** The source's version. */
@@ -162,6 +166,7 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
       activates: true,
       stage: "rolled-back",
       reason: `rolled back to revision ${pin.revision}: ${advice}`,
+      ...retargeting(record, candidate),
     };
   }
   const refusal = { action: "pin", stage: "rolled-back", reason: "this version was rolled back before" } as const;
@@ -190,6 +195,17 @@ export function overrule(
       ? UNKNOWN
       : { kind: "revision", revision: lag.revision, isAutomatic: false };
   return { version: pin?.version ?? newest, stage: "lagging", reason: lag.reason };
+}
+
+/**
+ * During an automatic rollback, the files may return to a version that was rejected earlier. `keelson resume` must then
+ * retry that version, and not the one that failed last.
+ */
+function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick<Decision, "action" | "retried"> {
+  const { isReady, digests, refusedKey } = candidate;
+  const own = isReady ? [digests?.input, digests?.declared, digests?.render, digests?.key] : [refusedKey];
+  const retried = pin?.rejected?.filter((each) => own.includes(each)) ?? [];
+  return retried.some((each) => rejected.includes(each)) ? { action: "retarget", retried } : {};
 }
 
 /** Whether the only change since an automatic rollback is that objects have moved to other add-ons. */
