@@ -42,3 +42,4 @@ export type {
 export type { Document } from "./yaml/document.ts";
 export { lineAt } from "./yaml/document.ts";
 export { readDocuments } from "./yaml/documents.ts";
+export { describeMergeConflict, mergeConflictsIn } from "./yaml/index.ts";

@@ -339,3 +339,15 @@ describe("a parser error", () => {
     expect(problems[0]?.message).not.toMatch(/hunter|@|\\h|739/i);
   });
 });
+
+it.each(["\n", "\r\n"])("loads no document from inside a merge conflict, with the line end %j", (end) => {
+  const map = (name: string): string => `{apiVersion: v1, kind: ConfigMap, metadata: {name: ${name}}}`;
+  const ours = ["<<<<<<< HEAD", map("a"), "---", map("b"), "---", map("c")];
+  const lines = ["# a", map("before"), "---", ...ours, "=======", ">>>>>>> main", "---", map("after")];
+
+  const { objects, problems } = loadText(lines.join(end), "a.yaml");
+
+  expect(objects.map(({ name }) => name)).toEqual(["before", "after"]);
+  const message = "lines 4 to 11 are a merge conflict: resolve it, or abort the merge";
+  expect(problems).toMatchObject([4, 7, 9].map((line) => ({ line, message, holds: true })));
+});

@@ -3,6 +3,7 @@ import { composeDocument } from "./compose.ts";
 import { decodeText } from "./decode.ts";
 import { countLines, type Document, type InvalidDocument, type ValueDocument } from "./document.ts";
 import { readJson, skipJsonSpace } from "./json-reader.ts";
+import { describeMergeConflict, type MergeConflict, mergeConflictsIn } from "./merge-conflicts.ts";
 import { newPositions, type Positions } from "./positions.ts";
 import { findTemplateMark } from "./template-mark.ts";
 import { YamlError } from "./yaml-fault.ts";
@@ -34,11 +35,24 @@ export function* readDocuments(source: string | Uint8Array, options: ReadOptions
 function* readText(text: string, firstLine: number, options: ReadOptions): Generator<Document, void> {
   const end = yield* readJsonStream(text, firstLine, options);
   let line = firstLine + countLines(text, 0, end);
+  const conflicts = mergeConflictsIn(text, firstLine).toReversed();
   for (const chunk of splitYaml(text.slice(end))) {
-    const document = readChunk({ ...chunk, firstLine: line }, options);
+    const next = line + countLines(chunk.text, 0, chunk.text.length) + chunk.separatorLines;
+    // Reject a document between conflict markers even if it parses, because it belongs to only one side of the merge.
+    while ((conflicts.at(-1)?.last ?? line) < line) conflicts.pop();
+    const conflict = conflicts.at(-1);
+    const document =
+      conflict !== undefined && conflict.first < next
+        ? inConflict(chunk.text, line, conflict)
+        : readChunk({ ...chunk, firstLine: line }, options);
     if (document !== undefined) yield document;
-    line += countLines(chunk.text, 0, chunk.text.length) + chunk.separatorLines;
+    line = next;
   }
+}
+
+function inConflict(text: string, firstLine: number, conflict: MergeConflict): InvalidDocument {
+  const start = Math.max(0, text.search(/^<{7} /m));
+  return { kind: "fault", code: "InvalidYaml", message: describeMergeConflict(conflict), text, firstLine, start };
 }
 
 /** Yields the JSON values at the start of the text. Returns the offset at which the YAML part begins. */

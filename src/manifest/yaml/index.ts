@@ -16,5 +16,6 @@
 export { type Document, type InvalidDocument, lineAt, type ValueDocument } from "./document.ts";
 export { readDocuments } from "./documents.ts";
 export { LineIndex } from "./line-index.ts";
+export { describeMergeConflict, mergeConflictsIn } from "./merge-conflicts.ts";
 export type { Positions } from "./positions.ts";
 export { findTemplateMark, type TemplateMark } from "./template-mark.ts";
