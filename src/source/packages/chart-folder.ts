@@ -10,7 +10,8 @@ export const HELMIGNORE = ".helmignore";
 
 const STRAY_FILES: readonly RegExp[] = [
   /(?:^|\/)(?:\.DS_Store|Thumbs\.db|desktop\.ini)$/,
-  /^\.(?:idea|vscode)\//,
+  /^(?:charts\/[^/]+\/)*(?:\.idea|\.vscode|tmpcharts(?:-\d+)?)\//,
+  /(?:^|\/)(?:Chart|values[^/]*)_(?:BACKUP|BASE|LOCAL|REMOTE)_\d+\.yaml$/,
   /(?:^|\/)(?:Chart|values[^/]*)\.yaml\.(?:bak|orig|rej)$/,
   // rsync writes `values.yaml` as `.values.yaml.Ab3xYz`, and leaves that file behind if it is killed.
   /(?:^|\/)\.[^/]+\.(?:ya?ml|json|tpl|tgz|lock|md|txt)\.[A-Za-z0-9]{6}$/,
@@ -31,13 +32,11 @@ export function chartFolder(tree: PackageFiles, folder: string): PackageFiles {
 }
 
 /**
- * Omits the files that tools leave in a chart: metadata of macOS, Windows and editors, temporary files of rsync, and backups
- * of `Chart.yaml` and of values files. Other backups stay, because a template may read them.
+ * Whether a tool has left this file in a chart: metadata of macOS, Windows or an editor, a temporary file of rsync, Helm or
+ * `git mergetool`, or a backup of `Chart.yaml` or a values file. Other backups do not count, because a template may read them.
  */
-export function withoutStrayFiles(files: PackageFiles): PackageFiles {
-  return new Map(
-    [...files].filter(([path]) => !isMacMetadata(path) && !STRAY_FILES.some((pattern) => pattern.test(path))),
-  );
+export function isStrayFile(path: string): boolean {
+  return isMacMetadata(path) || STRAY_FILES.some((pattern) => pattern.test(path));
 }
 
 function linesOf(bytes: Uint8Array): readonly string[] {

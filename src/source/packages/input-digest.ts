@@ -8,7 +8,7 @@ import { type Digest, digestOf } from "../../object/index.ts";
 import { FileError } from "../directory/file-system.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 import { readChartArchive, withSubcharts } from "./chart-archive.ts";
-import { chartFolder, HELMIGNORE, withoutStrayFiles } from "./chart-folder.ts";
+import { chartFolder, HELMIGNORE, isStrayFile } from "./chart-folder.ts";
 import { chartValues } from "./chart-values.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { kustomizationFiles } from "./kustomization-files.ts";
@@ -64,7 +64,7 @@ export function digestsOfTree(descriptor: Descriptor, tree: PackageFiles): Input
  */
 export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Digest | undefined {
   try {
-    return digestOf(inputsOf(descriptor, tree, withoutStrayFiles));
+    return digestOf(inputsOf(descriptor, tree, isStrayFile));
   } catch (error) {
     // Ignore the error here. The render fails with the same error, and reports it.
     if (!(error instanceof FileError || isKeelsonError(error))) throw error;
@@ -72,10 +72,15 @@ export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Diges
   }
 }
 
-/** Selects the files of an unpacked chart that a digest covers. */
-type ChartFilter = (files: PackageFiles) => PackageFiles;
+/** Whether the package is an unpacked chart with files that {@link mergedInputOf} ignores. */
+export function hasStrayFiles({ spec: { chart } }: Descriptor, tree: PackageFiles): boolean {
+  return chart !== undefined && [...tree.keys()].some((path) => isStrayFile(posix.relative(chart, path)));
+}
 
-function inputsOf(descriptor: Descriptor, tree: PackageFiles, filter: ChartFilter = (files) => files): unknown {
+/** Whether a digest omits this file of an unpacked chart. */
+type IsOmitted = (path: string) => boolean;
+
+function inputsOf(descriptor: Descriptor, tree: PackageFiles, isOmitted: IsOmitted = () => false): unknown {
   const { metadata, spec } = descriptor;
   const parsed = (path: string): unknown => tree.get(posix.join(path, "."))?.derive(digestOfYaml);
   return {
@@ -83,7 +88,7 @@ function inputsOf(descriptor: Descriptor, tree: PackageFiles, filter: ChartFilte
     namespace: metadata.namespace,
     source:
       spec.manifests?.map(parsed) ??
-      (spec.chart === undefined ? kustomizationOf(spec, tree) : chartOf(spec, tree, filter)),
+      (spec.chart === undefined ? kustomizationOf(spec, tree) : chartOf(spec, tree, isOmitted)),
     values: chartValues({ descriptor, tree }),
     patches: (spec.patches ?? []).map(({ patch, path = "", ...rest }) => [
       rest,
@@ -105,7 +110,7 @@ function kustomizationOf({ kustomize = "." }: Descriptor["spec"], tree: PackageF
 function chartOf(
   { chart = "", valuesFiles = [] }: Descriptor["spec"],
   tree: PackageFiles,
-  filter: ChartFilter,
+  isOmitted: IsOmitted,
 ): unknown {
   if (chart.startsWith("oci://")) return chart.slice(chart.lastIndexOf("@"));
   const path = posix.join(chart, ".");
@@ -118,8 +123,8 @@ function chartOf(
       ? digestOfYaml
       : digestOfText;
   };
-  return [...filter(chartFolder(tree, path))]
-    .filter(([file]) => file !== HELMIGNORE)
+  return [...chartFolder(tree, path)]
+    .filter(([file]) => file !== HELMIGNORE && !isOmitted(file))
     .map(([file, { derive }]) => [file, derive(readerOf(file))]);
 }
 

@@ -5,12 +5,12 @@ import { inPackage, type ManifestObject, type PackageRef } from "../../../manife
 import { type Digest, digestOf, equalJson, type KubeObject, parseJson } from "../../../object/index.ts";
 import {
   confidentialValues,
+  hasStrayFiles,
   inputPartsOf,
   mergedInputOf,
   type PackageWithValues,
   referencesOf,
   renderManifests,
-  withoutStrayFiles,
 } from "../../../source/index.ts";
 
 /** The number of input aliases that a record keeps. */
@@ -38,7 +38,7 @@ export function identified(found: PackageWithValues): AliasedPackage {
   const { descriptor, tree } = found;
   if (tree === undefined) return found;
   const values = confidentialValues(found);
-  const isSameAsInput = referencesOf(found).length === 0 && withoutStrayFiles(tree).size === tree.size;
+  const isSameAsInput = referencesOf(found).length === 0 && !hasStrayFiles(descriptor, tree);
   return {
     ...found,
     merged: isSameAsInput ? undefined : mergedInputOf(descriptor, tree),
