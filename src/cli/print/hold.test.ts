@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { printResume } from "./hold.ts";
+import { printResume, printWaiting } from "./hold.ts";
+import { createPaint } from "./report.ts";
 
 const PIN = { addon: "dns/", revision: 7, by: "keelson" };
 
@@ -8,4 +9,13 @@ it("warns that a version which was rolled back automatically has no second rollb
     /not rolled back automatically a second time\.\nIf it fails again: keelson rollback dns\/ 7\n$/,
   );
   expect(printResume({ pins: [PIN] })).toBe("dns/ is no longer pinned to revision 7.\n");
+});
+
+it.each([true, false])("suggests resume for changed files only under a user's pin (automatic: %s)", (automatic) => {
+  const waiting = { added: 0, changed: 0, removed: 0, objects: [], packages: ["dns"] };
+
+  const text = printWaiting({ ...PIN, ...(automatic && { automatic }), waiting }, createPaint(false), false);
+
+  expect(text).toContain("The files of package dns have changed");
+  expect(text.includes("keelson resume")).toBe(!automatic);
 });

@@ -42,8 +42,12 @@ export function printWaiting(hold: PinReport, paint: Paint, listsObjects: boolea
   const { waiting } = hold;
   if (waiting === undefined) return "";
   const { added, changed, removed, objects } = waiting;
+  // Do not suggest resuming an automatic rollback for changed files: that would allow the rejected version again.
+  const next = hold.automatic
+    ? "end the rollback if they are valid and were not rolled back before"
+    : `wait for ${resumeCommand(hold)}`;
   const unrendered = (waiting.packages ?? []).map(
-    (name) => `The files of package ${escapeControls(name)} have changed, and wait for ${resumeCommand(hold)}.\n`,
+    (name) => `The files of package ${escapeControls(name)} have changed, and ${next}.\n`,
   );
   if (added + changed + removed === 0) return unrendered.join("");
   const rows = objects.map(({ object, action, ...place }) => [describeRef(object), action, formatPlace(place)]);

@@ -156,16 +156,11 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   // so should end an automatic rollback.
   const isVersion = candidate.digests !== undefined || stage === "orphaning" || stage === "unmanaged";
   if (pin !== undefined && (!isReady || isRejected || !isVersion || !facts.isSettled)) {
-    const next =
-      isReady || isRefused || reason === undefined
-        ? "fix its files or overrides, or retry without automatic rollback: keelson resume"
-        : undefined;
-    const advice = next === undefined ? reason : `${next} ${pin.addon}`;
     return {
       version: pin.version,
       activates: true,
       stage: "rolled-back",
-      reason: `rolled back to revision ${pin.revision}: ${advice}`,
+      reason: `rolled back to revision ${pin.revision}: ${adviceFor(pin, isDeferred ? PAUSED : candidate)}`,
       ...retargeting(record, candidate),
     };
   }
@@ -195,6 +190,13 @@ export function overrule(
       ? UNKNOWN
       : { kind: "revision", revision: lag.revision, isAutomatic: false };
   return { version: pin?.version ?? newest, stage: "lagging", reason: lag.reason };
+}
+
+/** What must happen before an automatic rollback ends. */
+function adviceFor({ addon }: Pin, { isReady, isRefused = false, reason }: Candidate): string {
+  if (!isReady && !isRefused && reason !== undefined) return reason;
+  // A refused package is not rendered, so an override of its objects cannot fix it.
+  return `fix its files or ${isRefused ? "values" : "overrides"}, or retry without automatic rollback: keelson resume ${addon}`;
 }
 
 /**

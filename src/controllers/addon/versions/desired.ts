@@ -162,8 +162,11 @@ function pendingOf(view: PackageView, { version, stage, reason: why }: Decision)
   if (version.kind !== "source" && !isNew) return [];
   const pending = { addon, digest, isNew, mayDeclare };
   // Report a pinned package as failed instead of in progress, because it stays pinned until a user acts.
-  if (stage === "pinned" || waitsFor === "rejected")
-    return [{ ...pending, isDelayed: false, state: "failed", reason: `package ${addon} is ${why}` }];
+  if (stage === "pinned" || waitsFor === "rejected") {
+    const reason =
+      stage === "pinned" ? `package ${addon} is ${why}` : `package ${addon} has a rejected version: ${why}`;
+    return [{ ...pending, isDelayed: false, state: "failed", reason }];
+  }
   const reason = `package ${addon} ${state === "failed" ? "failed" : "is in progress"}: ${message}`;
   return [{ ...pending, isDelayed: waitsFor === "dependency", state: PROGRESS[state], reason }];
 }
