@@ -11,6 +11,7 @@ import {
   parseJson,
   stringifyJson,
 } from "../object/index.ts";
+import { isFromCrds } from "../source/index.ts";
 
 /**
  * Lists the objects and fields that differ between two renders of a package, such as `Secret db: data.password` or `Service
@@ -76,6 +77,22 @@ function common(value: unknown, other: unknown): unknown {
 /** Keeps only the last of duplicate objects. If a chart renders an object twice, Helm applies both, so the last one wins. */
 export function lastOfEach(objects: readonly ManifestObject[]): readonly ManifestObject[] {
   return [...byIdentity(objects).values()];
+}
+
+/**
+ * Warns of each object that {@link lastOfEach} drops in favor of a different one from another template. That happens if a
+ * template was renamed, and a copy over the chart has left the old file.
+ */
+export function describeShadowed(objects: readonly ManifestObject[]): readonly string[] {
+  const last = byIdentity(objects);
+  const chartOf = (file: string): string => file.slice(0, file.lastIndexOf("/templates/"));
+  return objects.flatMap((object) => {
+    const { origin, digest } = last.get(identityOf(object)) ?? object;
+    // Ignore two subcharts that share an object, such as one subchart under two aliases.
+    const isSameChart = chartOf(origin.file) === chartOf(object.origin.file);
+    if (digest === object.digest || origin.file === object.origin.file || !isSameChart || isFromCrds(object)) return [];
+    return `${object.kind} ${object.name} is applied from ${origin.file}, and differs in ${object.origin.file}: delete the template that is outdated`;
+  });
 }
 
 function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> {

@@ -19,6 +19,7 @@ import {
 import { withApiGateway } from "./api-gateway.ts";
 import { ChartOutput } from "./chart-output.ts";
 import { ChartText } from "./chart-text.ts";
+import { rejectLeftovers } from "./leftovers.ts";
 import { type CustomApi, customApisOf, PromisedCrds } from "./promised-crds.ts";
 import { ociArchive } from "./pull-chart.ts";
 import type { Workspace } from "./workspace.ts";
@@ -96,7 +97,7 @@ export async function renderChart(
 ): Promise<RenderedChart> {
   const values = chartValues(found);
   const loaded = await loadChart(found, workspace);
-  rejectBackups(loaded);
+  if (loaded.archive === undefined) rejectLeftovers(loaded.base, loaded.files);
   const args = [
     ...(await placeInput({ ...found, ...loaded, values }, workspace)),
     ...(isUpgrade ? ["--is-upgrade"] : []),
@@ -138,21 +139,6 @@ export async function renderChart(
   const blank = [...loaded.files].filter(([, bytes]) => isBlankFile(bytes)).map(([path]) => `${origin}/${path}`);
   const promised = [...crds.shown].filter(isApplied);
   return { objects, chart: loaded.chart, blank, traits: { readsCluster, usesRevision, looksUp, promised } };
-}
-
-/**
- * Rejects an unpacked chart with a backup of a template, as `sed -i.bak` or a merge leaves it. Helm would render the backup
- * too: its objects would replace the edited ones, and its hooks would run as well.
- */
-function rejectBackups({ archive, base, files }: LoadedChart): void {
-  const isBackup = (path: string): boolean => {
-    const original = /^(.*\.(?:ya?ml|tpl))[.-](?!ya?ml$|tpl$)\w+$/.exec(path)?.[1];
-    return /\.(?:bak|orig)$/.test(path) || files.has(original ?? "");
-  };
-  const backup = [...files.keys()].find((path) => /^(?:charts\/[^/]+\/)*templates\//.test(path) && isBackup(path));
-  if (archive !== undefined || backup === undefined) return;
-  const message = `${posix.join(base, backup)} is a backup that Helm would render: delete it, or list it in .helmignore`;
-  throw new KeelsonError("InvalidTemplate", message);
 }
 
 /** Reads a package's chart. Runs Helm only to pull an OCI chart that is not yet cached in the state directory. */

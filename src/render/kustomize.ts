@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import type { ManifestObject } from "../manifest/index.ts";
 import { kustomizationFiles, kustomizationIn, type PackageFiles, pathsAt } from "../source/index.ts";
+import { rejectMergeConflict } from "./leftovers.ts";
 import { documentsOf, parseOutput } from "./output.ts";
 import type { SecretValues } from "./secret-values.ts";
 import type { Workspace } from "./workspace.ts";
@@ -11,8 +12,11 @@ export async function buildKustomization(
   workspace: Workspace,
 ): Promise<readonly ManifestObject[]> {
   const file = kustomizationIn(tree, kustomize) ?? kustomize;
-  // Call this only for its validation: it throws if a path leaves the package. kustomize itself would follow such a path.
-  kustomizationFiles(tree, file);
+  // `kustomizationFiles` throws if a path leaves the package. kustomize itself would follow such a path.
+  for (const path of kustomizationFiles(tree, file).keys()) {
+    const bytes = tree.get(path)?.read();
+    if (bytes !== undefined) rejectMergeConflict(path, bytes);
+  }
   await workspace.copy(tree);
   try {
     return await parseOutput(

@@ -18,7 +18,7 @@ import {
 import { parseHelmOutput } from "./chart-output.ts";
 import { ChartText } from "./chart-text.ts";
 import { ChildSlots } from "./child-slots.ts";
-import { lastOfEach } from "./compare.ts";
+import { describeShadowed, lastOfEach } from "./compare.ts";
 import { inMemory } from "./decrypted.ts";
 import {
   type ChartContext,
@@ -204,11 +204,12 @@ async function finish(built: readonly ManifestObject[], found: TreePackage, work
   const rollbackHooks = hooks.flatMap(({ hooks: events = [], kind, name }) =>
     events.filter((event) => event.endsWith("-rollback")).map((event) => `${event} ${kind} ${name}`),
   );
+  const objects = all.filter((object) => !isHook(object)).map((object) => inPackage(object, ofChart));
   return {
-    objects: lastOfEach(all.filter((object) => !isHook(object)).map((object) => inPackage(object, ofChart))),
+    objects: lastOfEach(objects),
     hooks: hooks.filter((hook) => hook.hooks?.some(isRunEvent)),
     ...(rollbackHooks.length > 0 && { rollbackHooks }),
-    warnings: [...warnings, ...all.flatMap(describeMistypedMarks)],
+    warnings: [...warnings, ...all.flatMap(describeMistypedMarks), ...describeShadowed(objects)],
   };
 }
 
