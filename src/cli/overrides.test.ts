@@ -153,3 +153,37 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
     expect(out).not.toContain("--confirm");
   });
 });
+
+it.each([
+  { what: "keeps a dropped override in every apply", unrecorded: undefined, expected: "patched" },
+  { what: "is not downgraded to the newest revision", unrecorded: "newer", expected: "newer" },
+])(
+  "a package that waits for its dependency $what",
+  async ({ unrecorded, expected }) => {
+    const descriptor = (name: string, more = ""): string =>
+      `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}, namespace: default${more}}\nspec: {manifests: [a.yaml]}\n`;
+    const patch = "_environments/prod/app.yaml";
+    const { root, run, write, data } = await inProd({
+      "db/keelson.yaml": descriptor("db"),
+      "db/a.yaml": map("db", "one"),
+      "web/keelson.yaml": descriptor("web", ", annotations: {keelson.dev/after: db}"),
+      "web/a.yaml": map("app", "one"),
+      [patch]: map("app", "patched"),
+    });
+    rmSync(join(root, patch));
+    if (unrecorded !== undefined) {
+      write({ "web/a.yaml": map("app", unrecorded) });
+      await run("apply DIR --revisions 0");
+    }
+    write({ "db/a.yaml": "typo: [\n", "web/a.yaml": map("app", "two") });
+
+    for (const _ of [1, 2]) {
+      await run("apply DIR");
+      expect(await data("app")).toEqual({ v: expected });
+    }
+    write({ "db/a.yaml": map("db", "two") });
+    await run("apply DIR");
+    expect(await data("app")).toEqual({ v: "two" });
+  },
+  60_000,
+);

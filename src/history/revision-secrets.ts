@@ -237,6 +237,7 @@ const SUMMARY: v.GenericSchema<RevisionSummary> = v.object({
   charts: v.exactOptional(v.record(v.string(), CHART)),
   renders: v.exactOptional(v.record(v.string(), v.string())),
   inputs: v.exactOptional(v.record(v.string(), v.string())),
+  otherInputs: v.exactOptional(v.record(v.string(), v.string())),
   layout: v.exactOptional(v.string()),
   isUnfinished: v.exactOptional(v.literal(true)),
   continues: v.exactOptional(v.literal(true)),

@@ -62,7 +62,10 @@ export interface RevisionDraft extends StuckObjects {
   readonly charts?: RevisionSummary["charts"] | undefined;
   /** {@link layoutDigest} of `objects`. If absent, merely moving objects between add-ons creates no revision. */
   readonly layout?: Digest;
-  readonly details?: Pick<RevisionSummary, "renders" | "inputs" | "isUnfinished" | "limit" | "incomplete">;
+  readonly details?: Pick<
+    RevisionSummary,
+    "renders" | "inputs" | "otherInputs" | "isUnfinished" | "limit" | "incomplete"
+  >;
   /** The keys of the objects that were removed from the source, but are not pruned yet. Default: none. */
   readonly unpruned?: ReadonlySet<string>;
   /**

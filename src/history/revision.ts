@@ -76,6 +76,8 @@ export interface RevisionSummary extends RevisionCounts {
   readonly renders?: Readonly<Record<string, string>>;
   /** For each chart in `renders`: the digest of its files and merged values. */
   readonly inputs?: Readonly<Record<string, string>>;
+  /** Like `inputs`, for the packages that are not charts. Only stored if the set uses overrides. */
+  readonly otherInputs?: Readonly<Record<string, string>>;
   /** A digest of which object belongs to which add-on. Renaming a folder changes this digest, but not `digest`. */
   readonly layout?: Digest;
   /**

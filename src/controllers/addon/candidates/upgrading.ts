@@ -51,11 +51,11 @@ export class EarlierOverrides {
     if (packages.length > 0 && !packages.some(isUpgrading)) this.#newest = undefined;
   }
 
-  /** Reads the newest revision if a chart's upgrade may have begun under another writer. Rejects only with `Aborted`. */
+  /** Reads the newest revision if a package's upgrade may have begun under another writer. Rejects only with `Aborted`. */
   async load(packages: readonly PackageView[], signal: AbortSignal): Promise<void> {
     const { revisions } = this.#ports;
     const isUnknown = (view: PackageView): boolean =>
-      view.renderId !== undefined && isUpgrading(view) && this.#rememberedAs(view.name) === undefined;
+      view.rendered !== undefined && isUpgrading(view) && this.#rememberedAs(view.name) === undefined;
     if (revisions === undefined || !packages.some(isUnknown)) return;
     const within = withTimeout(signal, READ_WITHIN_MS);
     try {
@@ -91,16 +91,16 @@ export class EarlierOverrides {
   }
 
   /** Objects that include those of the package's active render, with the overrides that were last applied to them. */
-  #objectsOf({ name, rendered, renderId, keys, objects }: PackageView): readonly ManifestObject[] | undefined {
+  #objectsOf({ name, rendered, renderId, chart, keys, objects }: PackageView): readonly ManifestObject[] | undefined {
     const [before, newest] = [this.#rememberedAs(name), this.#newest];
     if (rendered === undefined) return undefined;
     if (before !== undefined)
       return before.rendered === rendered && before.renderId === renderId ? this.#applied.objects : undefined;
     // Prefer the newest revision to the stored overrides, which may have been edited during the upgrade.
     const isRecorded =
-      newest?.renders?.[name] !== undefined &&
-      newest.renders[name] === renderId &&
-      newest.inputs?.[name] === keys?.rendered &&
+      newest !== undefined &&
+      (chart === undefined || newest.renders?.[name] === renderId) &&
+      (chart === undefined ? newest.otherInputs : newest.inputs)?.[name] === (keys?.rendered ?? "") &&
       !unrecordedSince(newest.revision, this.#unrecorded).includes(name);
     return isRecorded ? newest.contents.map(({ manifest }) => manifest) : this.#ports.withStored(objects);
   }

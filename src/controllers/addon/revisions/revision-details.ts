@@ -46,11 +46,21 @@ export function describeVersions(desired: DesiredSet, decided: Decided, known: R
     details: {
       ...known,
       ...(charts.length > 0 && { renders: ofRenders("id"), inputs: ofRenders("input") }),
+      ...otherInputsOf(decided),
       ...(isUnfinished && { isUnfinished }),
     },
     isRequested: decided.cause !== undefined,
     artifact: activeArtifact(decided),
   };
+}
+
+function otherInputsOf(decided: Decided): Pick<RevisionSummary, "otherInputs"> {
+  const { packages, overrideRoots } = decided.directory;
+  const inputs = (overrideRoots === undefined ? [] : packages).flatMap(({ name, chart }) => {
+    const { input } = activeRender(name, decided);
+    return chart === undefined && input !== undefined ? [[name, input] as const] : [];
+  });
+  return inputs.length === 0 ? {} : { otherInputs: Object.fromEntries(inputs) };
 }
 
 function isUnchanged({ added, changed, removed }: SetDifference): boolean {
