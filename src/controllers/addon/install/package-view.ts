@@ -90,7 +90,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     isTakingOver: isTakingOver || undefined,
     isUninstalled: record.isUninstalled,
     isReturning: returnsToChosen(record, situation),
-    isPaused: situation.isPaused && isFromProgram(active),
+    isPaused: situation.isPaused && isFromProgram(record.active),
     hook: startedHook(record),
     yieldsUntil: yieldsUntil(state),
     chart: (active ?? record.next)?.chart,
