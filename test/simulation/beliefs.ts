@@ -23,6 +23,8 @@ export class Beliefs {
    * revision, because that release keeps only the newest `--revisions` revisions.
    */
   mayLackVersions = false;
+  /** True if the revisions were ever lost while an add-on ran another version than the one in the source. */
+  hasLostUnapplied = false;
   /**
    * Add-ons whose objects were deleted by a rollback of all add-ons to an earlier revision. Keelson does not treat that as
    * an uninstall. If such an add-on comes back, it is therefore upgraded and runs no install hook.

@@ -1,5 +1,6 @@
 // Simulation steps that run Keelson commands with side effects, or change the cluster as another client would. Each step
 // happens in both simulated clusters: the one with disturbances, such as failovers, and the one without.
+import { isPlain } from "./backups.ts";
 import { CRDS, pathOf, SYSTEM } from "./cluster.ts";
 import { awaitsAdoption, wasUninstalled } from "./deletions.ts";
 import { describeEffect } from "./effects.ts";
@@ -315,6 +316,7 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
       const { beliefs, machine } = simulation;
       beliefs.lineage.clear();
       beliefs.revisions.length = 0;
+      beliefs.hasLostUnapplied ||= !isPlain(simulation);
       await simulation.both(async (world) => {
         await world.cluster.delete(`/api/v1/namespaces/${SYSTEM}`);
         while ((await world.cluster.get(`/api/v1/namespaces/${SYSTEM}`))?.metadata.deletionTimestamp)

@@ -1,7 +1,7 @@
 // The simulation runs the same steps in two clusters and compares the results. This file defines the disturbances: steps,
 // such as a failover, that happen in only one of the two runs. docs/reference/laws.md guarantees that they do not change the
 // result.
-import { restoreState } from "./backups.ts";
+import { isPlain, restoreState } from "./backups.ts";
 import { pathOf, SYSTEM } from "./cluster.ts";
 import { NEIGHBOUR } from "./effects.ts";
 import { deliveryOf, tinyAddon } from "./files.ts";
@@ -310,12 +310,14 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     weight: 3,
     hasNumber: true,
     variants: ["kill", "lease", "restore"],
-    play: ({ disturbed: world }, _, { how, n }) =>
-      how === "kill"
-        ? crash(world, n!)
-        : how === "restore"
-          ? restoreState(world)
-          : world.elect(followers(world)[0] ?? world.leader),
+    play: (simulation, _, { how, n }) => {
+      const { disturbed: world, beliefs } = simulation;
+      if (how === "lease") return world.elect(followers(world)[0] ?? world.leader);
+      // Keelson checks a restored render against the live objects. If they are from a version whose revision was lost, it
+      // rightly asks for `keelson adopt`.
+      const isUnverifiable = beliefs.hasLostUnapplied && !isPlain(simulation);
+      return how === "kill" || isUnverifiable ? crash(world, n!) : restoreState(world);
+    },
   },
   "node-down-or-leads": {
     law: "Writer",
