@@ -181,6 +181,11 @@ it.each([
       await run("apply DIR");
       expect(await data("app")).toEqual({ v: expected });
     }
+    write({ [patch]: map("app", "hotfix") });
+    await run("apply DIR");
+    expect(await data("app")).toEqual({ v: "hotfix" });
+
+    rmSync(join(root, patch));
     write({ "db/a.yaml": map("db", "two") });
     await run("apply DIR");
     expect(await data("app")).toEqual({ v: "two" });

@@ -214,13 +214,17 @@ async function revertPartialUpgrade(simulation: Simulation, addon: Addon, { how 
 }
 
 /**
- * Upgrades a package and edits its override in one change. The upgrade may have to wait for a pause, or for the upgrade of
- * its dependency. The edited override must not reach the old version meanwhile.
+ * Upgrades a package and edits its override in one change. The upgrade may have to wait for a pause. If the package has a
+ * dependency, that is upgraded too, and the override is removed. Neither change may reach the old version.
  */
 async function upgradeWithOverride(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   if (!isIdle(simulation)) return;
-  const { source, calm, addons } = simulation;
   const [{ id }, before] = [addon, simulation.running(addon)];
+  if (addon.after !== undefined) {
+    await change(simulation, changed(simulation.source, id, { replicas: 3 }), addon);
+    await simulation.settle();
+  }
+  const { source, calm, addons } = simulation;
   const replicas = 1 + (source.addons[id]!.replicas % 3);
   let next = changed(source, id, { release: edited(simulation, addon, "version"), replicas });
   const dependency = addons.find((each) => each.id === addon.after);

@@ -280,7 +280,8 @@ export class SetParts {
         !prune.isOff,
       awaitedBy: (found) => {
         const file = this.pipeline.invalidOverrideOf(found.name);
-        return file === undefined ? this.dependencies.awaitedBy(found) : `a fix of ${file}`;
+        if (file !== undefined) return { awaited: `a fix of ${file}` };
+        return { awaited: this.dependencies.awaitedBy(found), isWaitBrief: !this.dependencies.isUnready(found.name) };
       },
       onChange: () => {
         this.#updatePackages();

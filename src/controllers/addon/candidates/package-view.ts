@@ -55,6 +55,8 @@ export interface PackageView extends PackageContent {
    * until a user resumes the add-on.
    */
   readonly waitsFor?: "rejected" | "dependency" | "pause" | "orphaning" | undefined;
+  /** True if the package has dependencies, but waits only until the files have stopped changing. */
+  readonly isWaitBrief?: boolean;
   /** True if the package is a chart or kustomization that a user has paused. */
   readonly isPaused?: boolean;
   /**

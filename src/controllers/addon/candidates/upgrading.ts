@@ -86,7 +86,9 @@ export class EarlierOverrides {
       const old = earlier.get(keyOf(object));
       // A disabled Job stays disabled, because running it cannot be undone. Omitting other objects could prune them.
       if (old === undefined) return object.kind === "Job" ? [] : object;
-      return old.digest === object.digest ? object : old;
+      // A wait for a dependency may be long, so only the removal of an object's overrides waits with it. Edits apply.
+      const isEdit = view?.waitsFor === "dependency" && view.isWaitBrief !== true && object.overridden !== undefined;
+      return isEdit || old.digest === object.digest ? object : old;
     });
   }
 

@@ -132,6 +132,11 @@ export class Dependencies {
     return this.isIgnored || this.#released.get(name) === input ? undefined : annotations?.[AFTER_ANNOTATION]?.value;
   }
 
+  /** Whether the last {@link update} has found that a dependency of the package is not ready. */
+  isUnready(name: string): boolean {
+    return this.#waits.some(({ id, why }) => id === name && why !== UNSETTLED);
+  }
+
   /** Lets packages and objects proceed once their dependencies are ready. Resolves to whether any did. */
   async update(): Promise<boolean> {
     const { engine, pipeline, memory, pods } = this.#ports;

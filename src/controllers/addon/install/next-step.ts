@@ -30,6 +30,8 @@ export interface Situation {
    * fixed.
    */
   readonly awaited?: string | undefined;
+  /** True if nothing is known to keep the wait for `awaited` from ending once the files have stopped changing. */
+  readonly isWaitBrief?: boolean;
   /** True if the package follows its files in the source. False if it is pinned, or if this node's files are outdated. */
   readonly isFollowing: boolean;
   /**

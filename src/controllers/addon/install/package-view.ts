@@ -120,12 +120,13 @@ function idOf(render: Render | undefined): PackageView["renderId"] {
 function progressOf(
   found: FoundPackage,
   { record, situation }: PackageState,
-): Pick<PackageView, "state" | "message" | "waitsFor"> {
+): Pick<PackageView, "state" | "message" | "waitsFor" | "isWaitBrief"> {
   const { active, run, isMigrating } = record;
   const waitsFor = obstacleOf(record, situation);
   if (waitsFor !== undefined) {
     const awaited = { rejected: "keelson resume", dependency: situation.awaited, pause: "the end of its pause" };
-    return { state: "progressing", message: `waiting for ${awaited[waitsFor]}`, waitsFor };
+    const isWaitBrief = waitsFor === "dependency" && situation.isWaitBrief === true;
+    return { state: "progressing", message: `waiting for ${awaited[waitsFor]}`, waitsFor, isWaitBrief };
   }
   if (run !== undefined) return { state: "progressing", message: `waiting for ${describeHook(record, run)}` };
   const isCurrent =

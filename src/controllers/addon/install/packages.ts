@@ -54,7 +54,7 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   /** See `Situation.isRemoved`. */
   readonly isRemoved: (name: string) => boolean;
   /** What the package must wait for before it is rendered: its dependencies, or the fix of an override. */
-  readonly awaitedBy: (found: ValidPackage) => string | undefined;
+  readonly awaitedBy: (found: ValidPackage) => Pick<Situation, "awaited" | "isWaitBrief">;
   /** Called when a package's step has ended or was requested. */
   readonly onChange: () => void;
 }
@@ -378,7 +378,7 @@ export class Packages {
       hasSuccessor: found === undefined && this.#ports.live.haveWorkloadsMoved(name, record?.active?.objects),
       isPaused: this.#ports.live.isPaused(name),
       cannotReturn: noReturnTo === found?.input,
-      awaited: found?.kind === "valid" ? this.#ports.awaitedBy(found) : undefined,
+      ...(found?.kind === "valid" && this.#ports.awaitedBy(found)),
       isListed: found !== undefined && this.#folders.all.get(name) === found.folder,
       requests: this.#requests?.get(name) ?? {},
       namespaceUid: namespace && this.#ports.live.namespaceUid(namespace),
