@@ -39,28 +39,25 @@ async function emptyFile(simulation: Simulation, addon: Addon, how: string): Pro
 }
 
 /**
- * Upgrades an add-on, rolls it back and reverts the files. Then runs `keelson refresh` while the add-on is still pinned,
- * followed by `keelson resume`. Checks that the refresh generates a new password.
+ * Upgrades an add-on and rolls it back. With `reverted`, also reverts the files. Then runs `keelson refresh` while the add-on
+ * is still pinned, followed by `keelson resume`. Checks that the password changes exactly once.
  */
-async function refreshUnderPin(simulation: Simulation, addon: Addon): Promise<void> {
+async function refreshUnderPin(simulation: Simulation, addon: Addon, how = "reverted"): Promise<void> {
   if (!isIdle(simulation)) return;
   const { source, beliefs, calm } = simulation;
-  const before = passwordOf(calm, addon);
   await upgrade(simulation, addon, "version");
   await simulation.command(["rollback", "ADDON", "--yes"], addon);
   await simulation.settle();
-  await change(simulation, source, addon);
+  const mark = calm.cluster.effects.all.length;
+  if (how === "reverted") await change(simulation, source, addon);
   for (const verb of ["refresh", "resume"]) {
     await simulation.settle(4_000);
     await simulation.command([verb, "ADDON"], addon);
     beliefs.commanded(verb, addon.id);
   }
   await simulation.settle();
-  simulation.require(
-    passwordOf(calm, addon) !== before,
-    "Truth/refresh",
-    `the refresh of ${addon.id} kept its password`,
-  );
+  const { length } = calm.cluster.effects.all.slice(mark).filter(({ key }) => key === `Secret/${addon.id}-generated`);
+  simulation.require(length === 1, "Truth/refresh", `the refresh of ${addon.id} changed its password ${length} times`);
 }
 
 /** Rolls back an upgrade whose hook fails. Checks that `keelson wait` accepts the pinned version. */
@@ -276,7 +273,12 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
     fits: ({ kind }) => kind === "chart",
     play: (simulation, addon, { how }) => leaveStrayFile(simulation, addon, how!),
   },
-  "refresh-under-pin": { weight: 1, fits: (addon) => has(addon, "generated"), play: refreshUnderPin },
+  "refresh-under-pin": {
+    weight: 1,
+    variants: ["reverted", "displaced"],
+    fits: (addon) => has(addon, "generated"),
+    play: (simulation, addon, { how }) => refreshUnderPin(simulation, addon, how),
+  },
   "roll-back-failed-hook": {
     weight: 1,
     variants: ["pre-fails", "post-fails"],

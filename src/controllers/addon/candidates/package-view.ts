@@ -60,10 +60,10 @@ export interface PackageView extends PackageContent {
   /** True if the package is a chart or kustomization that a user has paused. */
   readonly isPaused?: boolean;
   /**
-   * True if a user has rolled back to an earlier render, and the files match that render again. The package is about to
-   * switch back to that render.
+   * True if the active render is about to be replaced, even if it matches the files. Either `keelson refresh` has not got
+   * past its pre hooks, or the files match an earlier render that a user has rolled back to.
    */
-  readonly isReturning?: boolean | undefined;
+  readonly isReplaced?: boolean | undefined;
   /** True if the package was uninstalled, so any remaining objects are leftovers. */
   readonly isUninstalled?: boolean | undefined;
   /** True if the package's objects already exist in the cluster, and still belong to another manager. */

@@ -6,7 +6,14 @@ import type { Term } from "../../../runtime/index.ts";
 import { takeRelease } from "./helm-release.ts";
 import { advanceHooks, forget } from "./hook-steps.ts";
 import { withHistory } from "./kept-versions.ts";
-import { type RecordPorts, renderedRecord, returnedRecord, syncedRecord, verifiedRecord } from "./next-record.ts";
+import {
+  type RecordPorts,
+  refreshedRecord,
+  renderedRecord,
+  returnedRecord,
+  syncedRecord,
+  verifiedRecord,
+} from "./next-record.ts";
 import {
   folderStep,
   isBackingOff,
@@ -38,8 +45,8 @@ type ForInputs<T> = T & { readonly inputs: string };
 export class Installer {
   readonly #ports: InstallerPorts;
   #record: PackageRecord;
-  /** The record as rendered for `keelson plan`. It is not stored yet. */
-  #preview: ForInputs<{ readonly record: PackageRecord }> | undefined;
+  /** The record as rendered for `keelson plan`. It is not stored yet. `final` is the record after any further render. */
+  #preview: ForInputs<{ readonly record: PackageRecord; readonly final?: PackageRecord }> | undefined;
   #failure:
     | ForInputs<{
         readonly kind: PackageStep["kind"];
@@ -84,7 +91,8 @@ export class Installer {
 
   /** The record that a plan has rendered, if there is one; otherwise the stored record. */
   get previewed(): PackageRecord {
-    const record = this.#valid(this.#preview)?.record ?? this.#record;
+    const preview = this.#valid(this.#preview);
+    const record = preview?.final ?? preview?.record ?? this.#record;
     const { run } = record;
     // If the package is back in the source, its remaining delete hooks do not run.
     if (isRemoval(run) && this.#ports.situation().found !== undefined) return { ...record, run: undefined };
@@ -126,9 +134,10 @@ export class Installer {
     try {
       // Render nothing if the upgrade is blocked. A pause is the exception, because a plan also shows paused changes.
       if ((obstacleOf(this.#record, situation) ?? "pause") !== "pause") return;
-      if (needsRender(this.#record, situation))
-        this.#preview = { inputs, record: await renderedRecord(this.#record, found, context) };
-      else if (needsMasking(this.#record.active, found))
+      if (needsRender(this.#record, situation)) {
+        const record = await renderedRecord(this.#record, found, context);
+        this.#preview = { inputs, record, final: await refreshedRecord(record, found, context) };
+      } else if (needsMasking(this.#record.active, found))
         this.#record = await syncedRecord(this.#record, found, context);
       else if (this.#record.run !== undefined && latestOf(this.#record)?.chart !== undefined)
         this.#preview = {

@@ -289,3 +289,17 @@ export async function renderedRecord(
     ? changed
     : { ...changed, isInstalled: wasInstalled };
 }
+
+/**
+ * For a plan: the record after a pending `keelson refresh`, if `rendered` has only returned to an earlier render. The refresh
+ * is then a second step.
+ */
+export async function refreshedRecord(
+  rendered: PackageRecord,
+  found: AliasedPackage,
+  context: ChangeContext,
+): Promise<PackageRecord> {
+  if (!isRefreshed(rendered, context.ports.situation())) return rendered;
+  const earlier = rendered.earlier?.filter((each) => !isSameRender(each, rendered.active));
+  return renderedRecord({ ...rendered, earlier }, found, context);
+}

@@ -17,6 +17,7 @@ import { stageOf } from "./live-objects.ts";
 import {
   hasDeleteHooks,
   hasLostNamespace,
+  isRefreshed,
   isUnmanaged,
   mayReturn,
   needsRender,
@@ -89,7 +90,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     stage: run && stageOf(run),
     isTakingOver: isTakingOver || undefined,
     isUninstalled: record.isUninstalled,
-    isReturning: returnsToChosen(record, situation),
+    isReplaced: isReplaced(state),
     isPaused: situation.isPaused && isFromProgram(record.active),
     hook: startedHook(record),
     yieldsUntil: yieldsUntil(state),
@@ -110,6 +111,14 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     return { ...view, state: "failed", problems, message: `${place}: ${first.message}` };
   }
   return { ...view, ...progressOf(found, state) };
+}
+
+/** See `PackageView.isReplaced`. */
+function isReplaced({ record, situation }: PackageState): boolean {
+  if (returnsToChosen(record, situation)) return true;
+  // If the active render is the one that a rollback runs, it can replace the revision without changing any object.
+  const runs = record.active?.id !== undefined && record.active.id === situation.running?.renders?.[record.name];
+  return !runs && (isRefreshed(record, situation) || (record.next?.input ?? "") === situation.found?.input);
 }
 
 /** A render's id. For a chart it is computed, because a plan's render is not stored and so has no id yet. */

@@ -64,8 +64,8 @@ export function packageSucceeding(addon: string, moves: Moves): string | undefin
  */
 function progressOf(view: PackageView | undefined): Candidate {
   if (view === undefined) return { stage: "current", isReady: true };
-  const { state, message: reason, rendered, input, waitsFor, isTakingOver, isReturning } = view;
-  const isReady = state === "unmanaged" || waitsFor === "orphaning" || (rendered === input && isReturning !== true);
+  const { state, message: reason, rendered, input, waitsFor, isTakingOver, isReplaced } = view;
+  const isReady = state === "unmanaged" || waitsFor === "orphaning" || (rendered === input && isReplaced !== true);
   if (isTakingOver === true) return { stage: state === "failed" ? state : "taking-over", reason, isReady: false };
   if (state !== "progressing") return { stage: state, reason, isReady };
   return {
