@@ -90,6 +90,31 @@ async function resumeEarlierRejection(simulation: Simulation, addon: Addon): Pro
   simulation.require(running === stampOf(first, id), "Truth/resume", `${id} was resumed, but runs ${running}`);
 }
 
+/**
+ * Lets an upgrade be rolled back automatically, and runs `keelson resume` while the files contain another version. That version
+ * waits behind a user's pin, or behind its failed pre hook. Checks that the rejected version is still refused when it returns.
+ */
+async function resumeFix(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { id } = addon;
+  await upgrade(simulation, addon, "image");
+  const broken = simulation.source;
+  if (how === "pinned")
+    await simulation.both(async (world) => {
+      const pin = (await world.status())?.pins?.find((each) => each.addon?.startsWith(id));
+      await world.keelson(["rollback", world.nameOf(addon), String(pin?.revision), "--yes"]);
+    });
+  await upgrade(simulation, addon, how === "pinned" ? "version" : how);
+  await simulation.command(["resume", "ADDON"], addon);
+  simulation.beliefs.commanded("resume", id);
+  await simulation.settle();
+  await upgrade(simulation, addon, "version");
+  await change(simulation, broken, addon);
+  await simulation.settle();
+  const isApplied = simulation.running(addon) === stampOf(broken, id);
+  simulation.require(!isApplied, "Truth/rejected", `the resume of a fix of ${id} allowed its rejected version`);
+}
+
 /** Uninstalls a chart, and restores its folder while its post-delete hook runs. */
 async function returnDuringUninstall(simulation: Simulation, addon: Addon): Promise<void> {
   const { id } = addon;
@@ -289,6 +314,13 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
     weight: 1,
     fits: (addon) => has(addon, "auto-rollback") && addon.after === undefined,
     play: resumeEarlierRejection,
+  },
+  "resume-fix": {
+    weight: 1,
+    variants: ["pinned", "pre-fails"],
+    fits: (addon, how) =>
+      has(addon, "auto-rollback") && addon.after === undefined && (how === "pinned" || has(addon, "pre-hooks")),
+    play: (simulation, addon, { how }) => resumeFix(simulation, addon, how!),
   },
   "abandon-uninstall": { weight: 2, fits: (addon) => has(addon, "delete-hook"), play: abandonUninstall },
   "uninstall-after-rollback": {

@@ -92,7 +92,7 @@ export function printResume({ was, pins = [], removed }: ResumeReport): string {
 function describeRetry({ addon = "", revision, automatic }: PinReport): string {
   if (automatic !== true) return "";
   const command = `keelson rollback ${escapeControls(shellQuote(addon))} ${revision}`;
-  return `The version that failed is applied again, and is not rolled back automatically a second time.\nIf it fails again: ${command}\n`;
+  return `If the files still have the version that failed, it is applied again, and is not rolled back automatically a second time.\nIf it fails again: ${command}\n`;
 }
 
 /** Prints the result of `keelson pause`. */

@@ -14,7 +14,7 @@ import { followRejected } from "./health/renames.ts";
 import type { LagCheck } from "./revisions/lag.ts";
 import { type ActiveRevision, writeActiveRevisions } from "./state/active-revisions.ts";
 import { type Control, describeRollback } from "./state/control.ts";
-import { endAutomaticPin, retargetAutomaticPin, writeAutomaticPin } from "./state/control-writes.ts";
+import { endAutomaticPin, retargetPin, writeAutomaticPin } from "./state/control-writes.ts";
 import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
 import { candidateOf, packageSucceeding } from "./versions/candidate.ts";
@@ -205,7 +205,7 @@ export class ActiveVersions {
     const view = directory.packages.find(({ name }) => name === addon);
     if (action === "unpin" && pin !== undefined)
       await endAutomaticPin(term, names, { pin, at, tried: view?.keys?.rendered });
-    if (action === "retarget" && pin !== undefined) await retargetAutomaticPin(term, names, { pin, retried });
+    if (action === "retarget" && pin !== undefined) await retargetPin(term, names, { pin, retried });
     const { revision, storedAs = addon, formerNames = [] } = healthy.get(addon) ?? {};
     if (action !== "pin" || revision === undefined) return;
     const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory);

@@ -14,7 +14,7 @@ import { type OtherCause, otherCauseOf, podWarnings } from "./rollout-notes.ts";
 /** The dependencies of {@link UpgradeFacts}. */
 export interface UpgradeFactsPorts extends SetView {
   readonly pods: PodReader;
-  readonly records: Pick<AddonRecords, "control">;
+  readonly records: Pick<AddonRecords, "recordOf">;
   readonly healthy: ReadonlyMap<string, HealthyVersion>;
   /** The value of `--rollback-after`. If 0, only add-ons with `keelson.dev/rollback-after` are rolled back automatically. */
   readonly defaultMs: number;
@@ -110,9 +110,11 @@ export class UpgradeFacts {
    */
   retryOf(addon: string): string | undefined {
     const { pipeline, records, healthy } = this.#ports;
-    const rejected = records.control.rejected?.get(addon)?.rejected;
-    const digests = pipeline.current && rejected && digestsOf(addon, pipeline.current);
-    return digests && rejectedBy(digests, healthy.get(addon)).some((each) => rejected?.includes(each))
+    const { resumed = [], pin } = records.recordOf(addon, true);
+    // An automatic pin that still exists is about to end for a new version, so no user has resumed it.
+    if (resumed.length === 0 || pin?.rejected !== undefined) return undefined;
+    const digests = pipeline.current && digestsOf(addon, pipeline.current);
+    return digests && rejectedBy(digests, healthy.get(addon)).some((each) => resumed.includes(each))
       ? "this version was rolled back once already"
       : undefined;
   }

@@ -65,7 +65,9 @@ export async function writePin(
   const own = await readOwn(client, names.controlConfigMap, signal);
   const ended = removing(own, (entry) => [addon, ...aliases].some((name) => pinsOf(name)(entry)));
   const key = addon === undefined ? CONTROL_KEYS.setPin : addonKey("pin", addon);
-  const pin = { revision, addon, by, at, reason, objects: ifStorable(objects) };
+  const replaced = parseControl(own).pins?.find((each) => addon !== undefined && each.addon === addon);
+  const wasRejected = replaced?.rejected ?? replaced?.wasRejected;
+  const pin = { revision, addon, by, at, reason, objects: ifStorable(objects), wasRejected };
   await request({ client, signal }, names, { ...ended, [key]: pin });
 }
 
@@ -169,13 +171,13 @@ export function writeAutomaticPin(
   });
 }
 
-/** Chooses the rejected version that `keelson resume` retries, by its digests. All other rejected versions stay blocked. */
-export function retargetAutomaticPin(
+/** Blocks all rejected versions of a pinned add-on, except the one with the digests `retried`, which may be empty. */
+export function retargetPin(
   term: Term,
   names: SetNames,
   { pin, retried }: { readonly pin: Pin; readonly retried: readonly Digest[] },
 ): Promise<boolean> {
-  const { addon = "", rejected = [] } = pin;
+  const { addon = "", wasRejected = [], rejected = wasRejected } = pin;
   const barred = rejected.filter((each) => !retried.includes(each));
   return compareAndSwap(term, names, ({ pins = [], rejected: all }) =>
     pins.some((each) => each.addon === addon && isSamePin(each, pin))

@@ -124,6 +124,8 @@ export interface Pin extends Authored {
   readonly objects?: readonly string[];
   /** For an automatic rollback: the shortened digests of the rejected version's objects. */
   readonly members?: readonly string[] | undefined;
+  /** For a user's pin that has replaced an automatic one: the `rejected` list of that pin. */
+  readonly wasRejected?: readonly string[];
 }
 
 /** The target of a pause: one object, or everything that an add-on or a file declares. */
@@ -272,6 +274,7 @@ const ADDON_PIN = v.object({
   addon: v.string(),
   rejected: v.exactOptional(TEXTS),
   members: v.exactOptional(TEXTS),
+  wasRejected: v.exactOptional(TEXTS),
   objects: v.exactOptional(TEXTS),
 });
 const REJECTIONS = v.object({

@@ -17,7 +17,11 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
   const successor = packageSucceeding(addon, moves);
   if (successor !== undefined) return candidateOf({ ...record, addon: successor }, directory, new Map());
   const view = directory.packages.find(({ name }) => name === addon);
-  const progress = view?.isPaused === true ? { ...progressOf(view), isPaused: true } : progressOf(view);
+  const progress = {
+    ...progressOf(view),
+    ...(view?.isPaused === true && { isPaused: true }),
+    ...(pin && view?.keys && { filesKey: view.keys.files }),
+  };
   if (directory.staleOverrides.has(addon))
     return {
       stage: "failed",
@@ -73,6 +77,5 @@ function progressOf(view: PackageView | undefined): Candidate {
     reason,
     isReady,
     isRefused: waitsFor === "rejected",
-    ...(waitsFor === "rejected" && { refusedKey: view.keys?.files }),
   };
 }

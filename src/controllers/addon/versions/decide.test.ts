@@ -89,7 +89,7 @@ const ROWS: readonly Row[] = [
     name: "5: nor are files that still change",
     record: { pin: AUTOMATIC },
     facts: { isSettled: false },
-    result: [at(3, true), "rolled-back", "activates"],
+    result: [at(3, true), "rolled-back", "activates", "retarget"],
   },
   {
     name: "5: nor is a fix before its pre hooks",
@@ -119,7 +119,7 @@ const ROWS: readonly Row[] = [
     name: "7: a new version ends no automatic pin while the package is paused",
     record: { active: at(3, true), pin: AUTOMATIC },
     candidate: { ...offered("new"), isPaused: true },
-    result: [at(3, true), "rolled-back", "activates"],
+    result: [at(3, true), "rolled-back", "activates", "retarget"],
   },
   {
     name: "9: one resume is enough for it",

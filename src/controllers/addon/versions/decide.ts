@@ -54,8 +54,8 @@ export interface Candidate {
   readonly digests?: CandidateDigests | undefined;
   /** True if the package is not rendered, because a version with the same files and values was rolled back before. */
   readonly isRefused?: boolean;
-  /** If `isRefused`, the digest of those files and values. */
-  readonly refusedKey?: Digest | undefined;
+  /** For a package: the digest of its current files and values, whether or not they are rendered. */
+  readonly filesKey?: Digest | undefined;
   /** The package is missing from the source but is not uninstalled yet, so it may return. */
   readonly isAway?: boolean | undefined;
   /** True if the add-on is a chart or kustomization that a user has paused. */
@@ -129,7 +129,7 @@ export interface Decision {
   readonly activates?: true | undefined;
   /** The change that the leader writes to the control ConfigMap. */
   readonly action?: "pin" | "unpin" | "retarget" | undefined;
-  /** For `retarget`: the digests of the rejected version in the source, which `keelson resume` must retry. */
+  /** For `retarget`: the digests of the rejected version in the source, if any. `keelson resume` retries it. */
   readonly retried?: readonly Digest[];
 }
 
@@ -145,7 +145,12 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   const overruled = overrule(record, facts);
   // While the add-on is paused, do not store a pinned revision as the active version. The pause keeps that revision from
   // being applied, so the previous version stays active.
-  if (overruled !== undefined) return candidate.isPaused === true ? { ...overruled, activates: undefined } : overruled;
+  if (overruled !== undefined)
+    return {
+      ...overruled,
+      ...(candidate.isPaused === true && { activates: undefined }),
+      ...(overruled.stage === "pinned" && facts.lag === undefined && retargeting(record, candidate)),
+    };
   const { active, pin } = record;
   const isRejected = isRejectedIn(record, candidate);
   // If a paused add-on runs a revision, keep that revision active even though the source's version is ready. The source's
@@ -200,14 +205,16 @@ function adviceFor({ addon }: Pin, { isReady, isRefused = false, reason }: Candi
 }
 
 /**
- * During an automatic rollback, the files may return to a version that was rejected earlier. `keelson resume` must then
- * retry that version, and not the one that failed last.
+ * `keelson resume` only removes the pin, which allows every rejected version that is not blocked by itself. While the pin
+ * exists, the leader therefore keeps all rejected versions blocked except the one that is in the files.
  */
 function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick<Decision, "action" | "retried"> {
-  const { isReady, digests, refusedKey } = candidate;
-  const own = isReady ? [digests?.input, digests?.declared, digests?.render, digests?.key] : [refusedKey];
-  const retried = pin?.rejected?.filter((each) => own.includes(each)) ?? [];
-  return retried.some((each) => rejected.includes(each)) ? { action: "retarget", retried } : {};
+  const { isReady, digests, filesKey } = candidate;
+  const own = isReady ? [digests?.input, digests?.declared, digests?.render, digests?.key] : [filesKey];
+  if (own.every((each) => each === undefined)) return {};
+  const all = pin?.rejected ?? pin?.wasRejected ?? [];
+  const isOutdated = all.some((each) => own.includes(each) === rejected.includes(each));
+  return isOutdated ? { action: "retarget", retried: all.filter((each) => own.includes(each)) } : {};
 }
 
 /** Whether the only change since an automatic rollback is that objects have moved to other add-ons. */

@@ -115,7 +115,7 @@ function policiesOf(
       // Compute the keys only when a rule asks, because a policy is also built for each desired object.
       passwords: isPackage ? { has: (key: string) => guards.passwordsOf?.(addon)?.has(key) === true } : undefined,
     };
-    if (stage === "control-error") return { ...always, keep: reason };
+    if (keepsAll(decisions.of(addon))) return { ...always, keep: reason };
     if (version.kind === "revision") return { ...always, ...policyOfRevision(version, stage) };
     const own = view ?? nameless;
     const isUnknown = own !== undefined && own.rendered === undefined;
@@ -143,6 +143,14 @@ function policiesOf(
     pending: isFollowing ? packages.flatMap((view) => pendingOf(view, decisions.of(view.name))) : [],
     pinned: isFollowing ? [...pinned.keys()] : [],
   };
+}
+
+/**
+ * Whether none of an add-on's objects may be pruned. A rejected version has no objects until its pin is stored, but those of
+ * the running version were not removed.
+ */
+function keepsAll({ stage, version }: Decision): boolean {
+  return stage === "control-error" || (stage === "rolled-back" && version.kind === "unknown");
 }
 
 function policyOfRevision({ revision, isAutomatic, covers }: RevisionVersion, stage: Stage): RemovalPolicy {
