@@ -77,7 +77,7 @@ export class Beliefs {
     if (verb === "refresh") this.refreshing.add(id);
     if (verb === "pause") this.paused.add(id);
     if (verb === "unpause") this.paused.delete(id);
-    if (verb === "resume" || verb === "refresh" || verb === "retry") this.rejected.delete(id);
+    if (verb === "resume" || verb === "refresh") this.rejected.delete(id);
     if (verb === "rollback" || verb === "refresh") this.lineage.delete(id);
   }
 }

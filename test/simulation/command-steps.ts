@@ -98,6 +98,8 @@ async function rollbackSet(simulation: Simulation, back: number): Promise<void> 
  * changes in both runs of the simulation.
  */
 async function rollbackFar(simulation: Simulation, addon: Addon): Promise<void> {
+  // A preview masks passwords. If one run has lost old versions, two versions that differ only in them would look equal.
+  if (simulation.beliefs.mayLackVersions && has(addon, "generated")) return;
   const targets = await simulation.both(async (world) => {
     const { code, out } = await world.keelson(["history", world.nameOf(addon), "-o", "json"]);
     const rows: { revision: number; outcome: string }[] = code === 0 ? JSON.parse(out).revisions : [];
