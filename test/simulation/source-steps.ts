@@ -164,6 +164,7 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   // undo, because a chart's version depends only on its files and values, not on overrides of its objects.
   const keepsOverride = simulation.sources.length % 2 === 0 && beliefs.pinned.has(id) && addon.kind === "chart";
   const { replicas } = keepsOverride ? source.addons[id]! : calm.cluster.effects.live(`Deployment/${id}`)!.spec;
+  const noticedAt = simulation.machine.now() + 500;
   await change(simulation, changed(source, id, { release, replicas, isRemoved: false, hasTypo: false }), addon);
   await simulation.settle(4_000);
   const { waiting } = (await calm.status())?.pins?.find((pin) => pin.addon === id && !pin.automatic) ?? {};
@@ -188,8 +189,11 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
     const isPost = (effect: Effect): boolean => effect.key === `Job/${id}-post` && effect.stamp === stamp;
     const { all } = world.cluster.effects;
     const owesHook = !all.some((each) => isPost(each) && each.what === "succeeded" && !own.includes(each));
+    // The retry of a failed hook may fall due before Keelson has noticed the new files.
+    const isLastRetry = (effect: Effect): boolean =>
+      effect.what === "started" && effect.stamp !== stamp && effect.at < noticedAt;
     const effects = own
-      .filter((effect) => !(owesHook && isPost(effect)))
+      .filter((effect) => !isLastRetry(effect) && !(owesHook && isPost(effect)))
       .filter(({ key, stamp: own }) => !(keepsOverride && key === `Deployment/${id}` && own === stamp))
       .filter(
         ({ addon: of, key, what }) =>
