@@ -47,8 +47,8 @@ interface RecordSurroundings {
  * Missing objects are ignored: the user may have restored the record into an empty cluster to keep the package's generated
  * passwords.
  *
- * `replaced` lists the record's earlier renders. Their objects may still be live because the API server rejected an update.
- * Such objects do not contradict the record in either of these cases:
+ * Live objects may come from one of the record's earlier renders (`replaced`), because the API server rejected an update.
+ * Such objects are accepted in either of these cases:
  * - The current files match the active render, so the user wants that render applied (`isWanted`).
  * - Other live objects show that the active render was applied.
  */
@@ -79,8 +79,8 @@ export async function isContradicted(
 export type RevisionReader = Pick<RevisionStore, "list" | "members">;
 
 /**
- * The digests of a package's objects in recent revisions. These older versions may still have been live when the package's
- * record was backed up, because a pause or an error can block an update. They therefore do not contradict the record.
+ * The digests of a package's objects in recent revisions. {@link isContradicted} accepts live objects with these digests. A
+ * pause or an error can block an update, so such an older version may still have been live when the backup was made.
  */
 async function notYetReplaced(
   { name, id }: { readonly name: string; readonly id: string },
@@ -114,8 +114,9 @@ export interface RevisionInputPorts {
 }
 
 /**
- * Compares a package's current files and values with those that the `running` revision was rendered from. Returns
- * `same-files` if the files match, but a render has to confirm it, for example because of `valuesFrom` values.
+ * Compares a package's current files and values with those that the `running` revision was rendered from. `same-files` means
+ * that they may be the same, and that only a render can tell. For example, the files match, but the `valuesFrom` values may
+ * have changed.
  *
  * Revisions from earlier Keelson releases have no `inputs` field, so the digest in `source` is compared instead. That digest
  * includes the overrides that were active at the time, but not the `valuesFrom` values.
@@ -129,8 +130,8 @@ export async function compareInput(
   const result = await compareWith(first.revision, found, context);
   if (result === "other" && first.isUncertain === true) return "same-files";
   if (result !== "other" || first.revision === running || first.isRestored === true) return result;
-  // The files changed later, but the objects did not. Either those files render the same objects, or their upgrade was still
-  // in its pre-upgrade hooks. Only a render can tell.
+  // The files may have changed between `first.revision` and `running`, although the objects did not. Either the newer files
+  // render the same objects, or their pre-upgrade hooks had not finished yet. Only a render can tell which.
   return (await compareWith(running, found, context)) === "other" ? "other" : "same-files";
 }
 
@@ -149,13 +150,14 @@ async function compareWith(
 }
 
 /**
- * Finds the revision that shows which files the objects of package `name` in `running` were rendered from. That is usually
- * `running` itself, through its `inputs` field.
+ * Finds out which files produced the objects that package `name` has in `running`. Returns the revision that records those
+ * files. That is usually `running` itself, in its `inputs` field.
  *
- * A revision from an earlier Keelson release lacks that field, and records only the files that were in the source when it
- * was stored. During a rollback or a pre-upgrade hook, those files are not the ones that produced its objects. The result is
- * then the first revision that had the same objects. `isRestored` is true if other objects ran in between.
- * `isUncertain` is true if older revisions have expired, and the result may already name the files of the next version.
+ * A revision from an earlier Keelson release has no `inputs`. It records only the files that were in the source when it was
+ * stored. During a rollback or a pre-upgrade hook, those files did not produce its objects. For such a revision, the result
+ * is therefore the oldest revision with the same objects:
+ * - `isRestored`: the package had different objects at some time between that revision and `running`.
+ * - `isUncertain`: still older revisions have expired, and that revision may already record the files of the next version.
  */
 export async function renderedIn(
   running: RevisionSummary,
@@ -199,12 +201,12 @@ async function firstStretch(
 }
 
 /**
- * Whether the cluster still runs a package's `earlier` render instead of the `later` ones, of which the last is active.
- * Possible causes:
+ * Whether the cluster still runs a package's `earlier` render, although `later` renders have followed it. The last of
+ * `later` is the active render. Possible causes:
  * - The new objects are paused, the API server rejected them, or the leader stopped before applying them.
  * - The active render has another namespace or `mode: EnsureExists`, so it never replaces the earlier objects.
  *
- * `recorded` has further digests of the earlier render's objects.
+ * `recorded` has the digests that the revisions stored for the earlier render's objects.
  */
 export async function stillRuns(
   earlier: Render,
@@ -239,7 +241,8 @@ export async function stillRuns(
     (await locateAll([...byIdentity(objects).values()])).filter(({ live }) => !shared.includes(appliedOf(live) ?? ""));
   const hasLongRunning = (objects: readonly ManifestObject[]): boolean =>
     objects.map(groupVersionKindOf).some(isLongRunning);
-  // If each later render changes workloads, those alone show whether any of the renders has taken effect.
+  // If every later render changes a workload, check only the changed workloads. They are enough to show whether any later
+  // render was applied.
   const workloads = changed.every(hasLongRunning)
     ? await telling(changed.flat().filter((each) => isWorkload(groupVersionKindOf(each))))
     : [];
@@ -247,10 +250,16 @@ export async function stillRuns(
   return runsAll(areDecisive ? workloads : await telling(changed.at(-1) ?? []));
 }
 
-/** The digests of a render's objects in its last revision. They include the overrides of that time, which may have changed. */
+/**
+ * The digests of a render's objects, from the last revision that used the render. They include the overrides that were
+ * active then, which may differ from the current ones.
+ */
 interface RecordedDigests {
   readonly own: readonly string[];
-  /** The digests that a later render had too, for example because an override hid the difference. They prove nothing. */
+  /**
+   * The digests that a later render also had, for example because an override hid the difference. A live object with such a
+   * digest could come from either render.
+   */
   readonly shared: readonly string[];
 }
 

@@ -29,7 +29,8 @@ import {
 import { keelsonEntries, locate } from "./take-over-managers.ts";
 
 /**
- * Kinds that may need the Secrets and ConfigMaps that hooks created. This matters if such objects remain after an uninstall.
+ * If an object of these kinds remains after an uninstall, the Secrets and ConfigMaps that hooks created are kept too,
+ * because the object may need them.
  */
 const NEEDS_SETTINGS = ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "PersistentVolumeClaim"];
 

@@ -45,7 +45,7 @@ type ForInputs<T> = T & { readonly inputs: string };
 export class Installer {
   readonly #ports: InstallerPorts;
   #record: PackageRecord;
-  /** The record as rendered for `keelson plan`. It is not stored yet. `final` is the record after any further render. */
+  /** The record that `keelson plan` has rendered but not stored. `final` also includes a pending `keelson refresh`. */
   #preview: ForInputs<{ readonly record: PackageRecord; readonly final?: PackageRecord }> | undefined;
   #failure:
     | ForInputs<{
@@ -59,8 +59,8 @@ export class Installer {
   /** True while the record is being saved. The step is then not aborted: an aborted write may still reach the server. */
   #isSaving = false;
   /**
-   * True once `keelson plan` has previewed this package. Later renders then also use plan mode. If the preview is discarded
-   * and the package is rendered again, the result thus still matches the plan.
+   * True once `keelson plan` has previewed this package. Later renders then also use plan mode, so that they match the plan
+   * even if the preview was discarded.
    */
   #isPlanned = false;
   #noReturnTo: string | undefined;
@@ -84,7 +84,10 @@ export class Installer {
     return this.#record;
   }
 
-  /** The input for which the step `return` has found no running render, since the record last changed. */
+  /**
+   * The input digest that the step `return` last checked without finding an earlier render that still runs. Cleared when the
+   * record changes.
+   */
   get noReturnTo(): string | undefined {
     return this.#noReturnTo;
   }

@@ -17,9 +17,9 @@ export interface HistoryContext {
 }
 
 /**
- * Returns the `changed` record with an updated history. It adds these from the record `before`:
+ * Returns the `changed` record with an updated history. These parts of the previous record, `before`, are carried over:
  * - the active render, if it was replaced
- * - the generated passwords to keep for volumes that the new render no longer declares
+ * - the generated passwords, if the new render drops a volume that may need them
  * - the pending upgrade, if it was abandoned
  */
 export function withHistory(changed: PackageRecord, before: PackageRecord, context: HistoryContext): PackageRecord {

@@ -43,8 +43,10 @@ export interface LiveObjects {
    */
   isUninstalled(name: string): boolean;
   /**
-   * Whether the workloads among these objects of the package were deleted, and every other object is held by a prune rule
-   * or declared by another add-on. That add-on may be paused, so the object can keep the package's annotation for long.
+   * Whether the package's workloads in `objects` were deleted, and only the following remain:
+   * - objects whose prune is held
+   * - objects that moved to another add-on. They can keep this package's annotation for a long time if that add-on is
+   *   paused.
    */
   isUninstalledExceptHeld(name: string, objects?: readonly ManifestObject[]): boolean;
   /**
@@ -111,7 +113,7 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       );
     },
     isUninstalledExceptHeld(name, objects = []) {
-      // Look the workloads up by key too, because they may keep running in another add-on.
+      // Look the workloads up by key, because `objectsOf` misses those that keep running in another add-on.
       const workloads = objects.map(refOfManifest).filter(isLongRunning).map(refKey);
       const isLeft = ({ key, ref }: LiveRecord): boolean =>
         !isLongRunning(ref) && (engine.desired.objects.has(key) || staysForNow(engine.statusOfObject(key)));

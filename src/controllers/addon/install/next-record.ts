@@ -96,8 +96,8 @@ export async function returnedRecord(
     if (continued !== undefined) return continued;
   }
   if (found.descriptor.spec.chart === undefined) return undefined;
-  // A revision records the id of each package's render, except in earlier Keelson releases. Without that id, check the live
-  // objects to find out whether the earlier render still runs.
+  // Use the revision's render id to identify the running render. Revisions from earlier Keelson releases have no such id.
+  // Without an id, check the live objects to find out whether the earlier render still runs.
   const isNamed = running?.renders?.[record.name] !== undefined;
   const earlier = isNamed ? returnedTo(record, situation) : record.earlier?.findLast((e) => e.input === found.input);
   const stored = earlier && synced(await store.open(earlier, term.signal), found);
@@ -115,8 +115,8 @@ export async function returnedRecord(
 
 /**
  * Handles files that were changed to match the version that ran before `keelson adopt`. If that version still runs, returns
- * a record that continues with it instead of upgrading. Keelson has no input digest for that version, so it compares with a
- * dry run.
+ * a record that continues with it instead of upgrading. Keelson has no input digest for that version, so it uses a dry run
+ * to compare the files with the live objects.
  */
 async function returnedToAdopted(
   record: PackageRecord,
@@ -282,8 +282,8 @@ export async function renderedRecord(
   // If the first installation's post-install hooks did not finish, install again: an upgrade would skip those hooks.
   const isUnfinished = active?.input === found.input && owesHooks === true && active.isUpgrade !== true;
   if (!isMoved && !isUnfinished && !hasLostNamespace(record, situation)) return change(record);
-  // Clear `isInstalled` so that the package is rendered as a fresh installation. Restore it afterwards, because the active
-  // render is still installed, and becomes the wanted version again if the user reverts the change.
+  // Clear `isInstalled` so that the package is rendered as a fresh installation. Restore it afterwards: the active render is
+  // still installed, and the user may revert the files to it.
   const changed = await change({ ...record, isInstalled: false });
   return changed.next === undefined || changed.isMigrating === true
     ? changed
@@ -291,8 +291,8 @@ export async function renderedRecord(
 }
 
 /**
- * For a plan: the record after a pending `keelson refresh`, if `rendered` has only returned to an earlier render. The refresh
- * is then a second step.
+ * For a plan: the record after a pending `keelson refresh`. The refresh is still pending in `rendered` if the package first
+ * had to switch back to an earlier render. The refresh then needs a second step.
  */
 export async function refreshedRecord(
   rendered: PackageRecord,

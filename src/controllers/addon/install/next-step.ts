@@ -30,7 +30,7 @@ export interface Situation {
    * fixed.
    */
   readonly awaited?: string | undefined;
-  /** True if nothing is known to keep the wait for `awaited` from ending once the files have stopped changing. */
+  /** True if no dependency is known to be unready, so the package waits only until the files have stopped changing. */
   readonly isWaitBrief?: boolean;
   /** True if the package follows its files in the source. False if it is pinned, or if this node's files are outdated. */
   readonly isFollowing: boolean;
@@ -47,7 +47,7 @@ export interface Situation {
    */
   readonly barred: readonly Digest[];
   readonly isPaused: boolean;
-  /** True if the step `return` has found that no earlier render of these files still runs. */
+  /** True if the step `return` has checked the earlier renders of these files, and none of them still runs. */
   readonly cannotReturn?: boolean;
   /** True if the status ConfigMap lists the package with its current folder. */
   readonly isListed: boolean;
@@ -91,8 +91,8 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
 }
 
 /**
- * The next step of a pinned package. A record that was restored from a backup is verified even during a pin. Until then its
- * render is not used, and the render is needed to tell which objects have moved into the package.
+ * The next step of a pinned package. A record that was restored from a backup is verified even during a pin. Keelson needs
+ * the record's render to tell which objects have moved into the package, and does not use that render until it is verified.
  */
 function pinnedStep(record: PackageRecord, situation: Situation): PackageStep | undefined {
   if (situation.running === undefined) return undefined;
@@ -111,7 +111,7 @@ export function folderStep(record: PackageRecord, { found, isListed }: Situation
 function renderStep(record: PackageRecord, found: AliasedPackage, situation: Situation): PackageStep | undefined {
   const [{ active, run }, { isBeingWritten, isListed, capabilities, running }] = [record, situation];
   if (isBeingWritten) return undefined;
-  // The step `render` checks for a return too, but it has to wait for dependencies.
+  // The step `render` also handles reverted files, but it has to wait for dependencies. The step `return` does not wait.
   if (obstacleOf(record, situation) !== undefined)
     return mayReturn(record, situation) ? { kind: "return", found } : folderStep(record, situation);
   if (needsRender(record, situation)) return { kind: "render", found };
@@ -164,8 +164,9 @@ export function needsRender(record: PackageRecord, situation: Situation): boolea
 }
 
 /**
- * Whether the files were reverted to an earlier render, and Keelson has yet to check which render runs. The active render is
- * not applied until then. If a leader stopped before applying it, the earlier render still runs, and can stay.
+ * Whether the files were reverted to an earlier render, and Keelson has yet to check which render runs in the cluster. Until
+ * that check, the active render is not applied. A leader may have stopped before applying the active render. In that case
+ * the earlier render still runs, and nothing needs to change.
  */
 export function mayReturn(record: PackageRecord, situation: Situation): boolean {
   const [{ earlier = [], active, run }, { found, isFollowing, running, cannotReturn }] = [record, situation];
@@ -212,10 +213,10 @@ export function obstacleOf(
     situation.running?.inputs?.[record.name] === inputKey(mergedOf(found));
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
   if (isKnown && !isRefresh) return undefined;
-  // Do not render a paused chart or kustomization. The new render would become active, but would not be applied. If the user
-  // then reverted the edit and ended the pause, the unwanted render could be applied before the revert is rendered. Release
-  // manifests do not have this problem, because their revert is rendered at once. They still wait if they have dependencies,
-  // because a dependency may break during the pause.
+  // Do not render a paused chart or kustomization. The new render would become active without being applied. Suppose that
+  // the user then reverts the edit and ends the pause: Keelson could apply the unwanted render before it has rendered the
+  // reverted files. Plain release manifests are safe, because they are rendered at once. They wait only if they have
+  // dependencies, because a dependency may break during the pause.
   if (isPaused && (found.tree !== undefined || awaited !== undefined)) return "pause";
   return awaited === undefined ? undefined : "dependency";
 }
@@ -236,7 +237,10 @@ export function isOrphaned({ isOrphaning }: PackageRecord, { found }: Situation)
   return found === undefined ? isOrphaning === true : isUnmanaged(found);
 }
 
-/** Whether removing the package would run hooks. None run if it has a successor, whose data they could destroy. */
+/**
+ * Whether removing the package would run hooks. None run if its workloads have moved to other add-ons (`hasSuccessor`),
+ * because the hooks could destroy their data.
+ */
 export function hasDeleteHooks({ active, isUninstalled }: PackageRecord, { hasSuccessor }: Situation): boolean {
   return (
     isUninstalled !== true &&
@@ -253,8 +257,8 @@ function removalStep(record: PackageRecord, situation: Situation, live: LiveObje
   const isMarked = record.isUninstalled === true;
   if (live.isUninstalled(name))
     return isMarked && record.owesCleanup !== true && keepsRender(record, live) ? undefined : { kind: "forget" };
-  // Mark the package as uninstalled once its workloads are gone, so that a return runs its install hooks. A held deletion
-  // could delay that indefinitely.
+  // Mark the package as uninstalled as soon as its workloads are gone, so that its install hooks run if it is added again.
+  // Do not wait for its other objects, because their prunes may be held indefinitely.
   const isStopped = !hasDeleteHooks(record, situation) && live.isUninstalledExceptHeld(name, record.active?.objects);
   return !isMarked && isStopped ? { kind: "mark-uninstalled" } : undefined;
 }
@@ -284,7 +288,8 @@ function isDue(record: PackageRecord, situation: Situation, live: LiveObjects): 
   if (isSkipped(latestOf(record), run.event)) return true;
   if (isBackingOff(run, situation)) return false;
   if (isRemoval(run)) return run.event === "pre-delete" || live.isDeleted(name);
-  // Do not start `pre-*` hooks, such as a database migration, while files are being written: they may replace this version.
+  // Do not start `pre-*` hooks, such as a database migration, while files are being written. The new files may replace this
+  // version.
   if (situation.isBeingWritten && run.event.startsWith("pre-") && run.startedAt === undefined) return false;
   return live.isReadyFor(name, run);
 }

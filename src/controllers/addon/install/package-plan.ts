@@ -31,8 +31,8 @@ export interface PackagePlan {
   /** The fields in `generated` whose current value is replaced. Absent if there are none. */
   readonly replaced?: readonly string[];
   /**
-   * The objects that are pruned after the upgrade, such as `Deployment web`. Lists only objects that have no prune step in
-   * the plan yet, because the package is paused or the objects are not taken over yet.
+   * The objects that are pruned after the upgrade, such as `Deployment web`. Omits those that already have a prune step in
+   * the plan. An object has no such step if the package is paused, or if the object is not taken over yet.
    */
   readonly dropped?: readonly string[];
   /** Set if the render or a hook has failed. The plan then lacks the changes that would follow. */

@@ -116,7 +116,8 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
 /** See `PackageView.isReplaced`. */
 function isReplaced({ record, situation }: PackageState): boolean {
   if (returnsToChosen(record, situation)) return true;
-  // If the active render is the one that a rollback runs, it can replace the revision without changing any object.
+  // The rollback's revision may contain the active render itself. That render can then take over from the revision without
+  // changing any object, so it does not count as replaced.
   const runs = record.active?.id !== undefined && record.active.id === situation.running?.renders?.[record.name];
   return !runs && (isRefreshed(record, situation) || (record.next?.input ?? "") === situation.found?.input);
 }
@@ -157,11 +158,11 @@ function startedHook(record: PackageRecord): ObjectRef | undefined {
 }
 
 /**
- * The time until which drift is not reverted, because a `pre-*` hook may scale a workload down or delete it. If the hook's
- * Pod has not started after `SLOW_HOOK_MS`, drift is reverted again: the Pod may be waiting for a missing object that
- * Keelson would recreate.
+ * Until this time, Keelson does not revert drift, because a `pre-*` hook may scale a workload down or delete it. The wait
+ * ends after `SLOW_HOOK_MS` if the hook's Pod has not started: the Pod may need a missing object that Keelson would
+ * recreate.
  *
- * Writes also wait after a revert: see {@link mayReturn}.
+ * Writes also wait after the files were reverted to an earlier render: see {@link mayReturn}.
  */
 function yieldsUntil({ record, situation, error }: PackageState): number | undefined {
   const [{ run }, { now, isFollowing }] = [record, situation];
@@ -275,8 +276,9 @@ function problemsOf(found: FoundPackage, { record, situation, error }: PackageSt
   const message = error ?? (isObsolete ? undefined : record.run?.failure?.message);
   if (message === undefined) return [];
   const problem = packageProblem(found.folder, { message });
-  // The package's files are readable, so the error cannot hide another add-on's objects. Attribute it to this package only.
-  // A failed hook blocks no prune at all, because the render succeeded and the package's objects are known.
+  // Attribute the error to this package only, so that it blocks no other add-on's prunes. The package's files are readable,
+  // so they cannot be hiding another add-on's objects. A failed hook blocks no prune at all, because the render succeeded
+  // and the package's objects are known.
   return [
     { ...problem, ...(record.run !== undefined && { holds: false }), named: { kind: "Addon", name: record.name } },
   ];

@@ -178,7 +178,7 @@ export class Packages {
     return this.#active.flatMap(({ state, previewed }) => planOf(state, previewed) ?? []);
   }
 
-  /** For a plan: the objects that a paused kustomization drops. Those of a chart are listed in {@link plans}. */
+  /** For a plan: the objects that a paused kustomization's upgrade would remove. For a chart, {@link plans} lists them. */
   droppedBy(name: string): readonly ManifestObject[] {
     const { state, previewed } = this.#installers.get(name) ?? {};
     return state && previewed && latestOf(previewed)?.chart === undefined ? droppedAfterPause(state, previewed) : [];
@@ -218,10 +218,10 @@ export class Packages {
   }
 
   /**
-   * Renders the changed packages without storing them. Until {@link endPreview}, views show the state after all hooks.
+   * Renders the changed packages without storing them. Until {@link endPreview}, `views` assumes that all hooks have run.
    *
-   * `declare` passes the views to the engine, and is called before rendering. If a render was restored from a backup, the
-   * engine thus sees that render first and its replacement second, just as in the daemon.
+   * `declare` passes the views to the engine, and is called before rendering. As in the daemon, the engine thus sees a
+   * render that was restored from a backup before it sees the render that replaces it.
    */
   async preview(term: Term, declare: () => Promise<void>): Promise<void> {
     await Promise.all(this.#active.map((installer) => installer.previewVerification(term)));

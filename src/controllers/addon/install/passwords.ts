@@ -54,9 +54,9 @@ export function passwordsOf(record: PackageRecord): ReadonlySet<string> {
 }
 
 /**
- * The keys of the Secrets to keep when `objects` replace the active render's objects. If `objects` drop a volume, the
- * generated Secrets that they also drop are kept, because the volume's data may need them. Secrets that earlier upgrades
- * kept are included.
+ * The keys of the Secrets to keep when `objects` replace the active render's objects. If that change removes a volume, it
+ * must not also remove generated Secrets, because the volume's data may need them. The result also includes the Secrets that
+ * were kept in earlier upgrades.
  */
 export function passwordsLeftBy(record: PackageRecord, objects: readonly ManifestObject[]): readonly string[] {
   const { active, leftPasswords = [] } = record;

@@ -63,8 +63,8 @@ export class ProgramRenders {
       if (taken !== undefined) return taken;
     }
     if (record.active !== undefined) rejectEmptiedFiles(record.active, found);
-    // Skip this check during a rollback. It compares the files with `active`, but the cluster runs another version. The
-    // files may be returning to that version, in which a generator's file may well have been empty.
+    // Skip this check during a rollback. It compares the files with `active`, but the cluster runs another version. The user
+    // may have reverted the files to that version, and an empty generator file may be correct there.
     if (record.active !== undefined && options.isRolledBack !== true) rejectEmptiedGenerators(record.active, found);
     const render = await renders.first(record.isInstalled);
     const { active, owesHooks, isInstalled } = record;
@@ -145,8 +145,8 @@ export class ProgramRenders {
   /** Masks each field of the render that depends on the package's secret values. Nothing else changes. */
   async masked(render: Render, found: AliasedPackage, { client, signal }: Term): Promise<Render> {
     const { secrets, objects, hooks, isUpgrade = false } = render;
-    // A render with masked objects but no `secrets` digest is from an earlier Keelson release. Only search such a render for
-    // the secret values instead of rendering again, because upgrading Keelson must not run Helm or kustomize.
+    // A render with masked objects but no `secrets` digest is from an earlier Keelson release. Upgrading Keelson must not
+    // run Helm or kustomize. So do not render it again, and only search its objects for the secret values.
     const isSearchOnly = secrets === undefined && [...objects, ...hooks].some(isMasked);
     const masked = await this.#renderer.masked(render, found, { client, isUpgrade, isSearchOnly, signal });
     return { ...masked, secrets: found.secrets };
@@ -163,9 +163,8 @@ export class ProgramRenders {
     if (before?.version === capabilities.version && !hasLostApis(before, capabilities)) {
       const groups = this.#capabilities.groupsAddedSince(before);
       const unavailable = before.unavailable.filter((group) => capabilities.unavailable.includes(group));
-      // `groups` lists only the API groups with new kinds, so also check the groups that were unavailable and have
-      // recovered. Such a group may seem to have no new kinds, because discovery may have listed them from its cache during
-      // the outage.
+      // Also check the API groups that were unavailable and have recovered. `groups` lists only groups with new kinds, and
+      // may miss them: during the outage, discovery may have reported their kinds from its cache.
       const recovered = before.unavailable
         .filter((group) => !unavailable.includes(group))
         .map((each) => each.replace(/\/.*/, ""));
@@ -196,8 +195,8 @@ export class ProgramRenders {
     }
     const isAddable = added.every((each) => twin.objects.some(({ digest }) => digest === each.digest));
     const objects = isAddable ? [...kept, ...added] : kept;
-    // Collect the differences from the new render that stay unapplied, to report that the chart needs `keelson refresh`.
-    // Skip this if the chart calls `lookup`: a difference may then only mean that the chart now finds its own objects.
+    // Collect the changes in the new render that are not applied, to report that the chart needs `keelson refresh`. Skip
+    // this if the chart calls `lookup`: its output may differ only because `lookup` finds the chart's installed objects.
     const ignored = looksUp ? [] : differences(objects, render.objects).filter((field) => !generated.includes(field));
     const isSame = objects.length === active.objects.length && objects.every((each, at) => each === active.objects[at]);
     return {

@@ -24,8 +24,8 @@ export interface AliasedPackage extends PackageWithValues, Pick<RenderDetails, "
   /** If `input` is an alias, the package's real input digest. */
   readonly aliasOf?: Digest;
   /**
-   * Set if an earlier Keelson release computed different chart values from the same files. The package keeps those values
-   * until its next upgrade. This is the `merged` digest that it will get then.
+   * Set if an earlier Keelson release computed different chart values from the same files. The package keeps the old values
+   * until its next upgrade. This field is the `merged` digest that the package will have after that upgrade.
    */
   readonly dueMerged?: Digest;
 }
@@ -52,10 +52,10 @@ export function mergedOf({ merged, input }: Pick<RenderDetails, "merged" | "inpu
 }
 
 /**
- * Replaces a package's input digest with an alias: another digest under which its record already knows the same files.
- * - If a stored render has the same input once all values are merged, the alias is that render's digest.
- * - If an earlier Keelson release stored the render, the alias is the digest as that release computed it (`legacyInput`).
- *   That release's pins and revisions refer to this digest.
+ * Replaces a package's input digest with an alias, which is the digest that its record already uses for the same files:
+ * - A stored render may have the same input once all values are merged. The alias is then that render's input digest.
+ * - An earlier Keelson release may have stored the render. The alias is then the digest as that release computed it
+ *   (`legacyInput`), because its pins and revisions refer to that digest.
  *
  * The next write of the record stores the alias in a form that earlier releases can read too.
  */
@@ -106,7 +106,7 @@ export function detailsOf(found: AliasedPackage): RenderDetails {
 }
 
 /**
- * Whether a render has the package's current input, but other details that {@link synced} must update. Comparing
+ * Whether {@link synced} must update a render: its input digest is current, but other details are outdated. Comparing
  * `legacyInput` detects any edit of `keelson.yaml`, because that digest covers the whole file.
  */
 export function isBehind(render: Render | undefined, found: AliasedPackage): boolean {

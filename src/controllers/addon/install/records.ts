@@ -60,8 +60,8 @@ export function latestOf({ next, active }: PackageRecord): Render | undefined {
 }
 
 /**
- * Whether Helm or kustomize made a render. Such a render has `files`. If an earlier Keelson release stored it, only a chart
- * can be recognized, by `chart`.
+ * Whether Helm or kustomize made a render. Such a render has the field `files`, unless an earlier Keelson release stored it.
+ * In that case, a chart is still recognized by the field `chart`, but a kustomization is not recognized.
  */
 export function isFromProgram(render: Render | undefined): boolean {
   return (render?.chart ?? render?.files) !== undefined;

@@ -9,7 +9,10 @@ export interface Renders {
    * Runs Helm or kustomize at most once for each value of `isUpgrade`. In a plan, each object lists its `generated` fields.
    */
   first(isUpgrade: boolean): Promise<Render>;
-  /** Renders again, in a later second than the last render. Timestamps then differ, and are detected as generated values. */
+  /**
+   * Renders again once the clock has reached the next second, so that timestamps differ and are detected as generated
+   * values.
+   */
   again(isUpgrade: boolean): Promise<Render>;
 }
 
@@ -18,7 +21,9 @@ export interface TakeOverContext extends DryRunContext {
   /** The Helm revision that `keelson adopt` has accepted (the uid of its Secret), or `NO_RELEASE`. */
   readonly accepted: string | undefined;
   readonly renders: Renders;
-  /** True if the package was uninstalled, so that its remaining objects do not make it count as installed. */
+  /**
+   * True if the package was uninstalled before. Objects that the uninstall left behind then do not count as an installation.
+   */
   readonly isReinstalled?: boolean | undefined;
 }
 

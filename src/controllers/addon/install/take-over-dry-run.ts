@@ -30,8 +30,8 @@ import {
 
 const MAX_REJECTION = 200;
 /**
- * The field manager identity for dry runs. The default set's identity works for every set, because a dry run first renames
- * the object's former field managers, including Keelson's own, to `FORMER_MANAGER`.
+ * The field manager identity for dry runs. It does not matter which set's identity this is, so the default set's is used. A
+ * dry run first renames the object's former field managers, including Keelson's own, to `FORMER_MANAGER`.
  */
 const IDENTITY = { ...addonIdentity(namesOf("")), sibling: FORMER_MANAGER };
 const MARK_PREFIXES: readonly string[] = [KEELSON_PREFIX, "meta.helm.sh/"];

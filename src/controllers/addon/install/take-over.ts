@@ -84,9 +84,8 @@ function asTakenOver({ render, runs }: Pick<Candidate, "render" | "runs">): Rend
 }
 
 /**
- * Checks whether the package's files match the version that ran before `keelson adopt`, and whether that version still runs.
- * If so, no upgrade is needed, and the result is a render with the live generated values. `ran` is the render that the
- * take-over stored.
+ * Returns a render with the live generated values if the package needs no upgrade. That requires two things: the files match
+ * the version that ran before `keelson adopt`, and that version still runs. `ran` is the render that the take-over stored.
  */
 export async function returnToAdopted(
   ran: Render,
@@ -188,9 +187,9 @@ async function leftOver(
 }
 
 /**
- * After `keelson adopt` accepts an upgrade, Keelson reconciles each object as it runs until the `pre-*` hooks have finished.
- * Returns the manifest for that time, built from the live object. The last deployed Helm revision would be unsafe to use: a
- * later revision may have been rolled out, and changed the application's data, before it failed.
+ * Builds a manifest that matches the live object. After `keelson adopt` accepts an upgrade, Keelson applies this manifest
+ * until the `pre-*` hooks have finished. The last deployed Helm revision would be unsafe to apply: a later, failed revision
+ * may already have replaced the Pods and changed the application's data.
  */
 function asItRuns({ object, live, fields }: DryRun): readonly ManifestObject[] {
   if (isFromCrds(object)) return [object];
