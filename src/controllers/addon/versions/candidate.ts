@@ -31,9 +31,9 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
     };
   if (pin === undefined && rejected.length === 0) return progress;
   const moved = [...moves].flatMap(([each, move]) => (move.addon === addon ? each : []));
-  // Find the add-ons that some of this add-on's objects have moved to, because an error in their files affects this add-on
-  // too. Ignore objects that are not part of the version's digest. For example, a shared Namespace is assigned to whichever
-  // package comes first, so it can move without any edit.
+  // Some of this add-on's objects may have moved to other add-ons. Find those add-ons, because an error in their files
+  // affects this one too. Ignore objects that the version's digest omits, such as a shared Namespace. It belongs to
+  // whichever package comes first, so it can move without any edit.
   const declaring = moved.flatMap(({ manifest, mode }) =>
     isVersioned({ kind: manifest.kind, mode }) ? addonOf(manifest) : [],
   );
@@ -47,9 +47,9 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
     directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
   if (!isDeclared && 2 * moved.length <= pinned.length) return progress;
   const digests = digestsOf(addon, directory, moves);
-  // Also compute the input digest as if no object had moved between add-ons (`declared`). A pin can by itself make an object
-  // count as moved, and so change the `input` digest. Without `declared`, that would look like a new version and end the
-  // rollback.
+  // Also compute the input digest as if no object had moved between add-ons (`declared`). Merely setting a pin can make an
+  // object count as moved, which changes the `input` digest. Without `declared`, that change would look like a new version
+  // and end the rollback.
   const declared = pin === undefined || moves.size === 0 ? undefined : digestsOf(addon, directory)?.input;
   return { ...progress, digests: digests && { ...digests, declared } };
 }

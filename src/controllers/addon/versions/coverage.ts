@@ -17,8 +17,8 @@ export interface Objects {
 /** An object whose manifest was moved into or out of an add-on's files while that add-on is rolled back. */
 export interface Move {
   /**
-   * The rolled-back add-on that the object is assigned to. Undefined if the rollback does not apply to the object: its
-   * manifest is now in the rolled-back add-on, but it was not part of the reverted version.
+   * The rolled-back add-on that the object is assigned to. Undefined if the object moved into that add-on's files but was
+   * not part of the reverted version. The rollback then does not apply to the object.
    */
   readonly addon: string | undefined;
   /** True if the rollback keeps the object: it existed before the reverted change, or another add-on may need it. */
@@ -45,9 +45,10 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     const own = objects.source.filter(isOwn);
     const [declared, stored] = [byKey(own, objects), byKey(revision.contents.filter(isOwn), objects)];
     const listed = covers && new Set(covers);
-    // Whether the rollback applies to an object. If the rollback lists its objects, the list decides. Otherwise it applies
-    // if the object's applied manifest belongs to this add-on. If the object is not applied, it must be in the add-on's
-    // revision.
+    // Whether the rollback applies to an object. The first matching rule decides:
+    // - If the rollback lists its objects, the object must be in that list.
+    // - If the object is applied, its applied manifest must belong to this add-on.
+    // - Otherwise, the object must be in the add-on's revision.
     const isCovered = (each: Declared): boolean => {
       const keys = keysOf(each, objects);
       const ran = running.get(keys[0]);
@@ -67,8 +68,8 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
         moves.set(each, { addon: undefined, isKept: true });
     }
   }
-  // Ignore a move if the object's new add-on is rolled back too, and that rollback lists the object. After a rename, the
-  // rollback under the new name thus wins over a revision that is still active under the former name.
+  // Ignore a move if the object's new add-on is rolled back too, and that rollback lists the object. Example: `a` was
+  // renamed to `b`, and an old revision of `a` is still active. A rollback of `b` then wins.
   const isListedByOwn = (each: Declared): boolean =>
     keysOf(each, objects).some((key) => versions.get(addonOf(each.manifest))?.covers?.includes(key));
   return new Map([...moves].filter(([each]) => !isListedByOwn(each)));
@@ -142,8 +143,8 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     source.map((each) => [each, versionOf(each)]),
     objects,
   );
-  // `taken` is used below to skip a revision's objects that had moved to another add-on before the rollback. For those, the
-  // other add-on's manifest is applied.
+  // The objects that already have a manifest. A revision's copy of such an object is skipped below. For example, an object
+  // that moved to another add-on before the rollback keeps that add-on's manifest.
   const taken = byKey(following, objects);
   // An applied object may have moved into a rolled-back add-on, and then disappeared from the source through a removal or a
   // file error. Keep such an object as it is applied.
@@ -186,7 +187,7 @@ function onePerObject(offered: readonly Declared[], decisions: Decisions, object
  * Removes the duplicates that arise while an object is moving between two add-ons and both declare it. Each pair in
  * `versions` is `[manifest in the source, manifest chosen to be applied]`. Returns the chosen manifests.
  *
- * A manifest that was chosen from the source is always kept. Any other is kept only if no other pair provides its object.
+ * A chosen manifest is always kept if it is the source's own. Otherwise it is dropped if another pair provides the object.
  */
 function withoutRepeats(
   versions: readonly (readonly [Declared, Declared | undefined])[],
@@ -212,9 +213,8 @@ function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined
 }
 
 /**
- * Handles an add-on that was renamed while it is rolled back. If an object has moved into the add-on, changes the object's
- * file path to the add-on's former name. The rollback uses the former name, so the add-on would otherwise run under both
- * names.
+ * Handles an object that has moved into an add-on that was renamed during its rollback. Rewrites the object's file path to
+ * use the add-on's former name, as the rollback does. Otherwise the add-on would run under both names.
  */
 function underPinnedName(declared: Declared, moved: Move | undefined): Declared {
   if (moved?.isRenamed !== true || moved.addon === undefined) return declared;

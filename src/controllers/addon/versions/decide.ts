@@ -82,7 +82,8 @@ interface CandidateDigests {
   readonly render?: Digest | undefined;
   /**
    * Used to detect that objects have only moved between add-ons; undefined for a chart. `members` has the shortened digest
-   * of each object. `moved` counts the objects that moved into or out of a package, since such a move changes their digests.
+   * of each object. An object's digest changes when it moves into or out of a package, so such objects are counted in
+   * `moved` instead.
    */
   readonly objects?: { readonly members: readonly string[]; readonly moved: number } | undefined;
 }
@@ -129,7 +130,7 @@ export interface Decision {
   readonly activates?: true | undefined;
   /** The change that the leader writes to the control ConfigMap. */
   readonly action?: "pin" | "unpin" | "retarget" | undefined;
-  /** For `retarget`: the digests of the rejected version in the source, if any. `keelson resume` retries it. */
+  /** For `retarget`: if the source contains a rejected version, its digests. `keelson resume` will retry that version. */
   readonly retried?: readonly Digest[];
 }
 
@@ -200,13 +201,14 @@ export function overrule(
 /** What must happen before an automatic rollback ends. */
 function adviceFor({ addon }: Pin, { isReady, isRefused = false, reason }: Candidate): string {
   if (!isReady && !isRefused && reason !== undefined) return reason;
-  // A refused package is not rendered, so an override of its objects cannot fix it.
+  // If `isRefused` is true, the package is not rendered at all, so an override of its objects cannot fix it.
   return `fix its files or ${isRefused ? "values" : "overrides"}, or retry without automatic rollback: keelson resume ${addon}`;
 }
 
 /**
- * `keelson resume` only removes the pin, which allows every rejected version that is not blocked by itself. While the pin
- * exists, the leader therefore keeps all rejected versions blocked except the one that is in the files.
+ * Returns the action `retarget` if the add-on's list of blocked versions is outdated. `keelson resume` only removes the pin,
+ * so afterwards only that list keeps a rejected version from being applied. The list must therefore contain every rejected
+ * version except the one in the source, which the user may want to retry.
  */
 function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick<Decision, "action" | "retried"> {
   const { isReady, digests, filesKey } = candidate;

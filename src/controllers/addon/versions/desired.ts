@@ -23,7 +23,10 @@ export interface RemovalGuards {
   holdOf(name: string): RemovalHold | undefined;
   /** Whether a package has `spec.mode: Unmanaged`, or had it when it was removed from the source. */
   isOrphaned(name: string): boolean;
-  /** The kinds in the stored renders of removed packages. A writer that was killed may not have saved them in its state. */
+  /**
+   * The kinds in the stored renders of removed packages. The engine searches these kinds for objects to prune. Its saved
+   * state may lack them if the last process was killed.
+   */
   removedKinds?(): readonly string[];
   passwordsOf?(name: string): RemovalPolicy["passwords"];
   /** Why the add-on's prunes must wait. An undefined `addon` stands for any add-on that is not a package. */
@@ -66,8 +69,8 @@ export function desiredInput(
 function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredInput["releases"] {
   return new Map(
     decided.directory.packages.flatMap(({ name, renderId, succeededJobs, state, rendered, input: files }) => {
-      // Return no release id while the package's record awaits an update that needs no render. If the record is from an
-      // earlier Keelson release, that update adds the `merged` input digest, which could change the id.
+      // Return no release id while the package's record is waiting for a `sync` step (an update without a render). For a
+      // record from an earlier Keelson release, that step adds the `merged` input digest, which could change the id.
       if (state === "rendering" && rendered === files && decided.decisions.of(name).version.kind === "source")
         return [];
       const { id, input } = activeRender(name, decided);
@@ -112,7 +115,7 @@ function policiesOf(
       isPresent: view !== undefined,
       input: view?.input ?? pinned.get(addon),
       hold,
-      // Compute the keys only when a rule asks, because a policy is also built for each desired object.
+      // Look up the password Secrets only when a prune rule needs them. This code also runs for each desired object.
       passwords: isPackage ? { has: (key: string) => guards.passwordsOf?.(addon)?.has(key) === true } : undefined,
     };
     if (keepsAll(decisions.of(addon))) return { ...always, keep: reason };
@@ -146,8 +149,8 @@ function policiesOf(
 }
 
 /**
- * Whether none of an add-on's objects may be pruned. A rejected version has no objects until its pin is stored, but those of
- * the running version were not removed.
+ * Whether all prunes of an add-on are blocked. One case is a rejected version whose pin is not stored yet. The add-on then
+ * has no desired objects, but its running objects must not count as removed.
  */
 function keepsAll({ stage, version }: Decision): boolean {
   return stage === "control-error" || (stage === "rolled-back" && version.kind === "unknown");

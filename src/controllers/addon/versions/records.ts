@@ -47,8 +47,8 @@ export class AddonRecords {
   #pins: ReadonlyMap<string, LoadedPin> = new Map();
   #active: ReadonlyMap<string, Active> = new Map();
   /**
-   * The version in the newest revision. It is loaded only while an entry in the control ConfigMap has an error. Affected
-   * add-ons then keep their active version, and for plain manifest files this is the only stored copy of it.
+   * The version in the newest revision. It is loaded only while an entry in the control ConfigMap has an error. The affected
+   * add-ons must then keep their active version. For plain manifest files, only the newest revision stores that version.
    */
   #newest: Version | undefined;
 
