@@ -21,9 +21,9 @@ export interface ReadOverrides extends ActiveFiles {
   readonly overrides: readonly Override[];
   readonly problems: readonly Problem[];
   /**
-   * The targets that are new in an invalid override file: the file names them, but its last good version does not. A user
-   * may just have moved a setting from such a target into the file, so applying the target now could drop that setting. Maps
-   * each target, as `KIND NAME`, to the file.
+   * The targets that an invalid override file names, but its last good version does not. Maps each target, as `KIND NAME`,
+   * to the file. A user may just have moved a setting from the target's manifest into that file. Applying the target without
+   * the override would then drop the setting.
    */
   readonly doubted: ReadonlyMap<string, string>;
 }

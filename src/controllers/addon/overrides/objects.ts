@@ -64,9 +64,9 @@ export function overrideObjects(
 }
 
 /**
- * Returns an error if the object is a new target of an invalid override file (see `ReadOverrides.doubted`). The error keeps
- * the object from being applied. A package's objects need no error, because the package is not rendered again until the file
- * is fixed.
+ * Returns an error if an override for the object was just added to an invalid file (see `ReadOverrides.doubted`). The error
+ * keeps the object from being applied. A package's objects need no error, because the package is not rendered again until
+ * the file is fixed.
  */
 function doubtOf(target: ManifestObject, { doubted }: ObjectsContext): Problem | undefined {
   const file = doubted?.get(kindAndName(target));

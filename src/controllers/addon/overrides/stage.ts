@@ -119,7 +119,7 @@ export class OverrideStage {
     return this.#taken?.read.overrides.filter((each) => isForAddon(each) && each.name === addon) ?? [];
   }
 
-  /** Finds an invalid override file in which one of these targets is new. See `ReadOverrides.doubted`. */
+  /** Finds an invalid override file to which one of these targets was just added. See `ReadOverrides.doubted`. */
   invalidFileFor(targets: () => readonly Pick<Override, "kind" | "name">[]): string | undefined {
     const doubted = this.#taken?.read.doubted;
     return doubted?.size ? targets().flatMap((target) => doubted.get(kindAndName(target)) ?? [])[0] : undefined;
@@ -157,8 +157,8 @@ export class OverrideStage {
     const environment = isMissing ? this.#environment : (files.environments?.selected ?? []).map(({ name }) => name);
     const presence = this.#presence(files, context);
     const { layers, held } = presence;
-    // While the add-on directory is incomplete or has an error, the target of a bad override may be missing. The override
-    // would then look valid, so keep the earlier merge errors, unless the override files have changed.
+    // If the add-on directory is incomplete or has an error, the target of a bad override may be missing. Without its
+    // target, the override would look valid. So keep the earlier merge errors until the override files change.
     const mayHideTargets = isPartial || files.problems.length + files.blank.size > 0;
     const seen = JSON.stringify(
       layers.map(({ directory }) => [...(directory?.nested ?? [])].map(([path, { digest }]) => [path, digest])),
