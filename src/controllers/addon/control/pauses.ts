@@ -83,8 +83,7 @@ export class Pauses {
       return;
     }
     // A paused file or folder may be renamed, so look up its current name inside the callback, once per desired set. The
-    // engine runs the callback while switching to a new desired set, so the pause applies before the first write under the
-    // new name.
+    // engine calls the callback while it switches to a new desired set. The pause thus covers the new name before any write.
     let last: { readonly desired: DesiredSet; readonly until: PausedUntil | undefined } | undefined;
     engine.setPauses((...object) => {
       const { desired } = engine;
@@ -112,8 +111,8 @@ export class Pauses {
  * Returns a function that looks up when an object's pause ends, or undefined if nothing is paused. If the object, its file
  * and its add-on have separate pauses, the latest end applies. Pure.
  *
- * A removed object is also looked up in each pause's `objects`, the objects that were declared when the pause began.
- * Matching by name is not enough, because the file or folder may have been renamed before the object was removed.
+ * A pause also covers a removed object that is listed in its `objects` (the objects declared when the pause began). The name
+ * of the paused file or folder is not enough, because it may have been renamed before the object was removed.
  *
  * @param others further reasons not to write
  */
