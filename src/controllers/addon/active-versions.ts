@@ -98,18 +98,18 @@ export class ActiveVersions {
   isFollowing(addon: string): boolean {
     const { records, lag } = this.#ports;
     const isKnown = this.#stored !== undefined && lag.isKnown && this.#directory !== undefined;
-    // After a pin ends, or this node's files catch up with the cluster, the engine applies the stored revision for a moment
-    // longer. Return false until it stops. Otherwise a chart could read its values from the revision's objects instead of
-    // the source's.
+    // The engine keeps applying a stored revision for a moment after a pin ends, or after this node's files catch up with
+    // the cluster. Return false during that time. Otherwise a chart could read its values from the revision's objects
+    // instead of the source's.
     const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of(addon).stage ?? "");
     return isKnown && !isOverruled && overrule(records.recordOf(addon, true), lag) === undefined;
   }
 
   /** Called with a new state of the source. Resolves when the engine has the resulting desired set. */
   async onDirectory(directory: AddonSnapshot): Promise<void> {
-    // `#cause` describes the last rollback or resume, so that the next revision can record it. Clear `#cause` only once a
-    // revision has recorded it or the files have changed. Do not clear it on every call: a new pin changes
-    // `directory.packages`, so the rollback itself triggers this method.
+    // `#cause` describes the last rollback or resume, so that the next revision can record it. Clear it only once a revision
+    // has recorded it, or the files have changed. Clearing it on every call would be too early: a rollback changes
+    // `directory.packages`, and so itself triggers a call of this method.
     const isRecorded = this.#enforced?.cause === this.#cause && this.#ports.isRecorded?.() !== false;
     if (isRecorded || directory.filesSequence !== this.#directory?.filesSequence) this.#cause = undefined;
     this.#directory = directory.isBlocked ? undefined : directory;
@@ -271,8 +271,8 @@ export class ActiveVersions {
         return [addon, decide(record, { ...candidateOf(record, directory, moves), ...away, isAway }, facts)];
       }),
     );
-    // A pinned add-on may have been renamed, and be a package under its new name. If a user set the pin, treat that package
-    // as pinned too, so that it is not rendered and runs no hooks.
+    // A pinned add-on may have been replaced by a package with another name. If a user set the pin, treat that package as
+    // pinned too, so that it is not rendered and runs no hooks.
     for (const [addon] of rolledBack) {
       const [{ stage, reason } = {}, successor = ""] = [decided.get(addon), packageSucceeding(addon, moves)];
       const own = packages.has(successor) ? decided.get(successor) : undefined;
@@ -327,12 +327,12 @@ function isSame(a: Decisions, b: Decisions): boolean {
 }
 
 /**
- * The objects that run in the cluster once `declared` is applied. Objects that ran before are included if Keelson cannot
- * tell whether they were removed. That happens in these cases:
+ * The objects that run in the cluster once `declared` is applied. Also includes an object that ran before, if Keelson cannot
+ * tell whether it was removed from the source. That happens in these cases:
  * - The source is empty.
  * - This node's files are outdated.
- * - A rolled-back add-on has an invalid file, into which the object may have moved.
- * - The object's package has no active render, as while a record from a backup is being verified.
+ * - A rolled-back add-on has an invalid file. The object may have moved into that file.
+ * - The object's package has no active render, for example while its record is verified after a restore from a backup.
  */
 function runningAfter(
   declared: Objects["running"],

@@ -166,7 +166,7 @@ export class AddonLoop {
       revisions && unrecorded.begin(term, engine.desired, lag.lag !== undefined),
       applySet?.begin(engine, term.signal),
       this.parts.noteDirectory(term.signal),
-      // Follow renames before the first prune, which may have to wait for a renamed add-on to become healthy.
+      // Detect renamed add-ons before the first prune. That prune may have to wait until a renamed add-on is healthy.
       rollback.renames.followUpgraded(term.signal).catch((error: unknown) => this.#onFailure(error)),
     ]);
   }
@@ -190,7 +190,7 @@ export class AddonLoop {
 
   /**
    * At the end of a leadership term, writes the status and the newest revision. The next leader relies on that revision.
-   * With `isInterrupted`, writes were aborted midway, so a revision is stored only if its objects were all applied.
+   * `isInterrupted` means that writes were aborted midway. A revision is then stored only if all its objects were applied.
    */
   async end(term: Term, isInterrupted = false): Promise<void> {
     const failing =

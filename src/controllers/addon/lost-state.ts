@@ -16,8 +16,8 @@ const TOGETHER_MS = 500;
 const RETRY = { baseMs: 1_000, maxMs: 2_000 } as const;
 
 /**
- * A placeholder revision number for a pin whose revision was deleted and has not been recreated yet. No revision has this
- * number, so a new leader cannot load the pin's revision, and writes nothing to the pinned add-ons.
+ * The revision number that a pin has while its deleted revision is being recreated. No real revision has this number. If
+ * another instance becomes leader meanwhile, it cannot load the revision, and so writes nothing to the pinned add-ons.
  */
 const NO_REVISION = 0;
 
@@ -83,8 +83,8 @@ export class LostState {
     const term = this.#leading?.term;
     if (term === undefined || term.signal.aborted) return false;
     const { controlConfigMap, statusConfigMap } = this.#loop.parts.names;
-    // The namespace may have been deleted and already recreated, so also treat a missing status ConfigMap as proof of its
-    // deletion. Read the status ConfigMap directly, because the watch may not have reported its deletion yet.
+    // The namespace may already have been recreated, so a missing status ConfigMap also proves that the namespace was
+    // deleted. Read that ConfigMap from the API server, because the watch may not have reported its deletion yet.
     const isGone =
       (await isNamespaceGone(term, controlConfigMap)) ||
       (await readOwn(term.client, statusConfigMap, term.signal).then(
@@ -123,7 +123,8 @@ export class LostState {
    */
   async #renumbered({ newest }: Loss, { signal }: Term): Promise<number | undefined> {
     const { store, revisions, engine, healthy, rollback, records } = this.#loop.parts;
-    // `newest` is also unknown if this leader has not stored a revision yet, for example because a render is slow.
+    // Revisions may have existed even if `newest` is undefined. This leader may not have stored one yet, for example because
+    // a render is slow.
     const hadRevisions = newest !== undefined || healthy.size + records.revisions.length > 0;
     if (!hadRevisions || revisions === undefined) return undefined;
     const isKnown = ({ revision, time }: RevisionSummary): boolean =>

@@ -242,8 +242,8 @@ export class SetParts {
         await this.applySet?.declaring(desired);
         const before = this.versions.enforced;
         if (input !== undefined) this.versions.onEnforced(input);
-        // Keep the suspension from `before` until the engine has the new objects. Otherwise it would revert drift by
-        // restoring the old objects.
+        // The engine does not have the new objects yet, so keep the writes suspended that the hooks in `before` suspended.
+        // Otherwise the engine would treat the hooks' changes as drift, and restore the old objects.
         this.pauses.suspend("hooks", suspendedByHooks(before, this.versions.enforced));
       },
       isSearching: true,

@@ -49,7 +49,7 @@ export interface AddonPorts {
   /** The directory of admission-control manifests, such as LimitRanges, which are applied before the add-ons. */
   readonly admission: Pick<Source, "load">;
   readonly elector: LeaderElector;
-  /** Whether the API server responded to the last request. Without this, only failing writes reveal an outage. */
+  /** Whether the API server responded to the last request. If omitted, an outage is noticed only when a write fails. */
   readonly health?: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined };
   /** Records metrics, if set. */
   readonly meter?: EngineMeter | undefined;
@@ -241,9 +241,9 @@ export class AddonController {
     if (this.#running === undefined) return;
     const { loop, lost } = this.#running;
     this.#clients.begin(term);
-    // `writing` aborts if another instance takes over the add-ons. That ends this term like a loss of leadership. Keep
-    // `writing` linked to `term.signal` after this function returns: in a graceful shutdown, `term.signal` aborts later,
-    // and must still stop the writers that were started here.
+    // `writing` aborts if another instance takes over the add-ons. The term then ends as if leadership had been lost. Do not
+    // unlink `writing` from `term.signal` when this function returns. In a graceful shutdown, `term.signal` aborts after
+    // that, and must still stop the writers that were started here.
     const { controller: writing } = linkedController(term.signal);
     const ours = { ...term, signal: writing.signal, stopping: AbortSignal.any([term.stopping, writing.signal]) };
     try {
@@ -306,9 +306,10 @@ export class AddonController {
     confirmations.spent = state?.spentConfirmation ?? confirmations.spent;
     loop.parts.stuckPods.restore(state?.statefulSets);
     await loop.restore(stored, parseControl(await this.#read(this.#names.controlConfigMap, signal)));
-    // Restore the record of removed objects only after `loop.restore` has reloaded the renders. As a follower, this process
-    // may have had an outdated render with an object that the last leader has since removed. In the other order, the reload
-    // would record that removal as new. Source errors from before now would then no longer block the object's prune.
+    // Restore the list of removed objects only after `loop.restore` has reloaded the renders. As a follower, this process
+    // may have kept an outdated render, with an object that the last leader has since removed. In the reverse order, the
+    // reload would record that removal as if it had just happened. Source errors from before the reload would then stop
+    // blocking its prune.
     if (state !== undefined) engine.remember(state);
     if (state?.source !== undefined) evidence.remember(state.source);
     if (this.#options.isRemote === true) await evidence.scanNow(signal);

@@ -26,8 +26,8 @@ export interface SetOptions {
   /** See `NodeSetsPorts.access`. Default: `join`, or `read` for a plan. */
   readonly nodeAccess?: "join" | "update" | "read";
   /**
-   * True if all nodes pull the same remote source. Keelson then skips the check for a node with a newer copy, although a
-   * node's copy can be outdated until its next poll.
+   * True if all nodes pull the same remote source. Keelson then does not check whether another node has newer files. A
+   * node's copy can still be outdated until its next poll.
    */
   readonly isRemote?: boolean;
   /** Unique to this process. */

@@ -50,8 +50,8 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
       await engine.pass();
     }
     await engine.whenIdle();
-    // Process the user's confirmation now, because some changes and deletions are found to need one only after an attempt
-    // to apply.
+    // Process the user's confirmation after the pass. For some changes and deletions, the engine finds out that they need a
+    // confirmation only when it tries to apply them.
     confirmations.follow();
     await parts.pipeline.update();
     await engine.whenIdle();
@@ -87,8 +87,8 @@ async function isWaiting(parts: SetParts, options: IdleOptions, waitedMs: number
 }
 
 function isAboutToChange({ engine, rollback, packages, evidence }: SetParts, clock: Clock, waitedMs: number): boolean {
-  // The command already waited for `--prune-settle` at its start. A later render can remove more objects, whose prunes must
-  // wait for that time again.
+  // The command already waited for `--prune-settle` at its start. If a later render removes more objects, the same delay
+  // applies again before they are pruned.
   const settlesAt = Math.min(evidence.settlesAt(), clock.monotonic() + SETTLES_WITHIN_MS - waitedMs);
   const soon = Math.max(clock.monotonic(), settlesAt) + 2 * PASS_EVERY_MS;
   return (
