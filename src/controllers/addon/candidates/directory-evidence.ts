@@ -39,7 +39,7 @@ export class DirectoryEvidence implements RemovalSource {
   readonly inventory: Inventory = new Inventory();
   readonly #ports: EvidencePorts;
   readonly #memory: SourceMemory;
-  /** What the prune rules need to know, such as errors, about the active snapshot and newer ones. Keyed by sequence number. */
+  /** The facts that the prune rules need, such as file errors, by snapshot number. Has the active and newer snapshots. */
   readonly #facts: Map<number, SourceFacts> = new Map();
   #snapshot: ManifestSnapshot | undefined;
   /**

@@ -55,13 +55,14 @@ export interface PackageView extends PackageContent {
    * until a user resumes the add-on.
    */
   readonly waitsFor?: "rejected" | "dependency" | "pause" | "orphaning" | undefined;
-  /** True if the package has dependencies, but waits only until the files have stopped changing. */
+  /** True if no dependency is known to be unready, so the wait should end as soon as the files have stopped changing. */
   readonly isWaitBrief?: boolean;
   /** True if the package is a chart or kustomization that a user has paused. */
   readonly isPaused?: boolean;
   /**
-   * True if the active render is about to be replaced, even if it matches the files. Either `keelson refresh` has not got
-   * past its pre hooks, or the files match an earlier render that a user has rolled back to.
+   * True if the active render is about to be replaced, even if it matches the files. That happens in two cases:
+   * - A `keelson refresh` has not finished its `pre-*` hooks yet.
+   * - A user has rolled back to an earlier render, and the files match that render.
    */
   readonly isReplaced?: boolean | undefined;
   /** True if the package was uninstalled, so any remaining objects are leftovers. */
@@ -73,8 +74,9 @@ export interface PackageView extends PackageContent {
   /** The Kubernetes object, such as a Job, of the Helm hook that has started. */
   readonly hook?: ObjectRef | undefined;
   /**
-   * The objects are not written until this time, because a `pre-*` Helm hook is running or a revert is being checked.
-   * Milliseconds since the epoch.
+   * Keelson does not write the package's objects before this time, in milliseconds since the epoch. Set in two cases:
+   * - A `pre-*` Helm hook is running.
+   * - The files were reverted to those of an earlier render, and Keelson has yet to check which render runs.
    */
   readonly yieldsUntil?: number | undefined;
   readonly chart?: ChartVersion | undefined;

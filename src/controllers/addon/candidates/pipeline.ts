@@ -115,7 +115,7 @@ export class Pipeline {
   #overrides: OverrideStage | undefined;
   /** True if the result must be recomputed even though the files and renders are unchanged. */
   #isStale = false;
-  /** The overrides that the set was last applied with. */
+  /** The override paths and digest from the stored status, that is, from the last time the add-ons were applied. */
   #usedOverrides: v.InferOutput<typeof USED_OVERRIDES> | undefined;
   #current: AddonSnapshot | undefined;
   readonly #earlier: EarlierOverrides;
@@ -204,8 +204,8 @@ export class Pipeline {
   }
 
   /**
-   * Finds an invalid override file that names this package or one of its objects. Targets that the file's last good version
-   * already named are ignored. See `ReadOverrides.doubted`.
+   * Finds an invalid override file that newly targets this package or one of its objects. A target is new if the file's last
+   * good version did not have it. See `ReadOverrides.doubted`.
    */
   invalidOverrideOf(addon: string): string | undefined {
     return this.#overrides?.invalidFileFor(() => [
@@ -299,9 +299,9 @@ export class Pipeline {
       ...(merged ?? withPackages(files, packages)),
       sequence: (this.#current?.snapshot.sequence ?? 0) + 1,
     };
-    // Remember the merged objects, so that a package keeps these overrides during its next upgrade. Skip a package that is
-    // pinned or has outdated files, because it runs a stored revision instead. A one-shot command uses only what the cluster
-    // has stored.
+    // Remember the objects with their overrides, so that a package keeps these overrides during its next upgrade. Skip
+    // packages that run a stored revision, because of a pin or because this node's files are outdated. A one-shot command
+    // remembers nothing: it takes the earlier overrides from the cluster.
     const following = packages.filter(({ name }) => this.#ports.isFollowing?.(name) !== false);
     if (!this.#ports.isSinglePass) this.#earlier.remember(snapshot.objects, following);
     const labelled = desiredAddons(snapshot, applySet);

@@ -132,9 +132,9 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
 }
 
 /**
- * Returns a function that takes the files that last declared an object, and finds reasons not to prune it. A reason is that
- * one of these files is empty, or that its folder is unmounted. If the object's files are unknown, any empty file or
- * unmounted folder is a reason.
+ * Returns a function that finds doubts about an object, given the files that last declared it. There is a doubt if one of
+ * those files is empty, or is in an unmounted folder. If the files are unknown, every empty file and unmounted folder
+ * counts.
  */
 function doubtsByPlace(
   { facts, mounts }: Seen,

@@ -86,7 +86,8 @@ export function factsOf(
 
 /**
  * For a failed package, returns the manifests that are in its folder but not in its last successful render. A user may have
- * moved them there from another add-on after the failure. Their objects would then look removed, but must not be pruned.
+ * moved such a manifest here from another add-on after the package failed. Its object is then in neither add-on and looks
+ * removed, but must not be pruned.
  */
 function waitingIn({ name: addon, folder, objects }: PackageView, written: readonly ManifestObject[]): Unresolved[] {
   const rendered = new Set(objects.map(({ kind, name }) => `${kind} ${name}`));

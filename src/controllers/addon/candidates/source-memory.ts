@@ -15,17 +15,18 @@ import { type Doubts, doubtsOf, type LastDeclared, type Since } from "./source-d
 import type { SourceFacts } from "./source-facts.ts";
 
 /**
- * Tracks when each object was last declared, in which files, and when each error in the source began. Time is measured as
- * the sequence number of the desired set. An error may explain a missing object only if it began after the object was last
- * declared, or in the same change. An older error is no explanation, because the object was still declared while that error
- * existed.
+ * Tracks when each object was last declared, in which files, and when each error in the source began. "When" is a sequence
+ * number: that of the desired set (one version of all desired objects) that was active at the time.
+ *
+ * An error can explain a missing object only if it began in the change that removed the object, or later. An older error
+ * cannot, because the object was still declared while that error existed.
  */
 export class SourceMemory {
   #set = 0;
   #known = -1;
   /**
-   * The restored state records, for each object, the number of the last desired set that declared it. This is the lowest of
-   * those numbers. Objects of a previous source do not count.
+   * The earliest desired set in which any object was last declared, according to the restored state. Objects of a previous
+   * source do not count.
    */
   #oldest = -1;
   #isSuspended = false;
@@ -67,14 +68,14 @@ export class SourceMemory {
       [this.#beforeChange, this.#filesBeforeChange] = [this.#set, this.#last?.facts.files];
     this.#noteLeft(desired.objects);
     this.#noteLost(desired);
-    // Update `#behind`, the add-ons whose applied objects are older than their files. If this node's files are outdated
-    // (`#isSuspended`), they cannot show which packages belong in `#behind`, so keep the existing entries.
+    // Update `#behind`: the add-ons whose applied objects are older than their files. If this node's own files are outdated
+    // (`#isSuspended`), comparing packages with those files proves nothing, so keep the existing entries.
     const restored = restoredIn(desired);
     const behind = [...restored, ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
     const hidden = this.#hiddenSince(desired, restored);
-    // Returns the last desired set in which an add-on was up to date. The entry "" stands for a pin of the whole set. An
-    // add-on that is still out of date after that pin ends inherits the entry, because it has been out of date since the pin
-    // began.
+    // Returns the last desired set in which an add-on was up to date. An add-on without its own entry uses the entry "",
+    // which stands for a pin of the whole set. If that pin ends and the add-on is still out of date, it has been so since
+    // the pin began.
     const setOf = (addon: string): number =>
       Math.min(this.#behind.get(addon) ?? this.#behind.get("") ?? this.#beforeChange, hidden.get(addon) ?? Infinity);
     this.#behind = new Map(behind.map((addon) => [addon, setOf(addon)]));
@@ -89,9 +90,9 @@ export class SourceMemory {
     // Give this desired set a new sequence number only if the source has a new problem. A restart with the same source then
     // does not change the saved state.
     if ([...this.#since.values()].includes(next)) this.#set = next;
-    // Objects that disappear are normally dated to `#beforeChange`, so any problem from the same change blocks their prune.
-    // An empty or switched source must not block the prune of objects that were declared after it, so move `#beforeChange`
-    // forward to that event.
+    // An object that disappears counts as last declared in the set `#beforeChange`, so every later problem blocks its prune.
+    // Exception: the source became empty or was switched during this change, and the object was still declared afterwards.
+    // That event cannot explain the object's absence, so move `#beforeChange` forward to it.
     for (const lasting of ["was empty", "other source"] satisfies LastingDoubt[])
       this.#beforeChange = Math.max(this.#beforeChange, this.#since.get(lasting) ?? 0);
     this.#mounts = new Set([...this.#mounts, ...facts.mounts]);
@@ -107,8 +108,8 @@ export class SourceMemory {
   remember(state: SourceState): void {
     const last = this.#last;
     this.#restore(state);
-    // If this process saw its source become empty, the restored state does not show it, because another process wrote that
-    // state. Record "was empty" again: it can explain missing objects until all of them are declared again.
+    // Another process wrote the restored state, so it does not show that this process saw its own source become empty. Add
+    // the problem "was empty" again, unless all objects that disappeared then are back in the source.
     if (this.#lost.size > 0) this.#since = new Map([...this.#since, ["was empty", this.#set + 1]]);
     if (last !== undefined) this.advance(last.desired, last.facts);
   }
@@ -116,9 +117,10 @@ export class SourceMemory {
   /**
    * Call with true while this leader's files are older than those applied to the cluster.
    *
-   * Such a leader applies a stored revision, which may include objects that an error hides in the other nodes' files. Those
-   * objects become desired again, so the inventory forgets when the source last declared them. To protect them, every object
-   * without that time gets the oldest known one (`#oldest`). Any later source error then blocks its prune.
+   * Such a leader applies a stored revision instead of its files. The revision may include an object that is missing from
+   * the newer files only because of an error. Applying the object makes the inventory forget when the source last declared
+   * it. To be safe, all objects without that record count as last declared in the set `#oldest`. Any source error that began
+   * after that set then blocks their prune.
    */
   suspend(isSuspended: boolean): void {
     this.#isSuspended = isSuspended;
@@ -230,9 +232,11 @@ export class SourceMemory {
   }
 
   /**
-   * If the object's add-on was out of date when the state was stored, returns the desired sets in which it was last up to
-   * date. The object may have been removed from the files at any time since, without the previous process applying the
-   * removal. If `files` is empty, the object may belong to any add-on, so all entries of `#wasBehind` match.
+   * Helps to estimate when an object was last declared. If its add-on was out of date when the state was stored, the object
+   * may have been removed from the files earlier, without the previous process applying that removal. So this returns the
+   * last desired set in which the add-on was up to date.
+   *
+   * If `files` is empty, the object's add-on is unknown, and the result has one set for each entry of `#wasBehind`.
    */
   #behindAtRestore(key: string, files: readonly string[]): readonly number[] {
     const isOf = (addon: string): boolean => {
@@ -244,11 +248,11 @@ export class SourceMemory {
   }
 
   /**
-   * A rollback can restore an object that is missing from the source because of an error. The inventory then forgets when
-   * the source last declared the object. That time is needed later: when the rollback ends, the error must still block the
-   * prune.
+   * For each rolled-back add-on in `restored`, finds the objects that are missing from the source because of an error.
+   * Returns the earliest desired set in which one of them was last declared.
    *
-   * For each add-on in `restored`, returns the earliest such time among its objects, as the number of a desired set.
+   * The rollback makes these objects desired again, so the inventory forgets when the source last declared them. Keeping
+   * that number here lets the error still block their prune after the rollback ends.
    */
   #hiddenSince({ objects, isHeld }: DesiredSet, restored: readonly string[]): ReadonlyMap<string, number> {
     const earliest = new Map<string, number>();
@@ -314,8 +318,8 @@ export class SourceMemory {
 
   /**
    * The number of the last desired set in which the source is known to have declared the add-on's objects. For a pinned
-   * add-on, that is the one before the pin began. Earlier Keelson releases did not store when a pin began, so the result is
-   * also capped at the last desired set in which `file` was valid.
+   * add-on, that is the last set before the pin began. If `file` became invalid even earlier, it is the last set before that
+   * error. This check is needed because earlier Keelson releases did not store when a pin began.
    */
   #lastSetOf(addon: string, file: string): number {
     const behind = Math.min(this.#behind.get(addon) ?? Infinity, this.#behind.get("") ?? Infinity);

@@ -31,7 +31,7 @@ const READ_WITHIN_MS = 5_000;
  */
 export class EarlierOverrides {
   readonly #ports: EarlierOverridesPorts;
-  /** The objects that were last passed to the engine, and the packages that followed the source at that time. */
+  /** The objects that were last passed to the engine, and the packages that ran from the source's files at that time. */
   #applied: Applied = NOTHING;
   #unrecorded: Unrecorded | undefined;
   #newest: Revision | undefined;
@@ -45,13 +45,16 @@ export class EarlierOverrides {
     [this.#applied, this.#newest, this.#unrecorded] = [NOTHING, undefined, unrecorded];
   }
 
-  /** Remembers the objects that are passed to the engine. `packages` are those that follow the source. */
+  /** Remembers the objects that are passed to the engine. `packages` must omit those that run a stored revision. */
   remember(objects: readonly ManifestObject[], packages: readonly PackageView[]): void {
     this.#applied = { objects, packages };
     if (packages.length > 0 && !packages.some(isUpgrading)) this.#newest = undefined;
   }
 
-  /** Reads the newest revision if a package's upgrade may have begun under another writer. Rejects only with `Aborted`. */
+  /**
+   * Reads the newest revision, to find the overrides of packages whose upgrade may have begun in another process. Does
+   * nothing if there is no such package. Rejects only with `Aborted`.
+   */
   async load(packages: readonly PackageView[], signal: AbortSignal): Promise<void> {
     const { revisions } = this.#ports;
     const isUnknown = (view: PackageView): boolean =>
@@ -68,7 +71,7 @@ export class EarlierOverrides {
     }
   }
 
-  /** Returns `objects`, except that those of packages in an upgrade keep their earlier overrides. */
+  /** Returns `objects`, but with the earlier overrides for each package that is being upgraded. */
   keptIn(objects: readonly ManifestObject[], packages: readonly PackageView[]): readonly ManifestObject[] {
     const upgrading = new Map(
       packages.filter(isUpgrading).flatMap((view) => {
@@ -84,15 +87,20 @@ export class EarlierOverrides {
       // Once the new version is rendered, its `crds/` folder is applied, because the pre hooks need it.
       if (earlier === undefined || (view?.state !== "rendering" && isFromCrds(object))) return object;
       const old = earlier.get(keyOf(object));
-      // A disabled Job stays disabled, because running it cannot be undone. Omitting other objects could prune them.
+      // The object was not applied before, for example because an override disabled it. Leave out a Job, because running it
+      // cannot be undone. Keep any other object, because leaving it out could prune it.
       if (old === undefined) return object.kind === "Job" ? [] : object;
-      // A wait for a dependency may be long, so only the removal of an object's overrides waits with it. Edits apply.
+      // The wait for a dependency may be long, so edited overrides apply at once during that wait. An object keeps its
+      // earlier overrides only if all of them were removed.
       const isEdit = view?.waitsFor === "dependency" && view.isWaitBrief !== true && object.overridden !== undefined;
       return isEdit || old.digest === object.digest ? object : old;
     });
   }
 
-  /** Objects that include those of the package's active render, with the overrides that were last applied to them. */
+  /**
+   * The objects of the package's active render, with the overrides that were last applied to them. The result may also
+   * contain objects of other add-ons.
+   */
   #objectsOf({ name, rendered, renderId, chart, keys, objects }: PackageView): readonly ManifestObject[] | undefined {
     const [before, newest] = [this.#rememberedAs(name), this.#newest];
     if (rendered === undefined) return undefined;
