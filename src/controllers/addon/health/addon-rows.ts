@@ -60,8 +60,8 @@ export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
 }
 
 /**
- * Whether a rollback to a version with these objects would restore anything. A rollback does not change CRDs or EnsureExists
- * objects. If the version has nothing else, a rollback to it would only delete the objects that were added since.
+ * Whether a rollback to a version with these objects would restore anything. False if they are all CRDs or EnsureExists
+ * objects, which a rollback never changes. Such a rollback would only delete the objects that later versions added.
  */
 export function isRestorable(rows: readonly DesiredRow[]): boolean {
   return rows.some(({ desired: { ref, mode } }) => isVersioned({ kind: ref.kind, mode }));
@@ -95,8 +95,8 @@ export function incompleteAddons(
 }
 
 /**
- * The add-ons with a live object that is missing from the source only because a file is invalid or empty. The remaining
- * objects are not enough to show that such an add-on is healthy.
+ * The add-ons that are partly hidden by an invalid or empty file: one of their objects exists in the cluster, but is missing
+ * from the source because of that file. The remaining objects are not enough to show that such an add-on is healthy.
  */
 export function partlyHiddenAddons(
   engine: Pick<Engine, "plan">,

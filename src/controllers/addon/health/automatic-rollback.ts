@@ -50,7 +50,10 @@ interface Upgrade {
   readonly rows: readonly DesiredRow[];
 }
 
-/** During an unhealthy upgrade, nodes are polled at this fraction of the rollback time limit, capped at `CHECK_MS`. */
+/**
+ * During an unhealthy upgrade, nodes are polled every `CHECK_SHARE` × the rollback time limit, or every `CHECK_MS` if that
+ * is shorter.
+ */
 const CHECK_SHARE = 0.2;
 const CHECK_MS = 15_000;
 const MAX_CAUSE = 600;
@@ -148,9 +151,10 @@ export class AutomaticRollback {
   }
 
   /**
-   * Objects that an upgrade removed are not pruned until the upgrade is stored as healthy. Returns the reason for this wait,
-   * or undefined if there is none. `of` names the objects' add-on. If `of` is undefined, all add-ons except packages are
-   * checked.
+   * Why the prune of an add-on's removed objects must wait; undefined if it need not wait. Objects that an upgrade removed
+   * are pruned only once the saved state lists the upgrade as healthy.
+   *
+   * @param of the objects' add-on. If undefined, all add-ons except packages are checked.
    */
   waitOf(of: string | undefined): RemovalWait | undefined {
     const { pipeline, healthy } = this.#ports;

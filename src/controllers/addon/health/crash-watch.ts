@@ -83,8 +83,8 @@ export class CrashWatch {
       await pods.read(suspects, maxAgeMs);
       for (const row of suspects) {
         const facts = pods.last(row);
-        // Crashes within the stabilization time after an outage are also blamed on the outage, because a Service needs a
-        // moment to route to the recovered Pods.
+        // Also blame the outage for crashes shortly after it (within `stableMsOf`), because a Service needs a moment to
+        // route to the recovered Pods.
         const pod = facts && crashingPod(facts, outageAt && outageAt + stableMsOf(limitMs));
         if (pod === undefined) continue;
         found.set(addon, `${describeRef(row.desired.ref)}: Pod ${pod.name}: CrashLoopBackOff: ${pod.crash?.message}`);

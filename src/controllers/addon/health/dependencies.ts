@@ -186,8 +186,8 @@ export class Dependencies {
     const delayed = new Map(
       [...(this.#ports.engine.desired.delayed?.values() ?? [])].map((object) => [object.digest, object]),
     );
-    // `#released` lets a package version be rendered. Drop the entry once that version is installed or is no longer in the
-    // source, so that a refresh, or a package that is added back, waits for its dependencies again.
+    // An entry in `#released` allows one version of a package to be rendered. Drop it once that version is installed or
+    // removed from the source. The package then waits for its dependencies again if it is refreshed or added back.
     for (const [name, input] of this.#released)
       if (!packages.some((each) => each.input === input && each.state !== "current")) this.#released.delete(name);
     return rules.dependencies.flatMap((dependency): readonly Waiter[] => {

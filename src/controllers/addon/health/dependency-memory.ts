@@ -36,8 +36,10 @@ export class DependencyMemory implements RemovalOrder {
   }
 
   /**
-   * Records a directory's dependencies and objects. `remaining` maps the key of each removed object that still exists in
-   * the cluster to its add-on. Omit it if those objects are not known yet; all existing records are then kept.
+   * Records a directory's dependencies and objects.
+   *
+   * @param remaining the removed objects that still exist in the cluster, as a map from object key to add-on. If they are
+   *   not known yet, omit it: all existing records are then kept.
    */
   take(directory: AddonSnapshot, desired: DesiredSet, remaining?: ReadonlyMap<string, string | undefined>): void {
     const { snapshot, packages, rules } = directory;

@@ -29,7 +29,7 @@ const READS_WITHIN_MS = 10_000;
 export class ObjectGate {
   readonly #ports: ObjectGatePorts;
   #released: ReadonlySet<Digest> = new Set();
-  /** Whether the previous desired set is known to be the one that was applied. */
+  /** True if the cluster is known to run the previous desired set, so the applied versions can be taken from that set. */
   #isPreviousApplied = false;
   #isIncomplete = false;
 

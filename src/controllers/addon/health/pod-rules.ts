@@ -101,9 +101,9 @@ export function stuckPod(workload: WorkloadFacts): PodFacts | undefined {
 export function hasFailedRevision(workload: WorkloadFacts, pod: PodFacts, known: RevisionHealth | undefined): boolean {
   if (known?.healthy.includes(pod.revision)) return false;
   if (known?.failed.includes(pod.revision)) return true;
-  // Keelson has no record of this revision, so use the StatefulSet's status. A revision becomes `currentRevision` only when
-  // all its Pods are ready, so treat any other revision as failed. A StatefulSet's first revision is current from the start,
-  // so treat it as failed too if its Pod was never ready.
+  // Keelson has no record of this revision, so use the StatefulSet's status. Treat the revision as failed in two cases:
+  // - It is not `currentRevision`. A revision becomes current once all its Pods are ready.
+  // - The Pod was created with the StatefulSet and was never ready. The first revision is current even without ready Pods.
   const isFirst = pod.wasNeverReady && pod.createdAt - workload.createdAt <= FIRST_POD_MS;
   return pod.revision !== workload.currentRevision || isFirst;
 }

@@ -77,9 +77,9 @@ export class Renames {
 }
 
 /**
- * Keeps a version that was rolled back automatically from being applied again under a new add-on name. If a new add-on
- * matches the rejected version of a removed add-on, it inherits the removed add-on's healthy version. Call this before
- * choosing the active versions, so that the rejected version is not applied even once.
+ * Detects that an add-on was renamed after an automatic rollback, so that the rejected version stays blocked under the new
+ * name. If a new add-on matches the rejected version of a removed add-on, copies the removed add-on's entry in `healthy` to
+ * the new name. Call this before choosing the active versions, so that the rejected version is never applied.
  */
 export function followRejected(
   healthy: Map<string, HealthyVersion>,
@@ -105,7 +105,8 @@ function renamed(name: string, version: HealthyVersion): HealthyVersion {
  * Whether `addon` is the add-on `former` after a rename. `members` are the objects of a revision that contains `former`.
  * Both conditions must be met:
  * - `addon` has more than half of the objects that `former` had in the revision.
- * - The revision has no other add-on named `addon`. `former` itself may have that name, because a rollback restores it.
+ * - The name `addon` is not used in the revision, or it equals `former`. They can be equal because a rollback restores the
+ *   former name.
  */
 function succeeds(addon: string, rows: readonly DesiredRow[], members: Members, former: string): boolean {
   const owners = [...members.values()].map(addonOfEntry);

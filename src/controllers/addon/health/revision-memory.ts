@@ -9,8 +9,9 @@ const REMEMBERED = 5;
 const NEW_MS = 30_000;
 
 /**
- * Remembers which revisions of each StatefulSet were healthy. The StatefulSet's status does not show this: a crashing
- * Pod that is ready for a moment makes its revision current, and the first revision is current from the start.
+ * Remembers which revisions of each StatefulSet were healthy. `status.currentRevision` does not show this, for two reasons.
+ * A revision becomes current even if its crashing Pod is ready only for a moment. And the first revision is current before
+ * any Pod is ready.
  */
 export class RevisionMemory {
   readonly #isWatching: boolean;
@@ -56,9 +57,8 @@ export class RevisionMemory {
     if (this.#isWatching && isNew && !hasFailed()) this.#mark(row, revision, "failed");
     if (live?.readiness !== "Current") return;
     const since = ready?.revision === revision ? ready.since : clock.monotonic();
-    // A revision that this process has watched since its creation is marked failed until it has been ready for `stableMs`. A
-    // revision that is not marked failed becomes healthy as soon as it is seen ready, because it is unknown how long it has
-    // been ready.
+    // A revision that Keelson saw being created is marked as failed until it has been ready for `stableMs`. Any revision
+    // without that mark becomes healthy as soon as it is seen ready, because it may have been ready for a long time already.
     if (!hasFailed() || clock.monotonic() - since >= stableMs) this.#mark(row, revision, "healthy");
     else this.#ready.set(key, { revision, since });
   }

@@ -17,10 +17,10 @@ const SHOWN_NODES = 3;
 
 /**
  * Checks whether something other than the new version makes an upgrade unhealthy. There are two such causes:
- * - A rollout waits for a Pod of another version. Unless the wait is brief, this counts even if the add-on's other workloads
- *   are unready too, because the blocked rollout may be the reason for that.
- * - A rollout waits for unreachable nodes. Such a workload still serves requests, so this counts only if the rest of the
- *   add-on is healthy.
+ * - A rollout waits for a Pod of another version. The blocked rollout may make the add-on's other workloads unready, so
+ *   their state does not matter. If the wait is only brief, however, the rest of the add-on must be healthy.
+ * - A rollout waits for unreachable nodes. The workload still serves requests, so it cannot explain other unready objects.
+ *   The rest of the add-on must be healthy.
  *
  * `isOnlyUnready(rows)` returns whether the add-on is healthy apart from the given objects.
  */

@@ -97,7 +97,10 @@ export class StuckPods {
     if (!equalJson(before, [this.#warnings, this.state])) onChange();
   }
 
-  /** For a plan: the stuck Pods that would be deleted first. `isChanged` says whether a StatefulSet gets a new template. */
+  /**
+   * For `keelson plan`: a message about the first stuck Pod of each StatefulSet, which says whether Keelson would delete it.
+   * `isChanged` returns whether the plan gives a StatefulSet a new Pod template.
+   */
   async preview(
     isChanged: (row: DesiredRow) => boolean,
   ): Promise<readonly (readonly [addon: string, message: string])[]> {

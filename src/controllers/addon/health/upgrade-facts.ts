@@ -39,9 +39,8 @@ export class UpgradeFacts {
       defaultMs,
     } = this.#ports;
     const written = current?.rules.rollbackAfter.get(this.#sourceNameOf(addon));
-    // A missing `keelson.dev/rollback-after` annotation does not always mean that the add-on has none. The annotation may be
-    // in an invalid file, or a pinned add-on's files may have been removed. In those cases, use the limit that was stored
-    // with the last healthy version.
+    // The `keelson.dev/rollback-after` annotation can be missing by accident: its file may be invalid, or a pinned add-on's
+    // files may have been removed. In those cases, use the limit that was stored with the last healthy version.
     const isUnknown =
       written === undefined && current !== undefined && (this.isPinned(addon) || hasInvalidFiles(addon, current));
     return (isUnknown ? healthy.get(addon)?.limitMs : written) ?? defaultMs;
@@ -81,8 +80,10 @@ export class UpgradeFacts {
   }
 
   /**
-   * The digest of the files and values from which the add-on's active version was rendered. If the add-on runs a stored
-   * revision, the digest comes from `same`, which is the healthy version that matches the revision.
+   * The digest of the files and values from which the add-on's active version was rendered.
+   *
+   * @param same the record of the healthy version, if that version is the active one. It supplies the digest while the
+   *   add-on runs a stored revision.
    */
   keyOf(addon: string, same?: HealthyVersion): Pick<HealthyVersion, "key"> {
     const { directory, decisions } = this.#ports.enforced() ?? {};
@@ -111,7 +112,8 @@ export class UpgradeFacts {
   retryOf(addon: string): string | undefined {
     const { pipeline, records, healthy } = this.#ports;
     const { resumed = [], pin } = records.recordOf(addon, true);
-    // An automatic pin that still exists is about to end for a new version, so no user has resumed it.
+    // If the automatic pin still exists, no user has run `keelson resume`, which removes it. Keelson is about to end the pin
+    // itself, because the source has a new version.
     if (resumed.length === 0 || pin?.rejected !== undefined) return undefined;
     const digests = pipeline.current && digestsOf(addon, pipeline.current);
     return digests && rejectedBy(digests, healthy.get(addon)).some((each) => resumed.includes(each))

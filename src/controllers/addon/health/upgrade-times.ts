@@ -14,7 +14,7 @@ interface UpgradeTimesPorts {
 /**
  * Maintains two times in the record of an add-on's last healthy version:
  * - `leftAt`: when an upgrade replaced this version.
- * - `previous.until`: until when a crash loop of this version causes a rollback to the version before it.
+ * - `previous.until`: a deadline. If this version enters a crash loop before it, the add-on is rolled back to `previous`.
  */
 export class UpgradeTimes {
   readonly #ports: UpgradeTimesPorts;
