@@ -31,8 +31,8 @@ function rejections({ directory, moves }: Decided, pins: AddonRecords["pins"]): 
   const { artifact, failure } = directory.snapshot;
   const invalid = failure?.rejected === undefined ? [] : [{ digest: failure.rejected, reason: failure.message }];
   if (artifact === undefined) return invalid;
-  // Report an automatic rollback only if the current artifact caused it. The rollback may instead be left from an earlier
-  // artifact, because it stays active until the add-on's next version is ready.
+  // Report an automatic rollback only if the current artifact caused it. An earlier artifact's rollback can still be active,
+  // because a rollback lasts until the add-on's next version is ready.
   const isOfThisArtifact = (addon: string, rejected: readonly string[]): boolean => {
     const { input, rendered, waitsFor } = directory.packages.find(({ name }) => name === addon) ?? {};
     return input === rendered

@@ -43,8 +43,9 @@ export async function withHidden(
 }
 
 /**
- * The add-ons that are incomplete in a new revision: see `RevisionSummary.incomplete`. `lacking` has the keys of the objects
- * that are missing because of a source error, and for which no copy was found.
+ * The add-ons that are incomplete in a new revision: see `RevisionSummary.incomplete`.
+ *
+ * @param lacking the keys of the objects that the revision lacks. A source error hides them, and no copy was found.
  */
 export function addonsLacking(
   lacking: readonly string[],
@@ -70,12 +71,13 @@ export function withLeaving(
 }
 
 /**
- * The keys of a revision's EnsureExists objects and Jobs that are missing from the source because of an error. `hidden`
- * lists only objects whose prune is blocked, so it can lack these: EnsureExists objects are never pruned, and a finished Job
- * may no longer exist.
+ * Finds a revision's EnsureExists objects and Jobs that are missing from the source because of an error, and returns their
+ * keys. They need a separate search because `hidden` lists only objects whose prune is blocked. EnsureExists objects are
+ * never pruned, and a finished Job may no longer exist.
  *
- * An object is included if its file has an error (`faulty`). It is also included if its add-on has objects in `hidden`, and
- * no desired objects.
+ * An error counts as the cause in two cases:
+ * - The object's file has an error (`faulty`).
+ * - The object's whole add-on is missing from the desired set, and some of the add-on's objects are in `hidden`.
  */
 function createdOnce(
   members: Members,

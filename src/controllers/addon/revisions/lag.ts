@@ -132,10 +132,11 @@ export class LagCheck {
   }
 
   /**
-   * Schedules the next check of whether this node still lags. If that check finds no newer directory on another node, the
-   * result depends on `why`:
-   * - If `why` is set, the lag ends and `why` is logged. Callers set it after the directory has changed.
-   * - Otherwise one more check is scheduled, this time with a `why`.
+   * Schedules the next check of whether this node still lags. `why` is the reason to log if that check ends the lag. Callers
+   * pass it after the directory has changed.
+   *
+   * Without `why`, ending the lag takes two checks in a row that find no newer directory on another node. The first
+   * schedules the second, and passes a `why` to it.
    */
   #checkLater(why: string | undefined): void {
     this.#cancel();

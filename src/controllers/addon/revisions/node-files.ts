@@ -1,5 +1,5 @@
-// Identifies a node's files by their bytes. A directory's digest also depends on how the files are read: on the environment,
-// the default namespace and the decryption keys. Pure.
+// Identifies a node's files by their bytes alone. The directory digest cannot do that, because it also changes with the
+// environment, the default namespace and the decryption keys. Pure.
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { overrideDirectories } from "../../../source/index.ts";
 
@@ -18,7 +18,10 @@ export function filesOf(snapshot: ManifestSnapshot): string | undefined {
     .join(" ");
 }
 
-/** Whether two results of {@link filesOf} agree in all parts that both have. False if either is unknown. */
+/**
+ * Whether two results of {@link filesOf} have the same digests. Ignores a part, such as an environment, that only one of
+ * them lists. False if either is undefined.
+ */
 export function isSameFiles(before: string | undefined, now: string | undefined): boolean {
   if (before === undefined || now === undefined) return false;
   const [earlier, later] = [partsOf(before), partsOf(now)];

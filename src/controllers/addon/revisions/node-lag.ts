@@ -54,8 +54,8 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
   if (!isKnown(directory)) return undefined;
   const changed = unrecordedSince(newest.revision, unrecorded);
   const isNewest = newest.digest === directory;
-  // Choose the nodes that may have a newer directory. If this node matches the newest revision, only the last leader can be
-  // ahead of it. That leader is ahead only if it applied changes that are not in any revision yet.
+  // Choose the nodes that may have a newer directory. Normally that is every other node. If this node matches the newest
+  // revision, it is only the node that has applied further changes since that revision (`unrecorded.node`), if any.
   const others = [...noted].filter(
     ([name]) => name !== node && (!isNewest || (changed.length > 0 && name === unrecorded?.node)),
   );

@@ -62,7 +62,7 @@ export class NodeSets {
   #noted: NotedDirectory | undefined;
   /** The shortened digests of all past directories that this process knows of, oldest first. */
   #known: readonly string[] = [];
-  /** The digest that this node had recorded before this process started, if the directory has changed since. */
+  /** This node's digest in the nodes ConfigMap when this process started. Set only if it differed from the directory's. */
   #former: string | undefined;
   /** Serialises the writes, so that the last one wins. */
   #turn: Promise<void> = Promise.resolve();
@@ -80,8 +80,8 @@ export class NodeSets {
       evidence.mounts,
     );
     const files = filesOf(snapshot.snapshot);
-    // A changed setting, such as the environment, gives the same files a new digest, which would make old files look new. So
-    // a follower does not replace its entry in the nodes ConfigMap if its files are outdated.
+    // Changing a setting, such as the environment, gives the same files a new digest. Recording that digest would make
+    // outdated files look new. So a follower with outdated files keeps its old entry in the nodes ConfigMap.
     const hasOtherSettings = this.#noted?.digest !== digest && isSameFiles(this.#noted?.files, files);
     if (hasOtherSettings && !isLeading() && (await this.findLag(snapshot, signal)) !== undefined) return;
     await this.#note({ digest, filesSequence: snapshot.filesSequence, files, isActive: true }, signal);
@@ -109,9 +109,9 @@ export class NodeSets {
       noted.delete(lag.node);
       return lagWith(directory);
     };
-    // Changing the environment, the default namespace or a decryption key gives the same files a new digest, so old files
-    // would look new. If the files are unchanged, therefore check for a lag with the digest that this node recorded earlier.
-    // A node that lags keeps that digest until its files change.
+    // Changing the environment, the default namespace or a decryption key gives the same files a new digest, so outdated
+    // files would look new. If the files themselves are unchanged, first check for a lag with this node's recorded digest
+    // (`entry`). If the node lags, it keeps that digest until its files change.
     const [entry = NOTHING, files] = [own?.data[node], filesOf(snapshot.snapshot)];
     const isEntryValid = entry !== NOTHING && entry !== same && isSameFiles(notedFiles(own, node), files);
     const former = isEntryValid ? await lagWith(entry) : undefined;
@@ -122,9 +122,11 @@ export class NodeSets {
   }
 
   /**
-   * If the directory changed while this process was not running, the leader marks the previous directory as outdated. Other
-   * nodes may still have that directory. The revisions alone may not identify it as old: for example, no revision records a
-   * directory that only added a chart that failed to render.
+   * Marks this node's previous directory as outdated, if the directory changed while this process was not running. Only the
+   * leader does this. The mark lets other nodes that still have that directory detect that they lag.
+   *
+   * The revisions are not enough for that, because some directories never get a revision. An example is a directory whose
+   * only change was a new chart that failed to render.
    */
   async #outdateFormer(signal: AbortSignal): Promise<void> {
     const [former, { client, names, isLeading }] = [this.#former, this.#ports];
@@ -149,8 +151,9 @@ export class NodeSets {
   /**
    * Returns the digest to use when checking whether a directory is outdated. That is normally the directory's own digest.
    *
-   * An old directory with a broken file matches no revision, so it would look new. To detect this, finds the newest revision
-   * that contains all of the directory's objects. If that is an older revision, returns that revision's digest.
+   * An old directory with a broken file matches no revision's digest, so it would look new. This method therefore searches
+   * the revisions, newest first, for one that contains all of the directory's objects. If the first match is not the newest
+   * revision, the directory is old, and the result is the digest of that match.
    */
   async #standsFor(
     directory: AddonSnapshot & { readonly desired: DesiredSet; readonly own: Digest },
@@ -168,9 +171,9 @@ export class NodeSets {
     for (const each of revisions.toReversed()) {
       const has = ([name, input]: readonly [string, string]): boolean =>
         [input, ...(packageAliases?.[name] ?? [])].includes(each.source?.packages[name] ?? "");
-      // Also skip an older revision that has the newest revision's digest. If an add-on was pinned at the time, that
-      // revision contains the add-on's old objects. An outdated directory would match those objects, and so get the newest
-      // digest.
+      // Also skip an older revision with the same directory digest as the newest revision. If it was stored during a pin, it
+      // combines the new digest with an add-on's old objects. An outdated directory would match those objects, get the new
+      // digest, and look up to date.
       if (!valid.every(has) || (each !== newest && each.digest === newest?.digest)) continue;
       if (await this.#containsAll(each.revision, desired, signal)) return each === newest ? own : each.digest;
     }
@@ -211,8 +214,8 @@ export class NodeSets {
     const { client, names, node } = this.#ports;
     const own = await this.#read(signal);
     if (!this.#isNode(own)) return;
-    // If the directory is empty, keep the node's previous entry. The node has lost its files, which does not mean that a
-    // user reverted them, so it must still count as ahead of nodes with older directories.
+    // If the directory is empty, keep the node's previous entry. An empty directory means that the files were lost, not that
+    // a user reverted them. Nodes with older directories must still see that they lag behind this one.
     const entry = directory === NOTHING ? (own?.data[node] ?? directory) : directory;
     if (before === undefined && own?.data[node] !== entry) this.#former = own?.data[node];
     const files = (directory === NOTHING ? notedFiles(own, node) : noted.files) ?? null;
@@ -238,9 +241,9 @@ export class NodeSets {
   }
 
   /**
-   * When the leader's directory changes, returns the annotation that marks the previous directory as outdated, even if no
-   * revision records it. If the files were edited, also marks the directories that other nodes received more than
-   * `DELIVERY_MS` ago.
+   * When the leader's directory changes, returns the updated annotation that lists the outdated directories. It adds:
+   * - the leader's previous directory, even if no revision records it
+   * - if the leader's files were edited, the directories that other nodes received more than `DELIVERY_MS` ago
    */
   #outdatedBy(
     now: NotedDirectory,
@@ -261,7 +264,7 @@ export class NodeSets {
     return withKnown(nodes, [...older, replaced], now.isActive ? now.digest : undefined);
   }
 
-  /** Reads the nodes ConfigMap. A workstation or pipeline needs no permission for it. */
+  /** Reads the nodes ConfigMap. Ignores Forbidden unless `access` is `join`: a workstation or CI job needs no permission. */
   #read(signal: AbortSignal): Promise<OwnConfigMap | undefined> {
     const { client, names, access } = this.#ports;
     return readOwn(client, names.nodesConfigMap, signal).catch((error: unknown): undefined => {

@@ -95,8 +95,9 @@ export class Retention {
     const leaving = history.flatMap(({ changes }) => [...changes].filter(([, { removed }]) => removed.some(isLeft)));
     const installed = [...addonsOf(await membersOf(all.at(-1))), ...leaving.map(([addon]) => addon)];
     const kept = new Set([...needed, ...revisionsOfVersions(history, installed)]);
-    // Keep an uninstalled add-on's last versions while one of these revisions contains it. Otherwise only an older version
-    // might remain, and a rollback after a reinstallation would mistake it for the previous one.
+    // If a kept revision contains an uninstalled add-on, also keep that add-on's last versions. Otherwise only an older
+    // version might remain. If the add-on were then reinstalled and rolled back, the rollback would go to that older
+    // version.
     return new Set([...kept, ...revisionsOfVersions(history, addonsInRevisions(history, kept))]);
   }
 }

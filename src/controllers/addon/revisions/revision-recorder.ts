@@ -84,15 +84,17 @@ export class RevisionRecorder {
   /** The desired set that was checked last. */
   #seen: DesiredSet | undefined;
   /**
-   * The desired objects that were handled last. `hidden` lists the objects that were missing at the time because of errors
-   * in the source. If that list changes, another revision may be needed.
+   * The last desired set that was stored as a revision, or found to match the newest one. `hidden` has the keys of the
+   * objects that were missing from it because of errors in the source. If those keys change, another revision may be needed.
    */
   #settled:
     | { readonly desired: DesiredSet; readonly hidden: string; readonly revision: number | undefined }
     | undefined;
   /**
-   * Copies of objects that may be missing only because of an error in the source, since they might not be in any stored
-   * revision. Has the objects that the last check found missing, and all that have left the desired set since.
+   * Copies of objects that may be missing only because of an error in the source. They are kept in memory because no stored
+   * revision may have them. The list contains:
+   * - the objects that the last check found missing
+   * - all objects that were removed from the desired set since that check
    */
   #hiddenObjects: RevisionDraft["objects"] = [];
   #checkIntervalMs = MIN_CHECK_INTERVAL_MS;
@@ -155,12 +157,13 @@ export class RevisionRecorder {
   }
 
   /**
-   * Call before `desired` takes effect. If `desired` replaces a version that is not in any revision yet, first stores that
-   * version as a revision, but only in these cases:
-   * - `desired` replaces a package's render.
-   * - The revision was due, and was only waiting for another add-on to render.
+   * Call before `desired` takes effect. Never rejects.
    *
-   * In other cases it stores nothing, so that rapid edits of plain manifests do not each create a revision. Never rejects.
+   * `desired` may replace an add-on version that is not in any revision yet. That version is stored first in two cases:
+   * - It is a package's render.
+   * - Its revision was due, and was only waiting for another add-on to render.
+   *
+   * Other versions are not stored, so that rapid edits of plain manifests do not each create a revision.
    */
   async declaring(desired: DesiredSet, next: Decided, signal: AbortSignal): Promise<void> {
     const { unrecorded, enforced } = this.#ports;
@@ -218,8 +221,8 @@ export class RevisionRecorder {
   async #flush(signal: AbortSignal, { isLast = false, isLost = false }): Promise<void> {
     const [{ desired }, decided] = [this.#ports.engine, this.#ports.enforced()];
     this.#seen = desired;
-    // Store no revision if the directory is missing. Only its packages stay desired, so the revision would lack all other
-    // add-ons.
+    // Store no revision if the directory is missing. The desired set then has only the packages' objects, so the revision
+    // would lack all other add-ons.
     if (desired.objects.size === 0 || desired.isEmpty || decided === undefined) return;
     // Store no revision while an add-on's active version cannot be read, or while a render is pending. The desired objects
     // would not match what runs in the cluster.
@@ -253,8 +256,8 @@ export class RevisionRecorder {
     const { desired, decided, objects } = contents;
     const { packageInputs, packages } = decided.directory;
     const isWhole = isFirst && objects.length === desired.objects.size;
-    // Include the objects that are missing because of an error in the source's digest. An error then does not change the
-    // digest, and so does not create a revision.
+    // Compute the source's digest from `objects`, which includes those that are missing because of an error. An error then
+    // does not change the digest, and so does not create a revision.
     const own = isWhole ? this.#ports.digests.of(desired, packageInputs) : sourceOf(desired, objects, packageInputs);
     const digest = packages.length === 0 && desired.delayed === undefined ? own.digest : setDigest(objects);
     const source = (await sourceBesideRevisions(decided, this.#ports, signal)) ?? own;
@@ -293,17 +296,18 @@ export class RevisionRecorder {
     const hidden = kept.filter(
       ({ isHidden, live }) => isHidden && live.hasApplyEntry && !evidence.wasElsewhere(live.ref),
     );
-    // Also include live objects that may have moved into a package whose render or hooks have not finished. The prune rule
-    // `package-not-rendered` normally reports them. It may not have done so yet while a prune waits for `--prune-settle`
-    // (`reason` is then undefined), so include those objects too while any package is rendering.
+    // Also include removed objects that may have moved into a package that is still rendering or running hooks. The prune
+    // rule `package-not-rendered` normally identifies them. While a prune waits for `--prune-settle` (`reason` is
+    // undefined), that rule may not have reported yet. So if any package is rendering, include all objects with such a prune
+    // too.
     const isRendering = enforced()?.decisions.some(({ stage }) => stage === "rendering") === true;
     const unknown = waiting.filter(
       ({ findings, reason }) =>
         (isRendering && reason === undefined) || findings?.some(({ rule }) => rule === "package-not-rendered"),
     );
-    // Delay the revision only while a prune waits for `--prune-settle`. Do not wait for a rollout: it may never finish, and
-    // rolling it back needs this revision. Do not wait for a slow render either, because the other add-ons' changes would go
-    // unrecorded in the meantime.
+    // A waiting prune delays the revision only if it waits for `--prune-settle`. If it waits for a rollout, store the
+    // revision anyway: the rollout may never finish, and rolling it back needs this revision. The same goes for a slow
+    // render, which would leave the other add-ons' changes unrecorded.
     const isSettling = waiting.some(
       ({ reason, findings = [] }) =>
         reason === undefined && (!isRendering || findings.some(({ rule }) => rule === "just-left")),

@@ -13,8 +13,9 @@ export interface SourcePorts {
 }
 
 /**
- * Computes the directory digest for a new revision. The digest normally comes from the desired objects, but those do not
- * reflect the files while an add-on runs a stored revision. Returns undefined if no add-on runs one.
+ * Computes the directory digest for a new revision while at least one add-on runs a stored revision. The digest normally
+ * comes from the desired objects, but in this case they differ from the files. Returns undefined if no add-on runs a stored
+ * revision.
  */
 export async function sourceBesideRevisions(
   { directory, decisions }: Decided,

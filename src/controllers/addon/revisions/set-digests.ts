@@ -32,7 +32,8 @@ export function sourceOf(
       : [...applied.filter(({ key }) => !delayed.has(key)), ...objectsOf({ objects: delayed })];
   if (Object.keys(inputs).length === 0) return { digest: setDigest(objects), packages: {} };
   // If a package and a plain manifest declare the same object, the plain manifest is unused (`shadowed`). Include it anyway.
-  // Otherwise the digest would depend on the stored renders, which can change while a node is down.
+  // Which manifests are unused depends on the renders stored in the cluster. Those can change while a node is down, but the
+  // digest of the node's files must not.
   const plain = [...objects, ...objectsOf({ objects: shadowed })].filter(
     ({ manifest }) => manifest.package === undefined,
   );
@@ -53,9 +54,12 @@ export class SetDigests {
   }
 
   /**
-   * The digest that a node records for its directory. It is the same on all nodes that have the same files. If an invalid
-   * file or an unmounted folder may hide objects, the digest matches no revision. This keeps a damaged directory from being
-   * mistaken for a revert to an earlier one. `mounts` are the folders that have ever been mount points.
+   * The digest that a node records for its directory. It is the same on all nodes that have the same files.
+   *
+   * An invalid file or an unmounted folder can make objects go missing, so that the directory looks like an earlier version.
+   * To keep that from counting as a revert, such a directory gets a digest that matches no revision.
+   *
+   * @param mounts the folders that have ever been mount points
    */
   ofFiles(directory: AddonSnapshot, desired: DesiredSet, mounts: Iterable<string>): Digest {
     const { snapshot, addons, packages, packageInputs } = directory;
@@ -68,8 +72,8 @@ export class SetDigests {
     const isPlain = (file: string): boolean =>
       !isAbsolute(file) && !isEnvironmentPath(file) && packages.every(({ folder }) => !isInFolder(file, folder));
     const files = [
-      // A problem without a file, together with `failure`, means that the source is rejected or unavailable. The snapshot
-      // then has the last good files, so that problem must not change their digest.
+      // Skip the problem that reports a rejected or unavailable source (it has no file, and `failure` is set). The snapshot
+      // then contains the last good files, and their digest must stay the same.
       ...snapshot.problems.flatMap(({ file, holds }) => (holds && !(file === "" && snapshot.failure) ? file : [])),
       ...snapshot.blank,
       ...addons.omitted.map(({ manifest }) => manifest.origin.file),

@@ -9,7 +9,8 @@ import type { Lag } from "./node-lag.ts";
 import type { NodeSetsPorts } from "./node-sets.ts";
 
 /**
- * A kubelet updates a volume within two minutes. If a Pod still has older files after this time, a user has reverted them.
+ * How long a Pod's volume may lag. A kubelet updates a volume within two minutes, so if a Pod still has older files after
+ * this time, a user has reverted them.
  */
 const VOLUME_DELAY_MS = 3 * 60_000;
 
@@ -28,15 +29,15 @@ interface VolumeInput {
 }
 
 /**
- * Checks whether this Pod's volume may be outdated, because another Pod has just applied different files. There is no lag if
- * this Pod got its files after the other Pod's were applied: they are then newer, even if they revert a change. Pure.
+ * Checks whether this Pod's volume may be outdated, because another Pod has just applied different files. If this Pod got
+ * its files after that apply, they are the newer ones, even if they revert a change, so there is no lag. Pure.
  */
 export function volumeLagOf({ directory, revisions, files, unrecorded, arrivedAt, now }: VolumeInput): Lag | undefined {
   const digests = revisions.map((each) => (each.source ?? each).digest);
   const [newest, digest] = [revisions.at(-1)?.revision, digests.at(-1)];
   if (newest === undefined) return undefined;
   // Find out when the newest files were applied. If they are not in any revision yet, `unrecorded` has the time. Otherwise
-  // use the time of the first revision in the latest series with those files.
+  // use the revision that introduced them. For example, if revisions 1 to 4 have the files B, A, B, B, use revision 3.
   const first = revisions[digests.findLastIndex((each) => each !== digest) + 1];
   const changed = unrecordedSince(newest, unrecorded);
   const applied =

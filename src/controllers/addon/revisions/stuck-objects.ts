@@ -3,8 +3,8 @@ import type { RevisionDraft, StuckObjects } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 
 /**
- * The desired objects whose change is not applied yet. Drift does not count: the object's change was applied before. `failed`
- * counts all failures, including those of drift repair.
+ * The desired objects whose latest manifest is not applied yet. An object that has only drifted is left out, because its
+ * manifest was applied before. The count `failed` is the exception: it also includes failed attempts to revert drift.
  */
 export function stuckObjectsOf(
   engine: Pick<Engine, "desired" | "status" | "plan" | "object">,

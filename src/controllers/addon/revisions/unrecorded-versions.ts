@@ -30,9 +30,11 @@ const WRITE_WITHIN_MS = 2_000;
 const MAX_NAMED = 2_000;
 
 /**
- * Stores the names of the add-ons that differ from the newest revision, before their objects are applied. Without this list,
- * the newest revision would be mistaken for what runs. A rollback would then go back one version too far, and a leader with
- * outdated files would downgrade those add-ons to the revision. One write covers any number of add-ons. No method rejects.
+ * Before changes are applied, stores the names of the add-ons that will differ from the newest revision. One write covers
+ * any number of add-ons. No method rejects.
+ *
+ * Without this list, Keelson would assume that the cluster runs the newest revision. A rollback would then go back one
+ * version too far, and a leader with outdated files would downgrade the changed add-ons to that revision.
  */
 export class UnrecordedVersions {
   readonly #ports: UnrecordedPorts;
