@@ -13,9 +13,9 @@ import { STATUS_KEY } from "./saved-state.ts";
 export type ActiveRevision = readonly [addon: string, revision: number, isAutomatic: boolean];
 
 /**
- * A placeholder revision number that exempts one add-on from the default entry "". The add-on runs the source's version
- * while the other add-ons run a revision. Earlier Keelson releases read this number as a missing revision, so they write
- * none of the add-on's objects until the source's version is ready.
+ * A placeholder revision number: this add-on runs the source's version, although the default entry "" names a revision for
+ * all add-ons. Earlier Keelson releases take this number for a missing revision. They write none of the add-on's objects
+ * until the source's version is ready.
  */
 export const NOT_ROLLED_BACK = -1;
 

@@ -171,7 +171,10 @@ export function writeAutomaticPin(
   });
 }
 
-/** Blocks all rejected versions of a pinned add-on, except the one with the digests `retried`, which may be empty. */
+/**
+ * Blocks all rejected versions of a pinned add-on, except the version that is being tried again. `retried` has that
+ * version's digests, and is empty if there is none.
+ */
 export function retargetPin(
   term: Term,
   names: SetNames,

@@ -24,9 +24,9 @@ export const CONTROL_KEYS = {
 } as const;
 
 /**
- * The reasons not to prune that a user saw before confirming a deletion. Each entry lists the `ids` of some reasons, and the
- * `items` that they applied to. An item is an object's uid. For objects that the user saw only as a count, it is their kind
- * and add-on.
+ * The reasons not to prune that a user saw before confirming a deletion. Each entry pairs reason `ids` with the objects
+ * (`items`) that those reasons applied to. An item is an object's uid. If the user saw only a count of objects, the item
+ * names their kind and add-on instead.
  */
 export type ShownList = readonly (readonly [ids: readonly string[], items: readonly string[]])[];
 
@@ -47,8 +47,8 @@ export interface Control {
   /** The pins of single add-ons. They take precedence over `setPin`. */
   readonly pins?: readonly Pin[];
   /**
-   * A rollback that was imported from the state that an older Keelson release kept in kube-system. It only suspends writes:
-   * its revision is not applied.
+   * A rollback imported from kube-system, where an older Keelson release kept its state. It only suspends writes: its
+   * revision is not applied.
    */
   readonly suspended?: Pin | undefined;
   /** Who ended the last pin. */
@@ -113,8 +113,8 @@ export interface Pin extends Authored {
   readonly revision: number;
   readonly reason: string | undefined;
   /**
-   * The input digests of the add-on's rejected versions. Set only for an automatic rollback, which ends when the add-on
-   * changes to a version whose input digest is not in this list.
+   * The input digests of the add-on's rejected versions. Set only for an automatic rollback. That rollback ends once the
+   * source has a version that is not in this list.
    */
   readonly rejected?: readonly string[];
   /**
@@ -124,7 +124,7 @@ export interface Pin extends Authored {
   readonly objects?: readonly string[];
   /** For an automatic rollback: the shortened digests of the rejected version's objects. */
   readonly members?: readonly string[] | undefined;
-  /** For a user's pin that has replaced an automatic one: the `rejected` list of that pin. */
+  /** If a user's pin has replaced an automatic pin: the automatic pin's `rejected` list. */
   readonly wasRejected?: readonly string[];
 }
 

@@ -118,8 +118,8 @@ function formerNames(names: SetNames): SetNames {
 /**
  * Extracts the blocked prunes from an older Keelson release's state. Confirmations are not imported.
  *
- * A switch to another source normally blocks prunes. If the older release read the same directory, the upgrade does not
- * count as a switch. A file that was removed during the upgrade then has its objects pruned normally.
+ * Prunes are normally blocked after a switch to another source. Upgrading Keelson does not count as a switch if the old
+ * release read the same directory. So if a file was removed during the upgrade, its objects are pruned as usual.
  */
 function holdsOf(stored: OwnConfigMap, path: string | undefined): SavedState | undefined {
   const state = decodeState(stored.data[STATE_KEY]);

@@ -16,9 +16,9 @@ const ANSWER = "keelson.dev/answer";
  */
 const ANSWER_WITHIN_MS = 5_000;
 /**
- * A shorter `ANSWER_WITHIN_MS`, for an owner that claimed the set in this instance's own leadership term. Such an owner is
- * nearly always this instance's process from before a restart, which cannot answer. A longer wait would only delay applying
- * the add-ons.
+ * Replaces `ANSWER_WITHIN_MS` if the owner has the same Lease and leadership term as this instance. That nearly always means
+ * that this instance has restarted, and the owner is its previous process. That process cannot answer, so a longer wait
+ * would only delay applying the add-ons.
  */
 const TWIN_ANSWERS_WITHIN_MS = 1_000;
 const POLL_INTERVAL_MS = 200;

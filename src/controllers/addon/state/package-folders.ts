@@ -1,6 +1,7 @@
 // The status ConfigMap lists the folders of the packages that have a stored render. The list has two uses:
 // - If it is empty, no request is needed to list the stored renders.
-// - If a package loses both its `keelson.yaml` and its stored render, its folder is still not read as plain manifests.
+// - It identifies a folder as a package even if both its `keelson.yaml` and its stored render are lost. The folder's files
+//   would otherwise be read as plain manifests.
 
 import * as v from "valibot";
 import { Limiter } from "../../../async/index.ts";

@@ -54,16 +54,18 @@ export interface SourceState {
    */
   readonly left: readonly (readonly [file: string, set: number, keys: readonly string[]])[];
   /**
-   * The add-ons whose applied objects are older than their files, because of a rollback or a pending render. The key ""
-   * stands for all add-ons. The value is the number of the last desired set in which the add-on was up to date. If one of
-   * its objects later disappears from the source, any source error since then may be the cause.
+   * The add-ons whose applied objects are older than their files, because of a rollback or a pending render. Maps each one
+   * to the last desired set in which it was up to date. The key "" stands for all add-ons.
+   *
+   * If an object of such an add-on turns out to be missing from the source, any source error after that set may be the
+   * cause.
    */
   readonly behind?: Readonly<Record<string, number>>;
   /**
    * Set when the source becomes empty, and cleared once it has its previous files again.
    * - `files` is the digest of those previous files.
-   * - `earlier` is the number of an earlier desired set in which the source was empty too. Set only if that still blocks
-   *   prunes.
+   * - `earlier` is set if the source was also empty on an earlier occasion, and that still blocks prunes. It is the number
+   *   of the desired set at that time.
    */
   readonly emptied?: { readonly files: string; readonly earlier?: number };
 }

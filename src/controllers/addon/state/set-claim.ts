@@ -143,7 +143,7 @@ export class SetClaim {
         await this.#guard.announce(signal);
         changeLog.clear("claim");
         changeLog.clear("waiting");
-        // Enable pruning even if this claim never failed, because a claim in an earlier leadership term may have.
+        // Always enable pruning here: a failed claim may have disabled it, in this leadership term or in an earlier one.
         engine.setPrune(true);
         ready();
         return;
