@@ -39,8 +39,8 @@ export function shortDigestOf(digest: string): string {
 export function fullDigestOf(held: HeldReport, digest: string): string {
   const covered = coveredBy(held, digest);
   if (covered?.findings === undefined) return digest;
-  // If the list is truncated, identify objects by kind instead of by uid. A plan and a status must produce the same digest,
-  // but may have truncated the list to different objects.
+  // If the list is truncated, identify objects by kind instead of by uid. `keelson plan` and the status must produce the
+  // same digest, but their truncated lists may contain different objects.
   const subjectOf = (item: HeldItem): string =>
     "object" in item ? (covered.more === undefined ? item.uid : groupKindKey(item.object)) : groupKindKey(item);
   const reasons = reasonsIn(covered).flatMap(([item, ids]) => ids.map((id) => `${subjectOf(item)} ${id}`));

@@ -22,8 +22,10 @@ export interface HeldListing {
 /**
  * Lists as many objects as fit into the status, with CRDs, Namespaces and volumes first. Pure.
  *
- * The remaining objects are only counted, in groups by add-on, kind and prune rules. A group includes only objects whose
- * deletion a user can confirm, and never a CRD, Namespace or volume. Those are omitted until there is room to list them.
+ * The remaining objects are only counted, in groups by add-on, kind and prune rules. Two types of object are never grouped,
+ * and are omitted until there is room to list them:
+ * - CRDs, Namespaces and volumes
+ * - objects whose deletion a user cannot confirm
  */
 export function heldListing(kept: readonly Kept[], waits: readonly Waiting[] = []): HeldListing {
   const table = new FindingTable();

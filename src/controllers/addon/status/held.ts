@@ -126,10 +126,10 @@ function heldChanges(failures: EngineStatus["failures"] = new Map()): readonly H
 }
 
 /**
- * Builds the report of blocked deletions and changes. A digest never confirms an object that the report omits.
+ * Builds the report of blocked deletions and changes. A digest confirms only objects that the report includes.
  *
- * An add-on's CRDs, Namespaces and volumes come last. While its other deletions still wait, for example for delete hooks,
- * the report has no per-add-on digest for them.
+ * An add-on's CRDs, Namespaces and volumes are deleted last. The report offers a per-add-on digest for them only once no
+ * other deletion of the add-on is waiting, for example for delete hooks.
  */
 export function heldReport(
   kept: readonly Kept[],

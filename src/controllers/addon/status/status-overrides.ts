@@ -13,9 +13,11 @@ export interface OverridesReport {
   readonly path: string;
   /** The absolute path of each `--overrides` directory. Older releases omit this field. */
   readonly paths?: readonly string[];
-  /** The digest of the override files that are stored in the cluster. Set in a status, but not in a plan. */
+  /** The digest of the override files that are stored in the cluster. Set only in a status, and only if `paths` is empty. */
   readonly digest?: string;
-  /** An override file whose change has not taken effect yet. A shortened or removed file waits for a few seconds. */
+  /**
+   * An override file whose change has not taken effect yet. Shortening or removing a file takes effect after a few seconds.
+   */
   readonly changing?: string;
   /** The first 50 warnings. Each is about an override that matches no target, or a field that is overridden twice. */
   readonly warnings: readonly { readonly file: string; readonly line: number; readonly message: string }[];

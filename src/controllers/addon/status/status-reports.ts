@@ -39,8 +39,8 @@ export interface ProblemReport {
 export type SummaryReport = Readonly<Record<string, number>>;
 
 /**
- * The objects whose manifest in the directory differs from the pinned revision. `keelson resume` lets these changes be
- * applied.
+ * The objects whose manifest in the directory differs from the pinned revision. These changes are applied after
+ * `keelson resume`.
  */
 export interface WaitingReport {
   readonly added: number;

@@ -146,8 +146,8 @@ export function statusReport(input: StatusInput): StatusReport {
       isReady: files.every((file) => file.ready === file.objects),
     });
   const facts = factsWith(problems.length);
-  // Whether the OCI tag could not be checked, for `onlyCheckFails`. Exclude a leader with outdated files: it does not have
-  // the active artifact, so it cannot tell whether all of that artifact was applied.
+  // Whether the OCI tag could not be checked, for `onlyCheckFails`. Always false on a leader with outdated files. Such a
+  // leader does not have the active artifact, so it cannot tell whether that artifact is fully applied.
   const isUnchecked =
     snapshot?.failure !== undefined && snapshot.failure.rejected === undefined && input.lag === undefined;
   return {
