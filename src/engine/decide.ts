@@ -41,9 +41,8 @@ export function decide(facts: ObjectFacts): Decision {
 }
 
 function decideUndesired({ live, isKnown }: ObjectFacts): Decision {
-  // An object from a package (an add-on with a `keelson.yaml`) is a removal candidate in every mode, even EnsureExists. The
-  // reason is that a package that switches to `mode: Unmanaged` must orphan all its objects, and only candidates are
-  // orphaned.
+  // Pass every undesired object of a package (an add-on with a `keelson.yaml`) to the prune rules, even an EnsureExists
+  // object. If the package switches to `mode: Unmanaged`, all its objects must be orphaned, and only those rules do that.
   if (live?.package !== undefined && live.terminating === undefined)
     return isKnown ? { kind: "candidate", live } : UNKNOWN;
   if (live === undefined || live.classLabels.length === 0) return IGNORED;

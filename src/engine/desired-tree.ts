@@ -70,8 +70,8 @@ export function ignoresFields({ manifest }: DesiredObject): boolean {
 }
 
 /**
- * Returns the object with `keelson.dev/applied` in its old format, which is only the digest. Keelson's first release wrote
- * that format. Comparing its objects with this result avoids an apply that would change only the annotation's format.
+ * Returns the object with `keelson.dev/applied` in the format of Keelson's first release: only the digest. A live object
+ * with that format is compared with this result. Otherwise it would be applied again just to update the annotation.
  */
 export function withBareDigest(tree: KubeObject, { digest }: DesiredObject): KubeObject {
   const annotations = { ...tree.metadata.annotations, [APPLIED_ANNOTATION]: digest };

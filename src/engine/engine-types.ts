@@ -63,7 +63,7 @@ export interface EngineState {
    * Keelson release stored its confirmation.
    */
   readonly confirmedFindings?: ConfirmedFindings;
-  /** The uids of objects that still need a confirmation, because a user confirmed other deletions but not these. */
+  /** The uids of objects that may be deleted only after a confirmation: see `InventoryEntry.needsConfirmation`. */
   readonly passedOver?: readonly string[];
 }
 

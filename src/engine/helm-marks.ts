@@ -1,6 +1,7 @@
-// Helm's ownership label and annotations, which charts read with `lookup` to recognise their own objects. Keelson adds them
-// only when it sends an object, so they are not part of any manifest digest. A changed digest could unpin a revision or
-// rerun a Job. Pure.
+// Adds Helm's ownership label and annotations, which charts read with `lookup` to recognise their own objects. Pure.
+//
+// They are added only when an object is sent, so that they do not change the digest of its manifest. A changed digest could
+// unpin a revision or rerun a Job.
 
 import type { ManifestObject } from "../manifest/index.ts";
 import { type DriftedField, formatPath, type KubeObject } from "../object/index.ts";

@@ -33,8 +33,8 @@ const OBJECT: Contested = { kind: "object" };
 const NOBODY: Contested = { kind: "field", manager: UNKNOWN, path: "managedFields", subresource: "" };
 const CONFLICT_AFTER = 5;
 /**
- * Like `CONFLICT_AFTER`, the number of drift reverts after which a conflict starts. This lower number applies if the other
- * manager is unknown, for example if an object keeps changing although no field differs from the manifest.
+ * The number of drift reverts after which a conflict starts if the other manager is unknown. For example, an object keeps
+ * changing although no field differs from the manifest. If the manager is known, `CONFLICT_AFTER` applies.
  */
 const NOISY_AFTER = 3;
 /** A conflict ends when the contested field has not needed a repair for this long. */

@@ -189,8 +189,9 @@ export class Objects {
   }
 
   /**
-   * Marks the objects that the previous leader had not applied yet (`keys`) as never seen in the cluster. This process may
-   * have seen an older object with the same name, and would otherwise report the creation as reverting a deletion.
+   * Marks objects as never seen in the cluster. `keys` are the objects that the previous leader had not applied yet. This
+   * process may have seen an older object with the same name. It would then wrongly report the new object's creation as a
+   * drift revert.
    */
   rememberUnapplied(keys: readonly string[]): void {
     for (const row of keys.flatMap((key) => this.#rows.get(key) ?? [])) this.#change(row, { wasThere: false });
@@ -323,8 +324,8 @@ export class Objects {
     row.isVerified = live?.fingerprint !== undefined && this.#verified.has(live.fingerprint);
     row.decision = decide(row);
     const { kind } = row.decision;
-    // Rerun the prune rules if this row is a prune candidate, or if its uid changed. The rules compare uids to protect a
-    // candidate that is really a desired object, listed under a second API group.
+    // Rerun the prune rules if this row is a prune candidate, or if its uid changed. Uids matter because two API groups can
+    // serve the same object. The rules keep a candidate that has the uid of a desired object.
     if (kind === "candidate" || live?.uid !== uid) this.#generation += 1;
     member(this.#open, row, kind === "blocked" || (desired !== undefined && kind !== "converged"));
     member(this.#candidates, row, kind === "candidate");

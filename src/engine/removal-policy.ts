@@ -17,9 +17,10 @@ export interface RemovalPolicy {
   /** Keep the add-on's CRDs, Namespaces and volumes. Set after an automatic rollback, which no user has reviewed. */
   readonly keepsData?: boolean | undefined;
   /**
-   * Whether a rollback of this add-on is the reason that an object is no longer desired. False for an object that moved into
-   * this add-on from another add-on. Such an object is pruned only if the source no longer declares it. Default: true for
-   * every object.
+   * Whether the object left the desired set because this add-on was rolled back. Default: true for every object.
+   *
+   * For example, it is false for an object that moved into this add-on from another add-on. Such an object is pruned only if
+   * the source no longer declares it.
    */
   readonly isUndone?: ((key: string) => boolean) | undefined;
   /** If set, the add-on's objects are orphaned instead of deleted. The value is the reason. */

@@ -34,8 +34,8 @@ export function savedState(
     jobs.retain(({ key, release, package: of }) => {
       const { objects: desired, delayed } = objects.desired;
       if (desired.has(key) || delayed?.has(key) || !judge.hasLeft(key)) return true;
-      // The Job is no longer desired. If its package is still in the source and is not a chart, the Job was really removed.
-      // A chart is different: it can be in the source before its objects are known.
+      // The Job is no longer desired. If its package is still in the source, the Job was really removed, so forget it. That
+      // does not apply to a Helm chart, which can be in the source before its objects are known.
       if (release === undefined && objects.desired.policies?.of(of).isPresent === true) return false;
       return of !== undefined && runsWithoutRender(of, objects, isSynced);
     });

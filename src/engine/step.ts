@@ -302,7 +302,10 @@ function bigintAsText(_key: string, value: unknown): unknown {
 /** The end time of a pause that lasts until `keelson resume`: the last day that RFC 3339 can express. */
 export const UNTIL_RESUMED: number = Date.UTC(9999, 11, 31);
 
-/** The end time of a pause that lasts while a package runs a pre hook or checks a revert. No command ends it. */
+/**
+ * The end time of a pause that Keelson ends by itself; no command ends it. A package is paused like this while a pre hook
+ * (such as pre-upgrade) runs. It is also paused after its files are reverted, until Keelson has checked which version runs.
+ */
 export const UNTIL_PACKAGE_PROCEEDS: number = Date.UTC(9999, 11, 30);
 
 /** Formats the end of a pause as `paused until TIME`. */

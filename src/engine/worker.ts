@@ -124,9 +124,9 @@ export class Worker {
     if (isConfirmable(removal)) void judge.explainHold(key, term).catch(whenStopped);
     const again = recheckAt(removal);
     if (again !== undefined) queue.add(key, again);
-    // Report a status change if the object is kept, or if its deletion is delayed with a `reason`, so that the user sees
-    // why. The controller needs this report too. It postpones storing a revision until pending deletions are done, but does
-    // not wait for a deletion that has a `reason`.
+    // Report a status change if the object is kept, or if its deletion is delayed with a `reason`. The user then sees why.
+    // The controller also needs the report: it waits for pending deletions before it stores a revision, and stops waiting
+    // once a deletion has a `reason`.
     if (removal?.kind === "kept" || (removal?.kind === "waiting" && removal.reason !== undefined))
       this.#options.listener.onStatus();
     if (removal?.kind !== "step" && removal?.kind !== "waiting") objects.setFailure(key, undefined);
@@ -148,10 +148,9 @@ export class Worker {
   }
 
   /**
-   * Whether an object still exists although a watch reported it as deleted. A watch also reports a deletion if another
-   * client only removes our label, so this method reads the object. An object that still exists is queued as ordinary drift,
-   * so the back-off for field manager conflicts applies. The read is made only if Keelson recently reverted drift on the
-   * object.
+   * Whether an object still exists although a watch reported it as deleted. That happens if another client only removes our
+   * label. To find out, this method reads the object, but only if Keelson recently reverted drift on it. If the object
+   * exists, it is queued as ordinary drift, so the back-off for field manager conflicts applies.
    */
   async #isStillThere({ key, contest }: ObjectRow, step: Step, term: AbortSignal): Promise<boolean> {
     if (step.reason.kind !== "deleted" || contest === undefined) return false;

@@ -1,6 +1,8 @@
 // In a package's objects, Keelson leaves ("yields") two fields to other field managers until the manifest changes:
-// `failurePolicy` and `spec.replicas`. Reverting them would switch a webhook back to fail-open, or undo the work of an
-// autoscaler. This module has no side effects.
+// - A webhook's `failurePolicy`. Reverting it from `Fail` to `Ignore` would let requests bypass a failing webhook.
+// - `spec.replicas`. Reverting it would undo the work of an autoscaler.
+//
+// This module has no side effects.
 
 import type { ManifestObject } from "../manifest/index.ts";
 import type { FieldPath, KubeObject, ManagedFieldsEntry } from "../object/index.ts";

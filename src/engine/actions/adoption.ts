@@ -5,9 +5,10 @@ import type { SetIdentity } from "../set.ts";
 import type { ApplyStep } from "../step.ts";
 
 /**
- * Whether the apply must mark the object as adopted: it existed before an add-on declared it, so it must not be deleted with
- * the add-on. An existing object is not marked if it already has our labels. Nor is it marked if Keelson, or a program that
- * Keelson replaces, wrote it.
+ * Whether the apply must mark the object as adopted. An adopted object existed before an add-on declared it, so it must not
+ * be deleted with the add-on. An existing object is not marked in these cases:
+ * - It already has our labels.
+ * - Keelson wrote it, or a program that Keelson replaces did.
  */
 export function isAdoption({ live, desired, reason }: ApplyStep, { predecessors = [] }: SetIdentity): boolean {
   if (live.isAdopted || losesProtection(live, desired)) return true;

@@ -55,14 +55,19 @@ interface Attempt {
   readonly needsLive: boolean;
   readonly remarks: string[];
   readonly warnings: Set<string>;
-  /** Fields whose managedFields entry `takeOver` dropped. If such a field has no owner after the apply, it is deleted. */
+  /**
+   * Fields that lost their owner because `takeOver` dropped a managedFields entry. If such a field still has no owner after
+   * the apply, it is deleted.
+   */
   readonly orphaned: FieldSet[];
 }
 
 /**
  * Applies one object in Reconcile mode: takes over fields from client-side tools, then sends a forced server-side apply.
- * Repairs the object if an apply alone can never succeed (a changed list key or union member, or managedFields of a removed
- * API version). If the repair fails too, rejects with the API server's error as a KeelsonError.
+ *
+ * Repairs the object if an apply alone can never succeed. That happens if a list item's key or a one-of field (such as a
+ * volume's type) changed, or if managedFields name a removed API version. If the repair fails too, rejects with the API
+ * server's error as a KeelsonError.
  */
 export async function applyObject(
   cluster: Cluster,
@@ -173,7 +178,7 @@ async function recreateInstead(attempt: Attempt): Promise<WriteResult> {
   const result = await sendDroppingNulls(initial ?? attempt.tree, (tree) =>
     recreate(cluster, desired, { tree, signal }),
   );
-  // Later patches go to the new object, which has none of the old one's fields.
+  // The recreated object has a new uid. Forget the resourceVersion and the unowned fields of the old object.
   [attempt.uid, attempt.onlyAt, attempt.orphaned.length] = [result.object.metadata.uid, undefined, 0];
   return initial === undefined ? result : { ...result, object: (await giveUp(attempt)) ?? result.object };
 }

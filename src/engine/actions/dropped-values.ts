@@ -99,11 +99,12 @@ function lossyChanges(live: KubeObject, wanted: KubeObject): ReadonlyMap<string,
   if (oldStorage === undefined || newStorage === undefined) return found;
   for (const version of new Set([oldStorage, newStorage, ...storedVersions(live)])) {
     const isKept = after.has(version);
-    // Assume that a conversion webhook preserves the values of objects that are stored in `version`.
-    // - If `version` stays, the new CRD must have the webhook.
-    // - If `version` is removed, the live CRD's webhook is enough, because the storage migration keeps it until the end.
-    // - If the removed `version` is the current storage version, no webhook is enough. That version may contain values that
-    //   no other version can express.
+    // `isConverted`: a conversion webhook is assumed to preserve the values of objects that are stored in `version`.
+    // - If the new CRD keeps `version`, the new CRD must have the webhook.
+    // - If it removes `version`, either CRD may have the webhook. The storage migration keeps the live webhook until it
+    //   ends.
+    // - If it removes the current storage version, do not rely on a webhook. That version may contain values that no other
+    //   version can express.
     const isConverted = isKept ? hasWebhook(wanted) : version !== oldStorage && [live, wanted].some(hasWebhook);
     const isMoved = (!isKept || oldStorage !== newStorage || hasWebhook(live)) && !isConverted;
     const targets = new Set([...(isKept ? [version] : []), ...(isMoved ? [newStorage] : [])]);

@@ -61,9 +61,9 @@ export async function previewWrite(
   rejectIfHeadless(applied, desired);
   if (prepared === live) return applied;
 
-  // A real write has two requests: a patch of managedFields takes over fields from other managers, and the apply then drops
-  // those that the manifest lacks. A dry run stores nothing, so the dry-run apply above did not see such a patch. Remove the
-  // fields from its result here. Then send a second dry run, so that the server fills in their defaults.
+  // A real write has two requests. First, a patch of managedFields takes over fields from other managers. Then the apply
+  // drops the taken fields that the manifest lacks. A dry run stores no such patch, so `applied` still has those fields.
+  // Remove them here. Then send a second dry run, so that the server fills in their defaults.
   const kept = withGivenUp(prepared, manager, { desired: initial ?? tree, initial: undefined });
   const rest = withoutTakenFields(applied, { prepared, kept, manager });
   const patch = { type: "json", body: replacement(live, rest) } as const;

@@ -108,8 +108,8 @@ export class FinishedJobs {
    */
   readonly #running: Map<string, FinishedJob> = new Map();
   /**
-   * Job records from another Keelson process that disagree with ours about the Job's manifest digest. If the other record's
-   * digest turns out to match the desired manifest, that record replaces ours.
+   * Job records from another Keelson process that have a different manifest digest than our record of the same Job. Such a
+   * record replaces ours if its digest later matches the desired manifest.
    */
   readonly #others: Map<string, FinishedJob> = new Map();
 
@@ -187,7 +187,7 @@ export class FinishedJobs {
 
   /**
    * Merges the Job records of another process. If both processes have a record for the same manifest, keeps ours, which is
-   * usually newer.
+   * usually newer. The Jobs of a Helm chart are an exception.
    */
   remember(jobs: readonly FinishedJob[]): void {
     for (const job of jobs) {

@@ -25,9 +25,9 @@ export class KnownKinds {
   }
 
   /**
-   * Returns the kinds to watch: the known kinds, and the kinds in the prune list. Set `isComplete` if the set has no objects
-   * of other kinds than the known ones. The prune list is then not needed, and is skipped. With `legacy: "auto"` it is never
-   * skipped, because Keelson must also find the objects that other tools applied.
+   * Returns the kinds to watch: the known kinds, and the kinds in the prune list. `isComplete` means that all of the set's
+   * objects have a known kind, so the prune list can be skipped. With `legacy: "auto"` the list is always included, because
+   * Keelson must also find the objects that other tools applied.
    */
   scopeOf(desired: DesiredSet, isComplete: boolean): Promise<Scope> {
     const { prune, unwatched = [], isEager = false } = this.#options;

@@ -79,9 +79,9 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   }
   const { emptyLeaves } = baseline;
   Object.assign(record, { emptyLeaves }, entry === undefined ? undefined : ownedRecord(object, entry, emptyLeaves));
-  // Keelson leaves ("yields") some fields to other managers, such as `spec.replicas` to an autoscaler. `hasEnded` means that
-  // this no longer applies, for example because a user has since set the replicas. Keelson must then apply the field again,
-  // even though none of the fields that it owns has changed.
+  // Keelson leaves ("yields") some fields to other managers, such as `spec.replicas` to an autoscaler. `hasEnded` is true if
+  // Keelson must take such a field back, for example because a user has since set the replicas. That needs an apply, even
+  // though the fields that Keelson owns are unchanged.
   const hasEnded = yieldsFields(desired, baseline) && record.mayYield !== true;
   if (hasEnded || (yieldsFields(desired, record) && !(baseline.mayYield && equalsBaseline(record, baseline)))) {
     const compared = compareWithText(record, { object, entry, tree: expected(), desired, identity });

@@ -102,8 +102,8 @@ export interface LiveRecord {
   /** Hash of the live values of the fields that our Apply entry owns; "" if there is no such entry. */
   readonly valueHash: string;
   /**
-   * The fields that the manifest sets to `{}`, `[]` or null, and how the API server stored them. `valueHash` depends on this
-   * data. So a later state of the object must be hashed with the same data, or the two hashes cannot be compared.
+   * The fields that the manifest sets to `{}`, `[]` or null, and how the API server stored them. This is an input of
+   * `valueHash`. Two such hashes can be compared only if both were computed with the same `emptyLeaves`.
    */
   readonly emptyLeaves: EmptyLeaves | undefined;
   /** The live values literally equal the desired ones. Computed if there is no earlier apply result to compare with. */

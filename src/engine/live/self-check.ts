@@ -11,8 +11,8 @@ import { type Baseline, equalsBaseline, type LiveRecord } from "./record.ts";
 
 /**
  * Guards against missed watch events: compares one random in-sync object with the result of a dry-run apply. If they differ,
- * returns the object's key and forces a real apply, by invalidating the object's baseline (the recorded result of its last
- * apply).
+ * returns the object's key. It also invalidates the object's baseline (the recorded result of its last apply), which forces
+ * a real apply.
  */
 async function checkOne(cluster: Cluster, objects: Objects, signal: AbortSignal): Promise<string | undefined> {
   const all = [...objects.desired.objects.keys()];

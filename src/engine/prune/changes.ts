@@ -12,9 +12,8 @@ export interface ChangesState {
   readonly removed: readonly (readonly [change: number, keys: readonly string[]])[];
   readonly unapplied: readonly (readonly [key: string, digest: Digest, change: number])[];
   /**
-   * One item for each entry of `unapplied`: the entry's add-on, and a list of source change ids. Objects that those changes
-   * removed are not pruned until the entry is applied. The list includes every change to the add-on since the add-on was
-   * last fully applied.
+   * For each entry of `unapplied`, in the same order: its add-on, and the ids of the source changes whose prunes wait for
+   * that entry. The ids include every change to the add-on since it was last fully applied.
    */
   readonly joined?: readonly (readonly [addon: string, changes: readonly number[]])[];
 }
@@ -98,12 +97,14 @@ export class Changes {
   }
 
   /**
-   * Makes the prunes of objects that a source error may have hidden wait for the current change too. For example, an
-   * unreadable file makes its objects look removed. The edit that fixes the file may really remove one of them, and that
-   * prune must wait until the rest of the edit is applied. Call this method when the source's errors may have changed.
+   * Call this when the source's errors may have changed. If an object may be missing only because of an error, its prune
+   * then also waits until the current change is applied.
    *
-   * `live` has the keys of the undesired objects in the cluster. The inventory alone is not enough, because it lacks objects
-   * that disappeared from the source while Keelson was not running.
+   * For example, an unreadable file makes its objects look removed. A later edit fixes the file and really removes one of
+   * them. That object must not be pruned until the rest of this edit is applied.
+   *
+   * `live` has the keys of the undesired objects in the cluster. It is needed because the inventory lacks objects that
+   * disappeared from the source while Keelson was not running.
    */
   includeHidden(live: readonly string[] = []): void {
     const hidden = [...this.#inventory.keys(), ...live].filter((key) => this.#inventory.of(key).isRemoved !== true);
@@ -130,9 +131,11 @@ export class Changes {
   }
 
   /**
-   * The ids of the source changes that may have removed an object that has just left the desired set. Besides the current
-   * change, these are earlier changes to the object's add-on that were waiting for a render or for a pin to end. Such a
-   * change takes effect late, so an object that it removed leaves the desired set late too.
+   * Called for an object that has just left the desired set. Returns the ids of the source changes that may have removed it.
+   *
+   * The current change is always included. So are earlier changes to the object's add-on that had not taken effect yet. For
+   * example, a user deletes a manifest while its add-on is pinned, and the object stays desired until the pin ends. A change
+   * that waits for a render is delayed in the same way.
    */
   ofRemoval(addon?: string, key = ""): readonly number[] {
     return union([this.#current, ...this.#waitingIn(addon)], this.#restored.get(key) ?? []);
@@ -167,9 +170,9 @@ export class Changes {
   }
 
   /**
-   * The id of the source change that introduced this unapplied version. A package may be edited in one change, but rendered
-   * only during a later change. The later change then counts as having introduced the rendered objects, and as having
-   * removed the objects that the render lacks.
+   * The id of the source change that introduced this unapplied version. For a package's objects, the time of the render
+   * counts. For example, a package is edited in change 1, but rendered during change 2. Change 2 then counts as having added
+   * the new objects and removed the old ones.
    */
   thatBrought({ key, digest }: Version): number {
     const known = this.#earlier.get(key);
@@ -177,9 +180,9 @@ export class Changes {
   }
 
   /**
-   * Returns source change ids. Objects that those changes removed are not pruned until `version` is applied. The ids include
-   * earlier changes to the same add-on that were never applied. For example, if a user edits a failing add-on and it still
-   * fails, the prunes from before the edit keep waiting.
+   * The ids of the source changes whose prunes must wait until `version` is applied. They include earlier changes to the
+   * same add-on that were never applied. For example, if a user edits a failing add-on and it still fails, the prunes from
+   * before the edit keep waiting.
    */
   joinedBy(version: Version): readonly number[] {
     const earlier = this.#earlierOf(version);
@@ -207,9 +210,11 @@ export class Changes {
   }
 
   /**
-   * The state to store; undefined if nothing is pending. The result is deterministic. `isOpen` means that the source is
-   * still being edited, so the current change may grow. If an open change has removed objects, this method returns the state
-   * from before the change. After a restart, the removals and the remaining edits then still count as one change.
+   * The state to store; undefined if nothing is pending. The result is deterministic.
+   *
+   * `isOpen` means that the source is still being edited, so the current change is incomplete. If that change has already
+   * removed objects, this method returns the state from before it began. That way, a restart does not split the removals and
+   * the remaining edits into two changes.
    */
   state(removed: readonly string[], unapplied: readonly Version[], isOpen = false): ChangesState | undefined {
     if (removed.length + unapplied.length === 0) return undefined;

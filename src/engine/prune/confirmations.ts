@@ -19,8 +19,8 @@ export type ConfirmedFindings = readonly (readonly [findings: readonly string[],
 const ANY = "*";
 
 /**
- * The deletions that a user has confirmed and that are still pending. A confirmation overrides only those reasons not to
- * delete the object that the user was shown.
+ * The pending deletions that a user has confirmed. Before confirming, the user sees the reasons not to delete each object.
+ * The confirmation overrides only those reasons.
  */
 export class Confirmations implements Confirmed {
   /**

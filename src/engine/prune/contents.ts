@@ -144,8 +144,8 @@ function isNothing({ code }: KeelsonError): boolean {
 }
 
 /**
- * Selects the objects that no Keelson set created. `listed` contains the kinds that were listed completely, and is used to
- * detect deleted owners: an owner of such a kind that is missing from `found` no longer exists.
+ * Selects the objects that no Keelson set created. `listed` contains the kinds that were listed completely. If an object's
+ * owner has such a kind but is missing from `found`, the owner has been deleted.
  */
 function foreignAmong(found: readonly Found[], { identity }: Cluster, listed: ReadonlySet<string>): readonly Found[] {
   const byUid = new Map(found.map((each) => [each.object.metadata.uid, each]));

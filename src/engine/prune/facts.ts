@@ -48,9 +48,9 @@ export interface PruneFacts {
   readonly policies?: Pick<RemovalPolicies, "of">;
   readonly order?: RemovalOrder | undefined;
   /**
-   * Returns the unapplied manifests that may have to be applied before `object` is pruned. These are the manifests that were
-   * edited in the source change that removed `object`. The result also includes a pending version of another add-on if that
-   * version's files mention `object`, because the object may be moving there. Default: none.
+   * Returns the unapplied manifests that may have to be applied before `object` is pruned. Default: none. They are:
+   * - the manifests that were edited in the same source change that removed `object`;
+   * - a pending version of another add-on, if its files mention `object`. The object may be moving to that add-on.
    */
   readonly unappliedWith?: (object: Removed) => readonly Unapplied[];
   /** Returns the sequence number of the source change that removed an object. */

@@ -74,9 +74,10 @@ export interface Outcome {
 }
 
 /**
- * The id under which a confirmation stores a {@link Finding}. The id starts with the finding's effect, but always with
- * `confirm` if `isLeftOver` is set. Such a finding's effect changes to `wait` while the object waits to be deleted with its
- * Namespace. If the id changed too, the user's confirmation would no longer match.
+ * The id under which a confirmation stores a {@link Finding}. It normally starts with the finding's effect.
+ *
+ * The id of a leftover (`isLeftOver`) always starts with `confirm`. A leftover's effect changes to `wait` if it is about to
+ * be deleted with its Namespace, and the user's confirmation must still match then.
  */
 export function idOf({ rule, effect, message, isLeftOver, isExact, subject }: Finding): string {
   return [isLeftOver === true ? "confirm" : effect, rule, (isExact === true ? message : subject) ?? []]

@@ -33,9 +33,9 @@ export interface InventoryEntry {
    */
   readonly isRemoved?: boolean;
   /**
-   * The object is deleted only if a user confirms its deletion explicitly. Set once the status has reported that a
-   * confirmation is needed. Also set if a user confirmed only other deletions, and that would have unblocked this object's
-   * deletion as a side effect.
+   * The object is deleted only if a user confirms its deletion explicitly. Set in two cases:
+   * - The status has reported that the object needs a confirmation.
+   * - A user confirmed other deletions, which would have unblocked this one as a side effect.
    */
   readonly needsConfirmation?: boolean;
 }
@@ -274,8 +274,8 @@ export class Inventory {
   }
 
   /**
-   * Forgets the objects that are not in `live`, except for where they were declared, if the source has recorded that. The
-   * location is needed again if an etcd restore brings the object back.
+   * Forgets the objects that are not in `live`. If the source has recorded where such an object was declared, only that
+   * location is kept. It is needed if an etcd restore brings the object back.
    */
   retain(live: ReadonlySet<string>): void {
     this.#unseen.clear();

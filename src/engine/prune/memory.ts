@@ -62,15 +62,15 @@ export class PruneMemory {
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired);
     const errors = [...desired.broken].sort().join("\n");
-    // An empty file is not an error, but it also makes objects look removed. `unhidden` lists the objects for which such an
-    // explanation applied before, but no longer does.
+    // An empty file is not an error, but it also makes objects look removed. `unhidden` lists the objects that seemed to be
+    // missing by accident until this desired set, for example because their file was empty and has content again.
     const unhidden = [...this.#doubted].filter((key) => !this.#isDoubted(key));
     for (const key of unhidden) this.#doubted.delete(key);
     if (errors !== this.#errors || unhidden.length > 0) changes.includeHidden(removed);
     this.#errors = errors;
     this.#suspended = isIgnored(desired) ? this.#unapplied() : [];
-    // If there is a `source`, hide its errors from the inventory. The source already tracks which missing objects each
-    // error may explain, more precisely than the inventory and with less state.
+    // If there is a `source`, do not pass its errors to the inventory. The source itself tracks which objects may be missing
+    // because of each error. It does so more precisely than the inventory, and with less state.
     const declared = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
     changes.follow(
       removed,
@@ -157,8 +157,8 @@ export class PruneMemory {
   }
 
   /**
-   * The manifests that are not applied yet. While Keelson ignores the source (see {@link isIgnored}), the desired objects do
-   * not show which those are. The result then includes the manifests that were unapplied just before.
+   * The manifests that are not applied yet. While Keelson ignores the source (see {@link isIgnored}), they cannot be derived
+   * from the desired set. The result then includes those that were unapplied when Keelson began to ignore the source.
    */
   #unapplied(): readonly Pending[] {
     const { objects, changes } = this.#situation;
@@ -180,9 +180,11 @@ function isIgnored({ policies, isEmpty }: DesiredSet): boolean {
 }
 
 /**
- * Returns an "unapplied" entry for each pinned add-on, for the version that is in the source. Skips add-ons that are already
- * in `known`. These entries delay no prune while the pin lasts. They record which source changes edited the add-on in the
- * meantime. When the add-on is resumed, its deletions count as part of those changes.
+ * A pinned add-on runs a stored revision, so its version in the source is not applied. Returns an entry for each such
+ * version, unless `known` already has one.
+ *
+ * These entries delay no prune while the pin lasts. They only record which source changes edited the add-on during the pin.
+ * When the add-on is resumed, its deletions count as part of those changes.
  */
 function behindPins({ policies }: DesiredSet, known: readonly Pending[]): readonly Pending[] {
   return (policies?.pinned ?? []).flatMap((addon): readonly Pending[] => {
@@ -202,8 +204,8 @@ function isFromRevision({ objects, policies }: DesiredSet, key: string): boolean
 
 /**
  * Returns the object's uid if it belongs in `EngineState.passedOver`, the stored list of objects that need a confirmation.
- * The list is written in case the previous Keelson release reads the state. That release does not know `needsConfirmation`,
- * and would otherwise delete the object without a confirmation.
+ * The list exists for the previous Keelson release, which may read this state but does not know `needsConfirmation`. Without
+ * the list, that release would delete the object without a confirmation.
  */
 function passedOverUid(removal: Removal): readonly string[] {
   if (removal.kind !== "kept") return [];
@@ -211,9 +213,9 @@ function passedOverUid(removal: Removal): readonly string[] {
 }
 
 /**
- * Whether a finding promises the user that the object is deleted only after a confirmation. A finding with `isLeftOver`
- * normally makes no such promise, because a change of the prune settings could delete the object unconfirmed. It does make
- * the promise if the object contains data, because deleting data always needs a confirmation.
+ * Whether a finding promises the user that the object is deleted only after a confirmation. A leftover (`isLeftOver`)
+ * normally gets no such promise: if the user changes the prune settings, it may be pruned automatically. A leftover that
+ * contains data is the exception, because deleting data always needs a confirmation.
  */
 function promisesConfirmation(finding: Finding): boolean {
   const { effect, rule, isLeftOver } = finding;

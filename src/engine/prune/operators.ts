@@ -9,9 +9,10 @@ import { isWorkload } from "./needs.ts";
 export type MayOperate = (object: Removed, resource: Removed) => boolean;
 
 /**
- * Guesses which add-ons may run a custom resource's operator. The resource's own add-on and the add-on of its CRD always
- * count. If no workload was removed from either of them, the operator may be in a third add-on. For a resource from a plain
- * file (not from a package), every other plain-file add-on with a removed workload then counts too.
+ * Guesses which add-ons may run a custom resource's operator:
+ * - The resource's own add-on and the add-on of its CRD always count.
+ * - If no workload was removed from those two, the operator may be elsewhere. Any other add-on with a removed workload then
+ *   counts too. This applies only if that add-on and the resource both come from plain files, not from packages.
  */
 export function operatorsAmong(objects: readonly Removed[]): MayOperate {
   const withWorkload = new Set<string | undefined>();

@@ -110,8 +110,8 @@ export class ClusterReads {
   }
 
   /**
-   * Expires the cached dependencies. `by` is the cause: a new desired set (`set`) or a write (`step`). Only a new desired
-   * set also resets {@link covers}, which causes the dependents of blocked prunes to be read again.
+   * Expires the cached dependencies. `by` is the cause: a new desired set (`set`) or a write (`step`). A new desired set
+   * also resets {@link covers}, so that the dependents are read again even for objects whose prune is blocked.
    */
   invalidate(by: "set" | "step"): void {
     this.#until = Number.NEGATIVE_INFINITY;

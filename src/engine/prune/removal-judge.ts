@@ -45,8 +45,8 @@ interface Judgement {
   readonly removals: ReadonlyMap<string, Removal>;
   readonly generation: number;
   /**
-   * The time at which the result expires, in monotonic milliseconds. It expires no later than the first delayed deletion is
-   * due to be checked again.
+   * The time at which the result expires, in monotonic milliseconds. At the latest, that is when a delayed deletion must be
+   * checked again.
    */
   readonly until: number;
 }

@@ -16,9 +16,9 @@ export interface Confirmed {
 }
 
 /**
- * A brief wait before a deletion is normally not reported. The exception is an object that was removed at least this long
- * ago. The status has already listed that object as a blocked prune. If the brief wait were not reported, the object would
- * disappear from the status before it is deleted.
+ * If an object was removed at least this long ago, even a brief wait before its deletion is reported. Brief waits are
+ * normally hidden. But the status has already listed such an object as a blocked prune, and must keep listing it until it is
+ * deleted.
  */
 const REPORTED_AFTER_MS = 10_000;
 
@@ -32,8 +32,9 @@ export function judgeRemovals(
 ): ReadonlyMap<string, Removal> {
   const objects = [...candidates].map((live) => removedOf(live, facts));
   const first = new Judgement(objects, facts, confirmed);
-  // The first run may keep an object that has to be deleted together with another object, such as its Namespace. A run
-  // cannot undo its decision to keep an object. So mark those objects with `takenBy`, and run the rules a second time.
+  // Some objects must be deleted although their kind is not pruned, for example because their Namespace is deleted. The
+  // first run of the rules keeps them, and a run never reverses that decision. So mark them with `takenBy`, and run the
+  // rules again.
   const taken = takenAlong(first, facts);
   const withTaken = (each: Removed): Removed => ({ ...each, takenBy: taken.get(each.live.key) });
   const judged = taken.size === 0 ? first : new Judgement(objects.map(withTaken), facts, confirmed);
@@ -204,8 +205,8 @@ function removalOf({ live, addon, entry }: Removed, batch: Batch, now: number): 
 function keptOf(live: LiveRecord, primary: Finding, findings: readonly Finding[], batch: Batch): Kept {
   const isConfirmable = isOffered(primary, batch);
   const isForeign = isConfirmable && !live.hasApplyEntry;
-  // `reason` lists the other findings as warnings. Omit a finding that is about another object if that object awaits
-  // confirmation too. Confirming the whole list deletes both objects, so the warning would not apply.
+  // `reason` lists the other findings as warnings. Omit a finding if the object that causes it (`about`) also awaits
+  // confirmation. Confirming the whole list deletes both objects, so the warning would not apply.
   const isWarned = (each: Finding): boolean =>
     isHolding(each) &&
     each.doubt === undefined &&
@@ -230,8 +231,8 @@ function keptOf(live: LiveRecord, primary: Finding, findings: readonly Finding[]
 }
 
 /**
- * Whether an object is in the list of deletions that a user can confirm. A Namespace or CRD may be blocked only by an object
- * that it contains. In that case, it is in the list if that object is in the list.
+ * Whether an object is in the list of deletions that a user can confirm. If a Namespace or CRD is blocked by an object that
+ * it contains, it is listed only if that object is listed.
  */
 function isOffered(primary: Finding | undefined, batch: Batch): boolean {
   if (primary === undefined || !isHolding(primary) || (primary.effect !== "confirm" && primary.effect !== "wait"))

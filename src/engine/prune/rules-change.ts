@@ -61,10 +61,10 @@ export const CHANGE_RULES: readonly ObjectRule[] = [
 /**
  * The unapplied manifests that may have to be applied before `object` is deleted.
  *
- * Fewer manifests count if a rollback removed the object: only those of its own add-on, and of other add-ons that a user has
- * rolled back. Two more groups are then left out:
- * - Objects that wait for a dependency. The dependency may be the very upgrade that is being rolled back.
- * - The files of a package that a user has pinned. They are applied only after the package is resumed.
+ * If a rollback removed the object, only the manifests of its own add-on count. If a user requested that rollback, so do
+ * those of other add-ons that a user has rolled back. After a rollback, the deletion never waits for:
+ * - objects that wait for a dependency, because that dependency may be the upgrade that is being rolled back;
+ * - the files of a package that a user has pinned, because they are applied only after the package is resumed.
  */
 export function unappliedFor(object: Removed, { unappliedWith, policies }: PruneFacts): readonly Unapplied[] {
   const all = unappliedWith?.(object) ?? [];
@@ -97,9 +97,10 @@ export function awaiting(
 }
 
 /**
- * Whether an unapplied object may be the replacement of a removed object. A new object can be a replacement in any add-on.
- * An updated object can be a replacement only in the same package or file. If the removed object's file is unknown, any
- * file matches.
+ * Whether an unapplied object may be the replacement of a removed object.
+ * - A new object may replace an object of any add-on, unless {@link isUnrelated} rules that out.
+ * - An updated object may only replace an object of the same package or file. If the removed object's file is unknown, any
+ *   file matches.
  */
 function mayReplace(unapplied: Unapplied, object: Removed): boolean {
   const { live, file } = object;
@@ -110,8 +111,8 @@ function mayReplace(unapplied: Unapplied, object: Removed): boolean {
 }
 
 /**
- * Whether a new object is unrelated to an object that a package upgrade removes, and so is not its replacement. True if the
- * two objects are in different add-ons and have different kinds. All workload kinds count as the same kind here, because a
+ * For an object that a package upgrade removes: whether a new object can be ruled out as its replacement. True if the two
+ * objects are in different add-ons and have different kinds. All workload kinds count as the same kind here, because a
  * DaemonSet can replace a Deployment, for example.
  */
 function isUnrelated({ key, file, package: of }: Unapplied, { live, policy }: Removed): boolean {

@@ -147,9 +147,9 @@ export function isWithin(container: LiveRecord, { ref }: LiveRecord, only?: "CRD
 }
 
 /**
- * Deletes a Namespace or CRD only after its contents. Leftovers (`isLeftOver`), which Keelson never prunes automatically,
- * normally do not block the deletion. They do block it if a user confirmed deleting the Namespace or CRD without confirming
- * the leftovers too.
+ * Deletes a Namespace or CRD only after its contents. Leftovers (`isLeftOver`) are objects that Keelson never prunes
+ * automatically. A leftover blocks the deletion only if Keelson applied it, and a user confirmed deleting the Namespace or
+ * CRD but not the leftover.
  */
 function* contentsFirst(batch: Batch, { now }: PruneFacts): Findings {
   const containers = batch.objects.filter(({ live }) => isContainer(live.ref));

@@ -241,8 +241,8 @@ function* relocated(batch: Batch, facts: PruneFacts): Iterable<readonly [string,
     if (of !== undefined && live.package !== undefined) moves.set(of.name, { of, from: live.ref.namespace });
   }
   for (const live of objects) {
-    // If a package has moved, block the deletion of all its old objects, even those with no object of the same name in the
-    // new namespace. Some names contain the namespace, and so change with the move.
+    // If a package has moved to another namespace, block the deletion of all its old objects. Do not require a new object
+    // with the same name: some names contain the namespace, and so change with the move.
     const move = moves.get(live.package ?? "");
     const of = move?.of ?? successorOf(live);
     if (of === undefined) continue;

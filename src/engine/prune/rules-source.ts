@@ -131,8 +131,8 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
 ];
 
 function lastingDoubt({ live, entry }: Removed, { source, desired }: PruneFacts): Found | undefined {
-  // If Keelson was switched to another source, the previous source's objects look removed. That doubt does not apply to an
-  // object that this set never applied, because such an object cannot have come from the previous source.
+  // If Keelson was switched to another source, the previous source's objects look removed. Skip that check for an object
+  // that this set never applied, because it cannot have come from the previous source.
   const ignored: readonly LastingDoubt[] = live.hasApplyEntry ? [] : ["other source"];
   const message = source?.lastingDoubtOf?.(live.ref, ignored) ?? source?.doubtOf(live.ref, ignored);
   if (message === undefined || message === source?.doubtOf(live.ref, LASTING)) return undefined;
@@ -152,8 +152,9 @@ function untilSettled(
 }
 
 /**
- * Blocks the deletion of an object that may belong to a package that is not rendered yet, so that the package's objects are
- * unknown. That package may be the object's previous add-on, or an add-on that the object has just moved to.
+ * Blocks the deletion of an object that may belong to a package that is not rendered yet. Without a render, Keelson does not
+ * know which objects the package contains. The package may be the object's last known add-on, or the object may have just
+ * moved into it.
  */
 function ofUnknownAddon(object: Removed, facts: PruneFacts): Found | undefined {
   const growing = unappliedFor(object, facts).filter(({ file, isNew }) => file === undefined && isNew);

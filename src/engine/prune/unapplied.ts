@@ -77,8 +77,8 @@ export function sameChangeAs(
   return (version) => {
     const isOwn = addon === undefined || (version.addon ?? addon) === addon;
     if (isOwn && changes.thatBrought(version) >= (removing[0] ?? 0)) return true;
-    // An entry for a whole package can match even if the package was edited before the object was removed. The edit may have
-    // taken effect late, for example after `keelson resume`, and removed the object only then.
+    // Within the object's own add-on, an earlier edit counts only if `version` stands for the whole package. That edit may
+    // be the one that removed the object: it can take effect late, for example after `keelson resume`.
     const mayBeEarlier = !isOwn || isWholePackage(version);
     return mayBeEarlier && changes.joinedBy(version).some((change) => removing.includes(change));
   };
