@@ -29,9 +29,9 @@ export function looksEqual(desired: unknown, live: unknown): boolean {
 }
 
 /**
- * Whether the manifest omits `protocol` (which means TCP), but the live item has another protocol. Such a value identifies a
- * different list item, and must not be mistaken for a default that the server added. No other key field needs this check,
- * because `protocol` is the only key field that manifests omit.
+ * Whether the manifest omits `protocol` (which means TCP), but the live item has another protocol. The live item is then a
+ * different port, and its `protocol` is not a default that the server added. Manifests omit no other key field of a list
+ * item, so only `protocol` needs this check.
  */
 function isProtocolChanged(desired: JsonObject, live: JsonObject): boolean {
   return fieldOf(desired, "protocol") === undefined && ["UDP", "SCTP"].includes(String(fieldOf(live, "protocol")));

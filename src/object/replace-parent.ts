@@ -69,7 +69,7 @@ function narrowest(root: Place, field: string | undefined): readonly Place[] {
 
 /**
  * Follows the rejected field's path, and returns the deepest parents that exist in both the live and the desired object. If
- * that would be a whole top-level field such as `spec`, returns the next field on the path instead, such as `spec.selector`.
+ * the deepest one is a top-level field such as `spec`, returns its child on the path instead, such as `spec.selector`.
  */
 function descend(place: Place, [step, ...rest]: Steps): readonly Place[] {
   if (step === undefined) return [place];

@@ -24,9 +24,9 @@ function covers(fields: FieldSet | undefined, value: unknown, level: Level): boo
 
 function coversObject(fields: FieldSet, value: object, level: Level): boolean {
   const names = appliedNames(value, level);
-  // Two cases need no comparison of field names. A managedFields node without children owns the whole map, so it matches any
-  // desired map. An empty desired map matches only a node without children. The object's root and `metadata` are always
-  // compared field by field.
+  // Two cases need no comparison of field names, except at the object's root and in `metadata`:
+  // - If `fields` has no children, we own the map as a whole. That matches any desired map.
+  // - If the desired map is empty, it matches only if `fields` has no children.
   if (level === "content" && (names.length === 0 || isLeaf(fields))) return isLeaf(fields);
   let covered = 0;
   for (const name of names) {

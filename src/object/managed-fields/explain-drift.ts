@@ -118,9 +118,10 @@ function childPlace({ desired, live, fields, ours, path }: Place<object>, name: 
 }
 
 /**
- * Returns `all` if the value at this position is atomic and we own it, including all its content. Otherwise returns `ours`
- * unchanged. If our managedFields entry lists no fields inside a value, the value is normally atomic. The exception is a
- * value in which another manager owns a field. In that case we applied only `{}` or `[]`, and do not own the content.
+ * Returns `all` if we own the value at this position as a whole (it is atomic). Otherwise returns `ours` unchanged.
+ *
+ * A value is atomic if no manager lists any field inside it. If only other managers list fields inside it, we applied just
+ * `{}` or `[]`, and do not own the content.
  */
 function oursAt(ours: FieldSet | undefined, fields: FieldSet | undefined): Place["ours"] {
   return ours !== undefined && isLeaf(ours) && (fields === undefined || isLeaf(fields)) ? "all" : ours;

@@ -36,9 +36,9 @@ export function withoutLeaks(live: KubeObject, ownedBefore: FieldSet, desired: K
 
 function leaks(live: KubeObject, ownedBefore: FieldSet, desired: KubeObject): readonly OwnedExtra[] {
   const entries = (live.metadata.managedFields ?? []).filter((entry) => entry.manager !== BEFORE_FIRST_APPLY);
-  // `ownershipOf` treats a field without children in `shape` as atomic, so that its owner owns all its content. If the
-  // manifest changed a list to `[]`, the list's old items would then seem to be ours, and would not count as leaked. Add
-  // `ownedBefore` to `shape`: it still lists those items, and so shows that the list is not atomic.
+  // Add `ownedBefore` to `shape` in case the manifest changed a list to `[]`. The live managedFields then list no items, so
+  // `ownershipOf` would take the list for an atomic value that we own with all its content. Its old items would not count as
+  // leaked. `ownedBefore` still lists those items, which shows that the list is not atomic.
   const shape = unionFields(shapeOf(live), ownedBefore);
   const isOwned = (path: FieldPath): boolean =>
     entries.some((entry) => ownershipOf(entry.fieldsV1, path, shape) !== "none");

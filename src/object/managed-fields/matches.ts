@@ -37,9 +37,9 @@ function matches(place: Place<unknown>, level: Level): boolean {
   if (live === undefined && desired === zeros) return true;
   if (isEmptyContainer(desired)) return level !== "content" || matchesEmpty(place);
   const isAtomic = fields === undefined || isLeaf(fields);
-  // Our entry lists no fields inside this value. Normally the value is then atomic, so compare it as a whole. If another
-  // manager owns a field inside the value, it is not atomic, and we own only an empty map or list. Report a mismatch then,
-  // because the manifest's value is not empty.
+  // Our entry lists no fields inside this value, and the manifest's value is not empty. There are two cases:
+  // - No other manager lists fields inside it either. The value is atomic, so compare it as a whole.
+  // - Another manager does. Then we own only an empty map or list, which is a mismatch.
   if (isAtomic && level === "content")
     return (shape === undefined || isLeaf(shape)) && equalsAtomic(live, desired, defaults);
   if (Array.isArray(desired)) return matchesList({ ...place, desired });

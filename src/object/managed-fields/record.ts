@@ -109,8 +109,8 @@ function projectKeyed(
     const below = leaves === undefined ? undefined : emptyLeavesBelow(leaves, item.key);
     text += `${key}:${project(item.fields, value, below)}\n`;
   }
-  // An owned item may not have been found because the live item lacks a key field. In that case, hash the whole list. This
-  // is unusual, because the API server fills in the key fields of every stored item.
+  // If an owned item was not found and a live item lacks a key field, they may be the same item. Hash the whole list in that
+  // case. This is unusual, because the API server fills in the key fields of every stored item.
   return found.size === ours.size || live.every((item) => hasAll(item, owned.names)) ? `${text}]` : canonicalJson(live);
 }
 

@@ -9,9 +9,8 @@ import { type ManagersMigration, migration } from "./migrate.ts";
 export interface SoleOwnerOptions extends KeeperOptions {
   readonly takesFrom: (manager: string) => boolean;
   /**
-   * Whether another manager that uses server-side apply may still be running. If so, that manager keeps its share in the
-   * ownership of `classLabels`. This shared ownership later prevents Keelson from pruning an object that the manager may
-   * still use.
+   * Whether another manager that uses server-side apply may still be running. If so, it stays a co-owner of `classLabels`.
+   * Keelson then does not prune the object automatically, because that manager may still use it.
    */
   readonly mayBeActive: (manager: string) => boolean;
 }
@@ -40,10 +39,10 @@ export function becomeSoleOwner(live: KubeObject, options: SoleOwnerOptions): Ma
 /**
  * Returns another manager's field set (`theirs`) without the fields in `ours`.
  *
- * `within` is `created-item` while the recursion is inside a list item, such as a container, that the other manager created
- * with an Update. A manager that creates an item also owns the server's defaults in it, such as a probe's `timeoutSeconds`.
- * If we own the item too, this function also removes those defaults from `theirs`. Otherwise they would stay in the object
- * after the probe is removed from the manifest.
+ * A manager that creates a list item with an Update also owns the server's defaults in it. An example is the
+ * `timeoutSeconds` of a container's probe. If we own that item too, this function also removes those defaults from `theirs`.
+ * Otherwise they would stay in the object after the probe is removed from the manifest. `within` is `created-item` while the
+ * recursion is inside such an item.
  */
 function unshared(theirs: FieldSet, ours: FieldSet, within: "apply" | "update" | "created-item"): FieldSet {
   const rest: Record<string, FieldSet> = {};
