@@ -33,9 +33,8 @@ export function lackOfArtifact(report: StatusReport, digest: string | undefined)
 }
 
 /**
- * Returns why Keelson rejected the OCI artifact with this digest, or undefined if it was not rejected. An artifact may be
- * rejected because one of its add-ons was rolled back. Such a rejection lasts only while that add-on is pinned to an
- * earlier revision.
+ * Returns why Keelson rejected the OCI artifact with this digest, or undefined if it did not. If the reason is a rollback of
+ * one add-on, the rejection ends when that add-on is no longer pinned to the earlier revision.
  */
 export function rejectionOf(report: StatusReport | undefined, digest: string | undefined): string | undefined {
   const isCovered = (addon: string | undefined): boolean =>

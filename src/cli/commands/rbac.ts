@@ -73,8 +73,8 @@ async function format(output: string | undefined, report: RbacReport): Promise<s
 }
 
 /**
- * The daemon watches every kind that it may prune, even kinds that no manifest uses. Returns advice on how to stop pruning
- * the unused kinds, so that the daemon needs no list and watch permissions for them.
+ * Returns advice on how to reduce the daemon's permissions. The daemon lists and watches every kind that it may prune, even
+ * if no manifest uses that kind. Removing the unused kinds from the prune allowlist makes those permissions unnecessary.
  */
 async function advice({ watchedForPruneOnly, pruneList }: RbacReport): Promise<string> {
   const list = pruneList.join(" ");

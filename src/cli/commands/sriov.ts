@@ -72,7 +72,7 @@ export const sriovCommand: Command = {
 async function status({ operations, settings, io, host, options }: BackedInvocation): Promise<number> {
   const found = await operations.sriovStatus(settings, io);
   // Notes and problems may suggest commands. Add flags such as `--context` to those commands, even in JSON and YAML output.
-  // That is safe because these texts are generated for this user's command line, and are not stored.
+  // These texts are not stored, so no other user will see this user's flags.
   const { suggest = (text: string) => text } = host;
   const report = {
     ...found,

@@ -91,7 +91,7 @@ export const waitCommand: Command = {
 class Wait {
   readonly isReady: boolean;
   readonly delivered: Delivered;
-  /** A workload counts as ready if all its unready Pods are on unreachable nodes. This has one message per such workload. */
+  /** One message for each workload that counts as ready only because its unready Pods are all on unreachable nodes. */
   lostNodes: readonly string[] = [];
   readonly #invocation: BackedInvocation;
   readonly #steadyMs: number;
@@ -108,8 +108,11 @@ class Wait {
   }
 
   /**
-   * Waits until the condition is met, or until `end` aborts. Resolves to the status if the condition then stays true for long
-   * enough, otherwise to undefined. That second wait may continue after `end`.
+   * Waits in two stages:
+   * 1. Until the condition is met. `end` aborts this stage.
+   * 2. For `#steadyMs` more, to check that the condition stays true. This stage may run past `end`.
+   *
+   * Resolves to the status if both stages succeed, otherwise to undefined.
    */
   async attempt(end: AbortSignal): Promise<StatusReport | undefined> {
     const isMet = await this.#until(end, (report) => {
@@ -230,8 +233,8 @@ async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocati
 }
 
 /**
- * Returns the unready workloads. The caller then checks whether they are unready only because of unreachable nodes. Returns
- * undefined if that check does not apply:
+ * `keelson wait` tolerates workloads that are unready only because their nodes are unreachable. Returns the unready
+ * workloads, so that the caller can check them for this. Returns undefined if there is no reason to check:
  * - The add-ons are already ready.
  * - An object other than a workload is unready.
  * - Automatic rollback considers an upgrade unhealthy. The upgrade itself may have made the nodes unreachable.

@@ -77,9 +77,9 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
 }
 
 /**
- * Describes an add-on for which Keelson has no objects to apply. An invalid, failed or waiting add-on is still in the
- * source, so the text does not call it "removed". The text never says "not installed", because another tool may have
- * installed the add-on.
+ * Describes an add-on for which Keelson has no objects to apply. The wording avoids two false claims:
+ * - "removed" for an invalid, failed or waiting add-on, which is still in the source;
+ * - "not installed" for any add-on, because another tool may have installed it.
  */
 function describeAbsence({ held, state, stage, pending }: AddonStatus): string {
   if (held !== undefined && state === "broken") return "its objects stay in the cluster as they are";

@@ -90,9 +90,9 @@ function titled(title: string, body: string): string {
 }
 
 /**
- * Returns the label for the suggested `keelson prune --confirm` command, such as "To delete them". The output may list
- * several groups of objects, one per reason, and the command confirms all groups at once. The label then states the total,
- * as in "To delete all 12 objects".
+ * Returns the label for the suggested `keelson prune --confirm` command, such as "To delete them". If the objects are
+ * printed in several groups, "them" would be ambiguous, because the command confirms all groups at once. The label then
+ * gives the total: "To delete all 12 objects".
  */
 function purposeOf(own: HeldReport): string {
   const { objects, more = [], digest, addons = [] } = own;

@@ -80,8 +80,8 @@ function rowsOfAddon({ revisions }: HistoryReport): readonly TableRow[] {
     String(revision),
     formatAge(time, Date.now()),
     version,
-    // A revision stores the number of failures for all add-ons together (the "set"), not for each add-on. The prefix "set:"
-    // tells the reader that the failures may belong to other add-ons.
+    // `failed` counts the failed objects of all add-ons in the revision. The prefix "set:" tells the reader that the
+    // failures may belong to other add-ons.
     `${outcome ?? "-"}${failed === 0 ? "" : ` (set: ${failed} failed)`}`,
     formatSummary({ added, changed, removed }, []),
     cause,

@@ -42,7 +42,8 @@ export function printWaiting(hold: PinReport, paint: Paint, listsObjects: boolea
   const { waiting } = hold;
   if (waiting === undefined) return "";
   const { added, changed, removed, objects } = waiting;
-  // Do not suggest resuming an automatic rollback for changed files: that would allow the rejected version again.
+  // After an automatic rollback, do not suggest `keelson resume`: it would allow the rolled-back version again. Changed
+  // files end such a rollback without that command.
   const next = hold.automatic
     ? "end the rollback if they are valid and were not rolled back before"
     : `wait for ${resumeCommand(hold)}`;

@@ -70,9 +70,9 @@ function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
 }
 
 /**
- * Returns a note that the plan's prunes and changes cannot be confirmed yet, or "" if none needs a confirmation.
- * `keelson prune --confirm` accepts only a digest that is in the cluster's status. A plan does not write that status, so
- * the daemon or `keelson apply` must read the same files first.
+ * If the plan has prunes or changes that need a confirmation, returns a note that they cannot be confirmed yet.
+ * `keelson prune --confirm` accepts only a digest that is in the cluster's status, and `keelson plan` does not write the
+ * status. The digest appears there once the daemon or `keelson apply` has read the same files.
  */
 function describeWhen({ held: { digest, changes } }: PlanReport): string {
   if (digest === undefined && changes === undefined) return "";

@@ -26,9 +26,9 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
 const CONTENT_FIELDS: ReadonlySet<string> = new Set(["after", "before", "manifest", "unready"]);
 
 /**
- * `host.suggest` adds flags to every `keelson` or `kubectl` command that it finds in a text. To hide the commands in
- * user-supplied text from it, their "k" is temporarily replaced by this placeholder. The placeholder is a Unicode
- * noncharacter of the same width as "k".
+ * A placeholder that hides commands in user-supplied text from `host.suggest`. That function adds flags to every `keelson`
+ * or `kubectl` command that it finds, so the "k" of these commands is temporarily replaced by the placeholder. It is a
+ * Unicode noncharacter of the same width as "k".
  */
 const MASK = "\ufdd0";
 

@@ -67,8 +67,8 @@ export function describeFailedPods({ failedPods = [] }: AddonStatus, isWhole: bo
 }
 
 /**
- * Describes the prunes and changes that wait for a confirmation. The description may be shortened, so it omits the digests
- * that `keelson prune --confirm` takes. Otherwise a user could confirm deletions that the description does not show.
+ * Describes the prunes and changes that wait for a confirmation. Omits the digests that `keelson prune --confirm` takes,
+ * because this text may be truncated. With a digest, a user could confirm deletions without having seen them all.
  */
 export function describeHeld(held: HeldReport): readonly string[] {
   const isHeld = (item: HeldItem): boolean => canConfirm(item) && item.leftOver !== true;
@@ -80,8 +80,8 @@ export function describeHeld(held: HeldReport): readonly string[] {
   return [
     ...reasons.map(({ cause, outcomes }) => {
       const all = outcomes.flatMap(({ items }) => items);
-      // An outcome says what will happen to an object, and is derived from the status's `findings`. Print no outcomes if
-      // there are no `findings`, as in a status that an earlier Keelson release wrote.
+      // Each outcome tells the user what will happen to some objects. Outcomes are derived from `held.findings`, the results
+      // of the prune rules. Earlier Keelson releases wrote no `findings`, so print no outcomes if they are missing.
       const short = withOneWait(outcomes);
       const reported = (held.findings?.length ? short : []).map(({ label, items }) =>
         short.length > 1 ? `${label}: ${describeItems(items)}` : label,
@@ -96,8 +96,8 @@ export function describeHeld(held: HeldReport): readonly string[] {
 }
 
 /**
- * Delayed deletions are grouped by what they wait for. Merges those groups into one, to keep the status output short.
- * `keelson prune` lists the details.
+ * Merges all delayed deletions into one group, to keep the status output short. `outcomes` has a separate group for each
+ * reason to wait, and `keelson prune` prints those in full.
  */
 function withOneWait(outcomes: readonly ExplainedOutcome[]): readonly ExplainedOutcome[] {
   const waits = outcomes.filter(({ outcome }) => outcome === "delete");

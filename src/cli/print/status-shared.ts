@@ -53,7 +53,7 @@ export function splitShared(report: StatusReport): {
       ...file,
       unready: file.unready?.filter((each) => !moved.has(each) && !failed.has(refKey(each.object))) ?? [],
     })),
-    // If several add-ons wait for the same dependency, that is printed once. Drop their messages, which would repeat it.
+    // A dependency that several add-ons wait for is printed once. Drop those add-ons' own messages, which would repeat it.
     ...(report.addons && {
       addons: report.addons.map(({ message, ...addon }) =>
         message === undefined || (addon.stage === "waiting" && waiting.has(addon.name)) ? addon : { ...addon, message },

@@ -235,8 +235,8 @@ function printSet(report: Shown, { paint, now, isWhole }: View): string {
   };
   const note = (label: string, of: ChangeNote | undefined): string[][] =>
     of === undefined ? [] : [[label, `${formatAge(of.at, now)} ago: ${describeRef(of.object)} ${of.text}`]];
-  // Show the status's overall message next to the phase, unless the message is already printed for an add-on. That happens
-  // if the status is filtered to one add-on.
+  // Show the overall message next to the phase, unless an add-on has the same message and so prints it already. A status
+  // that is filtered to one add-on has such a duplicate.
   const isOwn = message !== undefined && !report.addons?.some((addon) => addon.message === message);
   return formatTable([
     ["Phase:", { ...stateCell("phase", phase, paint), text: isOwn ? `${phase}: ${message}` : phase }],

@@ -35,7 +35,7 @@ describe("loadProgram", () => {
 
   function run(args: readonly string[], flags: readonly string[] = [], NODE_OPTIONS = ""): string {
     const env = { ...process.env, XDG_CACHE_HOME: join(work, "cache"), NODE_OPTIONS };
-    // Create the cache folder first. Keelson uses it only after checking its owner, and that check fails if it is missing.
+    // Create $XDG_CACHE_HOME first. Keelson checks the owner of that folder, and uses no cache if the folder is missing.
     const { stdout, stderr } = spawnSync(
       "sh",
       [
