@@ -52,8 +52,8 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
     // add-on's first version.
     const was = known.has(addonOfEntry(entry)) ? before.get(key) : undefined;
     if (entry.isLeaving || (was?.digest === entry.digest && was.mode === entry.mode)) continue;
-    // Ignore a change to a Namespace that several packages may share. A revision records the Namespace as the first of those
-    // packages declares it. So the Namespace can look changed only because another package now comes first.
+    // Ignore a change to a package's Namespace. Several packages may declare the same Namespace, and a revision stores only
+    // the first package's copy. If another package becomes the first, the Namespace looks changed although nobody edited it.
     if (was?.package && entry.package && entry.mode === "EnsureExists" && key.startsWith("Namespace/")) continue;
     const change = changeOf(addonOfEntry(entry));
     change[was === undefined ? "added" : "changed"] += 1;
@@ -67,11 +67,12 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
 }
 
 /**
- * Selects the keys in `unpruned` to mark as `isLeaving`. These objects were removed from the source but are not pruned yet,
- * so they are still in `after`.
+ * Selects the objects to mark as `isLeaving`, which makes the history treat them as already removed. `unpruned` has the
+ * candidates: objects that were removed from the source but are not pruned yet, and so are still in `after`.
  *
- * Without the mark, an edit that changes one object and removes another would create two versions of the add-on: one now,
- * and one after the prune. If the edit only removes objects, they are not marked, and the prune creates the new version.
+ * - If an edit changes one object and removes another, the removed object is marked. Otherwise that one edit would create
+ *   two versions of the add-on: one now, and one after the prune.
+ * - If an edit only removes objects, they are not marked. The prune then creates the new version.
  */
 export function leavingIn(
   before: Members,
@@ -107,8 +108,8 @@ export function renamedAddons(before: Placement, after: Placement): ReadonlyMap<
 }
 
 /**
- * Maps each object from a plain manifest to its file, for {@link renamedAddons}. Also includes `invalidFiles`, so that an
- * add-on with only invalid files still exists and is not mistaken for a renamed one.
+ * Maps each object from a plain manifest to its file, for {@link renamedAddons}. Each of `invalidFiles` gets an entry too.
+ * Otherwise an add-on whose files are all invalid would seem to have disappeared, and could be mistaken for a renamed one.
  */
 export function plainPlacement(
   objects: Iterable<Pick<RevisionObject, "key" | "manifest">>,
@@ -196,7 +197,9 @@ export function revisionsOfVersions(
   return new Set(changed.flatMap((own) => ran(own).slice(-VERSIONS_PER_ADDON)));
 }
 
-/** The add-ons that are in at least one of the `chosen` revisions, by the names that they had there. */
+/**
+ * The names of the add-ons in the `chosen` revisions. A renamed add-on is listed under the name that it had in each of them.
+ */
 export function addonsInRevisions(
   history: readonly RevisionChanges[],
   chosen: ReadonlySet<number>,

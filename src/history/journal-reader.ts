@@ -90,8 +90,7 @@ export async function verifyJournal(place: JournalPlace): Promise<JournalCheck> 
     const text = await readText(path);
     const end = text.lastIndexOf("\n") + 1;
     for (const [at, line] of linesOf(text.slice(0, end)).entries()) chain.check(line, { file: path, line: at + 1 });
-    // A crash can leave a partial last line. Count it as a gap of one lost line, as the next write to the journal will also
-    // do.
+    // A crash can leave a partial last line. Count it as one lost line, because the next write will record it as such.
     if (end < text.length) Object.assign(chain.sum, { gaps: chain.sum.gaps + 1, lost: chain.sum.lost + 1 });
   }
   const { sum, tail } = chain;

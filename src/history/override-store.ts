@@ -14,11 +14,17 @@ export interface StoredOverrides {
   readonly files: ReadonlyMap<string, Buffer>;
   /** The folders that were mount points. Stored so that an unmounted volume is not mistaken for an empty folder. */
   readonly mounts: readonly string[];
-  /** Changes whenever a user confirms the removal of all overrides. */
+  /**
+   * A random id that changes whenever a user confirms the removal of all overrides. It is part of the digest that the user
+   * confirms, so an old confirmation cannot approve a later removal.
+   */
   readonly generation?: string | undefined;
   /** The names of the environments that were selected, such as `staging`. */
   readonly environment?: readonly string[] | undefined;
-  /** Digests of the versions of the overrides that target objects, oldest first. */
+  /**
+   * One digest for each version of the overrides, oldest first. Overrides of kind `Addon` are not included. The digests are
+   * needed to match the current files with revisions that earlier Keelson releases stored.
+   */
   readonly digests: readonly Digest[];
 }
 
@@ -34,7 +40,7 @@ const CONTENT = v.pipe(
     mounts: v.array(v.string()),
     generation: v.optional(v.string()),
     environment: v.optional(v.array(v.string())),
-    /** Where some builds have stored the digests instead of in the annotation. */
+    /** Some Keelson builds stored `StoredOverrides.digests` here. Used only if the `DIGESTS` annotation is missing. */
     earlier: v.optional(v.array(v.string())),
   }),
 );
@@ -45,7 +51,7 @@ export class OverrideStore {
   readonly #secrets: SecretStore;
   /** The digest of the Secret's last known content. */
   #digest: string | undefined;
-  /** The last known value of the annotation with the digests of the overrides' versions. */
+  /** The last known value of the `DIGESTS` annotation. */
   #digests = "";
 
   constructor(options: SecretStoreOptions) {
@@ -53,7 +59,10 @@ export class OverrideStore {
     this.#secrets = new SecretStore(options);
   }
 
-  /** Loads the stored overrides, so that {@link save} can skip an unchanged copy. Undefined if the Secret is missing or damaged. */
+  /**
+   * Loads the stored overrides; undefined if the Secret is missing or damaged. Also caches their digest, so that
+   * {@link save} can skip writing the same content again.
+   */
   async load(signal: AbortSignal): Promise<StoredOverrides | undefined> {
     this.#digest = undefined;
     const { overrides, digest } = (await this.read(signal)) ?? {};
@@ -83,8 +92,8 @@ export class OverrideStore {
   }
 
   /**
-   * Stores the overrides. Skips the write if the Secret is known to have this content already, unless `isLost` is true.
-   * Must not be called concurrently.
+   * Stores the overrides. Skips the write if the cached digest shows that the Secret already has this content. `isLost`
+   * forces the write. Must not be called concurrently.
    */
   async save(
     { files, mounts, generation, environment, digests }: StoredOverrides,
@@ -100,7 +109,7 @@ export class OverrideStore {
     });
     const digest = digestOfJson(text);
     if (isLost) this.#digests = "";
-    // Store the digests first, so that a crash cannot lose the digest of the files that are about to be replaced.
+    // Write the digests before the files. In the other order, a crash in between could lose the digest of the old files.
     const exists = await this.#saveDigests(digests.join(), signal);
     if (digest === this.#digest && !isLost) return;
     this.#digest = undefined;
@@ -115,8 +124,8 @@ export class OverrideStore {
   }
 
   /**
-   * Stores the digests, and returns false if the Secret does not exist. This is a separate patch, so that they survive when an
-   * earlier Keelson release applies the Secret.
+   * Writes the `DIGESTS` annotation. Returns false if the Secret does not exist. Earlier Keelson releases do not know this
+   * annotation. It is written with a separate merge patch, so that their server-side apply of the Secret does not remove it.
    */
   async #saveDigests(digests: string, signal: AbortSignal): Promise<boolean> {
     if (digests === this.#digests) return true;

@@ -20,21 +20,21 @@ export interface PackageRecord<R = Render> {
    * one of these renders.
    */
   readonly earlier?: readonly EarlierRender[] | undefined;
-  /** The most recent upgrades that a newer version replaced before their objects were applied, oldest first. */
+  /** The most recent upgrades that were never applied, because a newer version superseded them. Oldest first. */
   readonly attempts?: readonly Attempt[] | undefined;
   /** The package is `Unmanaged`, so its objects are being orphaned. This continues even if the package's folder is removed. */
   readonly isOrphaning?: boolean | undefined;
   /**
-   * The package was uninstalled. `active` is kept because it contains the passwords for the data in the volumes that the
-   * uninstall left behind.
+   * The package was uninstalled. An uninstall keeps volumes, and their data may need the chart's generated passwords. Those
+   * passwords are in `active`, so `active` is kept too.
    */
   readonly isUninstalled?: boolean | undefined;
   /** The package is uninstalled, but some deletions are held. Its hook objects stay until those deletions are done. */
   readonly owesCleanup?: boolean | undefined;
   /**
-   * The keys of Secrets with generated values, such as passwords, that must be kept although the chart no longer renders
-   * them. An upgrade removed both these Secrets and a volume from the chart. The passwords may still be needed to access the
-   * data in that volume. See `RenderDetails.generatedSecrets`.
+   * The keys of the Secrets to keep although the chart no longer renders them. If an upgrade removes both a volume and a
+   * Secret with a generated password, the password may still be needed to access the volume's data. See
+   * `RenderDetails.generatedSecrets`.
    */
   readonly leftPasswords?: readonly string[] | undefined;
   /** The record's Secret was restored from a backup, and may be older than the objects. This flag is never stored. */
@@ -56,9 +56,9 @@ export interface PackageRecord<R = Render> {
   /** The time of the last `keelson refresh` that was carried out. */
   readonly refreshed?: number | undefined;
   /**
-   * Maps the digest of a package's files to an earlier digest (an alias) to use instead. An edit can change the files
-   * without changing the merged chart values, so that both versions are equivalent. Keelson then keeps using the earlier
-   * version's digest, because pins, revisions and other nodes already refer to that digest.
+   * Maps the digest of a package's files to an earlier digest (an alias) to use instead. For example, moving a value from a
+   * values file to a ConfigMap changes the files, but not the merged chart values. Keelson treats this as the same version.
+   * It keeps using the earlier digest, because pins, revisions and other nodes already refer to it.
    */
   readonly aliases?: Readonly<Record<Digest, Digest>> | undefined;
   /** The uid of the package's Namespace when its hooks last ran. */
@@ -107,8 +107,8 @@ export interface RenderDetails {
   /** Like `input`, but computed after the chart values from all sources are merged. Default: `input`. */
   readonly merged?: Digest | undefined;
   /**
-   * The id by which revisions refer to this render. It is the digest of the objects as they were first rendered. Edits that
-   * do not trigger an upgrade do not change it.
+   * The id by which revisions refer to this render: the digest of the objects when they were first rendered. The id stays
+   * the same until the next upgrade, even if the objects change before then.
    */
   readonly id?: Digest | undefined;
   /** The digest of the secret values that were masked in the rendered objects. */
@@ -155,23 +155,24 @@ export interface RenderDetails {
    */
   readonly generatedSecrets?: readonly string[] | undefined;
   /**
-   * Keelson re-rendered the chart without a user's edit, and the result omits some objects. Those objects are not pruned
-   * until a user confirms their deletion.
+   * If true, objects that are missing from this render are not pruned until a user confirms their deletion. Set if they may
+   * be missing for a reason other than a user's edit, for example because Keelson re-rendered the chart for changed cluster
+   * APIs.
    */
   readonly holdsRemovals?: boolean | undefined;
   /**
-   * Keelson re-rendered the chart on its own, although the package was not edited. It did not apply the result, because that
-   * would have replaced generated values, such as passwords.
+   * Keelson re-rendered the chart without a user's edit, but left some of the differences unapplied. For example, applying
+   * the new render would have replaced generated passwords. The user is told to run `keelson refresh`.
    */
   readonly needsRefresh?: boolean | undefined;
   /**
-   * Set if the render is a copy of the objects that ran before `keelson adopt` upgraded them. Keelson did not render those
-   * objects, so the files and values behind them are unknown. The value names the Secret with the backup of the Helm
-   * release, or is `none` if there was no Helm release.
+   * Set if this is not a real render, but a copy of the objects that were running before `keelson adopt` upgraded them. The
+   * files and values that produced those objects are unknown. The value is the name of the Secret with the backup of the
+   * Helm release, or `none` if there was no Helm release.
    */
   readonly adopted?: string | undefined;
   /**
-   * Separate digests of each chart value and of the rest of the chart's input, so that a plan can show which of them
+   * One digest for each chart value, and one for the rest of the chart's input. A plan uses them to show which parts have
    * changed. Absent if an earlier Keelson release rendered the chart.
    */
   readonly parts?: InputParts | undefined;
@@ -189,8 +190,8 @@ export interface Capabilities {
   /** A space-separated list of short hashes, one for each group/version/kind that the API server serves. */
   readonly apis: string;
   /**
-   * The entries of `apis` that did not exist yet at the time of the render. The chart's own CRDs add them, so Keelson
-   * reported them to Helm as already served.
+   * The entries of `apis` that come from the chart's own CRDs, and were not served yet at the time of the render. Keelson
+   * told Helm that they were served, because installing the chart adds them.
    */
   readonly promised?: string | undefined;
   /** Groups that discovery could not list. */

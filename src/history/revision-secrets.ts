@@ -26,9 +26,8 @@ const SET_LABEL = "keelson.dev/set";
 /** The label with the revision's number, on the Secret that contains the revision's index. */
 const REVISION_LABEL = "keelson.dev/revision";
 /**
- * The label keys for the Secrets that store a pack (compressed text), by kind of pack. The label's value is the pack's
- * name. Keelson releases without package support know only the `plain` label, so they never garbage-collect the other
- * kinds.
+ * The label on a Secret that stores a pack (compressed text). The key depends on the kind of pack, and the value is the
+ * pack's name. The keys differ so that Keelson releases without package support garbage-collect only `plain` packs.
  */
 const PACK_LABELS: Readonly<Record<PackKind, string>> = {
   plain: "keelson.dev/pack",

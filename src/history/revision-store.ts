@@ -60,7 +60,7 @@ export interface RevisionDraft extends StuckObjects {
   readonly rollbackTo?: number | undefined;
   readonly source?: RevisionSource | undefined;
   readonly charts?: RevisionSummary["charts"] | undefined;
-  /** {@link layoutDigest} of `objects`. If absent, merely moving objects between add-ons creates no revision. */
+  /** {@link layoutDigest} of `objects`. If it is set, moving an object to another add-on is enough to create a revision. */
   readonly layout?: Digest;
   readonly details?: Pick<
     RevisionSummary,

@@ -66,8 +66,8 @@ export interface RevisionSummary extends RevisionCounts {
   /** The revision was copied from a namespace that other users can write to, so applying it needs a confirmation. */
   readonly isImported?: true;
   /**
-   * Identifies the content of the source directory. Present if there are packages or pinned add-ons, because then the
-   * directory's files alone do not determine the revision's objects or its `digest`.
+   * Identifies the content of the source directory. Absent if `digest` already identifies it. With packages or pinned
+   * add-ons it does not, because the objects then also depend on the renders and the pinned revisions.
    */
   readonly source?: RevisionSource;
   /** The chart of each add-on that has one. Absent in revisions that earlier Keelson releases stored. */
@@ -90,8 +90,8 @@ export interface RevisionSummary extends RevisionCounts {
   /** The value of `--revisions` in the process that stored the revision. */
   readonly limit?: number;
   /**
-   * The add-ons whose new version does not run, because a pause or an error has kept all its changes, or all its workloads,
-   * from being applied. Another revision is stored once that version is applied.
+   * The add-ons whose new version is not running yet. A pause or an error has blocked either all changes to the add-on, or
+   * all changes to its workloads. Another revision is stored once the new version is applied.
    */
   readonly unapplied?: readonly string[];
   /** The OCI artifact that the revision came from. A later artifact with the same objects creates no new revision. */

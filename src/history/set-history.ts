@@ -1,5 +1,6 @@
-// Selects the revisions that are shown in an add-on set's history. Some revisions are stored but not shown: the
-// intermediate revisions of a source change, and revisions that are kept only as an earlier version of one add-on. Pure.
+// Selects the revisions that are shown in an add-on set's history. Pure. Two kinds of stored revision are hidden:
+// - One source change can create several revisions, for example if part of it waits for a hook. Only the last is shown.
+// - An old revision may be kept only because it contains an earlier version of one add-on.
 import { NO_CHANGE } from "./addon-changes.ts";
 import type { RevisionSummary } from "./revision.ts";
 

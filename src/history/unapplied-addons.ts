@@ -24,18 +24,19 @@ interface Comparison {
 /** Maximum number of unapplied add-ons in a summary. The summary is an annotation, whose size is limited. */
 const MAX_UNAPPLIED = 1_000;
 
-/** The add-ons that have an object which is paused, has failed or is queued. Such an add-on stays unapplied. */
+/** The add-ons with a paused, failed or queued object. If such an add-on was unapplied, it stays unapplied. */
 export function waitingAddons({ stuck = new Map(), unfinished = [] }: StuckObjects): ReadonlySet<string> {
   return new Set([...stuck.values(), ...unfinished]);
 }
 
 /**
- * The add-ons whose new version does not run. If a change of a workload is stuck, only the add-on's workloads count as its
- * objects here. An add-on is included in any of these cases:
- * - It changed, and all its changed objects are paused or failed.
+ * The add-ons whose new version is not running. An object is "stuck" if it is paused or has failed. An add-on is included in
+ * any of these cases:
+ * - It changed, and all its changed objects are stuck.
+ * - It has changed workloads, and all of them are stuck. Other objects, such as ConfigMaps, may have been applied.
  * - It is unchanged, was unapplied in the previous revision, and is one of the {@link waitingAddons}.
- * - This is the first revision, and one of its changes is paused. The first case would miss such an add-on, because a first
- *   revision counts every object as changed, even objects that were already in the cluster.
+ * - This is the first revision, and one of its objects is paused. The first two cases can miss such an add-on, because a
+ *   first revision counts every object as changed, even objects that were already in the cluster.
  */
 export function unappliedAddons(objects: StuckObjects, { difference, index, before }: Comparison): readonly string[] {
   const [{ stuck = new Map<string, string>(), paused = [], isWorkload = () => false }, waiting] = [
