@@ -341,8 +341,8 @@ function rbacPermissions(
 ): readonly Permission[] {
   if (ref.kind === "Role" || ref.kind === "ClusterRole") {
     const resource = ref.kind === "Role" ? "roles" : "clusterroles";
-    // Limit `escalate` to this role's name, unless Keelson may create the role with a POST instead of a server-side apply.
-    // RBAC cannot match a POST by resource name.
+    // Limit `escalate` to this role's name if Keelson writes the role only with server-side apply. Otherwise Keelson may
+    // create the role with a POST, and RBAC cannot restrict a POST by resource name.
     const names = mode === "Reconcile" && !mayRecreate ? [ref.name] : [];
     return permissionsTo({ group: RBAC, resource }, namespace, ["escalate"], names);
   }

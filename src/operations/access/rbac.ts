@@ -26,8 +26,8 @@ export interface RbacOptions {
   /** The ServiceAccount's namespace; default keelson-system. */
   readonly namespace: string | undefined;
   /**
-   * Also prints the add-ons' Namespaces. They then exist in advance, so they can contain Roles that replace cluster-wide
-   * rules.
+   * Also prints the add-ons' Namespaces. The Namespaces then exist before the daemon starts, so its permissions can be
+   * granted by Roles in them instead of cluster-wide.
    */
   readonly hasNamespaces: boolean;
   /** Whether to ask the cluster which kinds it serves. If false, only built-in kinds and the add-ons' CRDs are known. */
@@ -87,8 +87,8 @@ async function report(
     rights,
     objects: rbacObjects(rights, { name, namespace, serviceAccount, madeNamespaces }),
     pruneList: prunedKindsOf(desired, pruned),
-    // If this count is above 0, the command advises the user to list the prunable kinds explicitly. Such a list would also
-    // limit pruning in packages (add-ons with a `keelson.yaml`), so report 0 if there is a package.
+    // A count above 0 makes the command suggest a shorter prune allowlist. That list would also limit pruning in packages
+    // (add-ons with a `keelson.yaml`), so report 0 if there is a package.
     watchedForPruneOnly: snapshot.objects.some((each) => each.package !== undefined)
       ? 0
       : pruned.length - prunedKindsOf(desired, pruned).length,

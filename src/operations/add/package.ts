@@ -42,8 +42,8 @@ export interface AddOptions {
   readonly namespace: string | undefined;
   readonly mode: string | undefined;
   /**
-   * Allows an upgrade that drops a whole manifest file, meaning that none of the file's objects are in the new files. By
-   * default such an upgrade is rejected, because all of those objects would be pruned.
+   * Allows an upgrade in which all objects of an old manifest file are missing from the new files. By default such an
+   * upgrade is rejected, because all of those objects would be pruned.
    */
   readonly replace: boolean;
 }
@@ -261,10 +261,7 @@ function listedFiles(descriptor: string): readonly string[] {
   return paths.filter((path) => path !== DESCRIPTOR_FILE && (isChart(path) || isManifest(path)));
 }
 
-/**
- * Rejects an upgrade that drops a whole manifest file, meaning that none of the file's objects are in the new files. All of
- * those objects would be pruned.
- */
+/** Rejects an upgrade if all objects of an old manifest file are missing from the new files, and so would be pruned. */
 function requireSuccessors(folder: string, previous: readonly string[], inputs: readonly Input[]): void {
   const idOf = ({ kind, name }: ManifestObject): string => `${kind}/${name}`;
   const next = new Set(inputs.flatMap(({ objects }) => objects.map(idOf)));

@@ -26,9 +26,8 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
   );
   const paused = report.paused?.filter(({ object }) => engine.addonOf(refKey(object)) === addon);
   const planned = new Set([...steps, ...(paused ?? [])].map(({ object }) => refKey(object)));
-  // Count the objects that the API server rejected in the dry run. The report has no step for them, so they are the objects
-  // that have a step only in the engine's plan. One other kind of step is missing from the report: an apply that only
-  // verifies that the object is in sync. Do not count those steps.
+  // Count the objects that the API server rejected in the dry run. Their steps are in the engine's plan, but not in the
+  // report. The report also omits applies that only verify that an object is in sync, so exclude those from the count.
   const pending = new Set(
     engine
       .plan()

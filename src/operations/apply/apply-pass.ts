@@ -169,10 +169,7 @@ async function applyControls(
   return failed.map(({ file, error }) => ({ file, line: 0, message: `admission control: ${error.message}` }));
 }
 
-/**
- * Returns a function that takes an object's key. It is true if the object's add-on was rolled back automatically after
- * `rolledBackFromNow` was called.
- */
+/** Returns a predicate on object keys: has the object's add-on been rolled back automatically since this call? */
 function rolledBackFromNow({ engine, records }: OpenLoop["parts"]): (key: string) => boolean {
   const before = records.pins;
   return (key) => {
@@ -186,7 +183,7 @@ interface Execution {
   readonly ports: PassPorts;
   readonly options: ApplyPassOptions & Pick<OpenOptions, "isBound">;
   readonly signal: AbortSignal;
-  /** Aborts on Ctrl-C. `signal` also aborts if another instance takes the set over. */
+  /** Aborts only on Ctrl-C, whereas `signal` also aborts if another instance takes over the add-on set. */
   readonly stop: AbortSignal;
 }
 

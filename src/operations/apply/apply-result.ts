@@ -75,8 +75,8 @@ function unfinishedPackages(
   { engine, packages, versions }: SetParts,
   awaitsReadiness: boolean,
 ): readonly ProblemReport[] {
-  // Count a paused package as unfinished even if its render is complete. The pause can keep an earlier revision active, for
-  // example if a user ran `keelson resume` to end a rollback during the pause.
+  // Count a paused package as unfinished even if its render is complete, because it may still run an earlier revision. For
+  // example, a user ends a rollback with `keelson resume`, but the pause keeps the current files from being applied.
   const progressing = packages.views
     .filter(
       ({ name, state, waitsFor }) =>
@@ -119,8 +119,8 @@ function unreadyProblems(parts: SetParts): readonly ProblemReport[] {
 }
 
 /**
- * Reports custom resources that were not created because their CRD is among the manifests, but the API server never began
- * to serve it. An object whose CRD is not among the manifests is skipped, because it is already reported as a file error.
+ * Reports custom resources that were not created because the API server never began to serve their CRD. Covers only CRDs
+ * that are among the manifests. For any other CRD, the custom resource is already reported as a file error.
  */
 function unservedObjects({ engine }: SetParts, { blocked, remarks }: EngineStatus): readonly ProblemReport[] {
   const reported = new Set(remarks.filter(({ code }) => code === "NoMatch").map(({ key }) => key));

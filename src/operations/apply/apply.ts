@@ -53,9 +53,9 @@ function withPass(
   return withClient(settings, io, async (client, clusterName) => {
     const isWorkstation =
       maySkipElection && !settings.forceLeader && !(await isControlPlaneNode(client, settings.hostname, io.signal));
-    // A workstation skips leader election, so it needs another way to detect a running daemon. Normally it writes a
-    // challenge to the status ConfigMap, and the daemon responds. A daemon of an older release never responds to that
-    // challenge, so check for such a daemon separately.
+    // A workstation skips leader election, so it needs another way to detect a running daemon. It writes an annotation to
+    // the status ConfigMap and waits for a daemon to respond (see `InstanceGuard`). A daemon of an older release never
+    // responds, so check for such a daemon separately.
     if (isWorkstation) await rejectOlderDaemon({ client, set: settings.set, signal: io.signal });
     const used: Settings = isWorkstation ? { ...settings, leaderElect: "always" } : settings;
     const options = { ...passOptions(used, io), waitMs, deletable, onProgress };

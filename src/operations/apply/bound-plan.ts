@@ -115,10 +115,10 @@ function hooksIn(packages: unknown): readonly string[] {
 /**
  * Describes the charts whose files or values have changed since the plan was saved. Comparing the plans' steps is not
  * enough, because steps cover neither hooks nor fields with generated values.
- *
- * A chart that is in the current plan but not in the saved plan also counts as changed. The exception is a paused or failed
- * chart, whose change cannot be applied now. Plans from earlier Keelson releases have no digest of files and values
- * (`input`), so the charts that they list count as unchanged.
+ * - A chart in both plans has changed if its `input` (the digest of its files and values) differs. Plans from earlier
+ *   Keelson releases have no `input`, so their charts count as unchanged.
+ * - A chart that is only in the current plan has changed. Ignore it if it is paused or has failed, because its change cannot
+ *   be applied now.
  */
 function changedInputs(plan: BoundPlan, { packages = [] }: PlanReport): readonly string[] {
   const planned = new Map(listOf(plan.packages).map((each) => [fieldOf(each, "name"), fieldOf(each, "input")]));
@@ -190,8 +190,9 @@ export function stalePlan(from: string, moved: readonly string[]): KeelsonError 
  * - `execute` if the plan lists the step, and the object is still at the version that the plan recorded.
  * - `execute` if the step creates an object that the plan showed as waiting, such as a custom resource waiting for its CRD.
  * - `leave` (skip) if the plan showed the step as a no-op, or as rejected by the API server.
- * - `exempt` (run without preconditions) if the step applies an object of a chart that the plan takes over. The take-over
- *   itself changes these objects, so their planned versions no longer exist. Their unplanned deletions are skipped.
+ * - `exempt` (run without preconditions) if the step applies an existing chart's object that Keelson is taking over. The
+ *   take-over itself modifies the object, so it is no longer at the version that the plan recorded.
+ * - `leave` if the step deletes an object of such a chart, and the plan has no step for that object.
  * - `refuse` otherwise. Such a step means that the object changed after the saved plan was checked against the cluster.
  */
 export function admitPlanned(
@@ -212,8 +213,9 @@ export function admitPlanned(
     if (of.action === "wait") return isCreationOf(of, step) ? "execute" : "refuse";
     if (!isWrite(of.action)) return "leave";
     if (isSameStep(of, step)) return "execute";
-    // Skip a step that only verifies that the object is in sync, instead of rejecting it. Such unplanned steps are normal
-    // while the planned version waits for a dependency, because the engine still reconciles the previous version.
+    // The step differs from the planned one. If it only verifies that the object is in sync, skip it instead of rejecting
+    // it. Such steps are normal while the new version waits for a dependency: the engine still reconciles the previous
+    // version.
     return isMereCheck(step) ? "leave" : "refuse";
   };
 }

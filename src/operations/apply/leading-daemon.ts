@@ -36,9 +36,9 @@ const LED = v.pipe(
 /**
  * Returns the daemon that the status ConfigMap names as the owner of these add-ons, if any.
  *
- * A daemon removes its name when it stops gracefully, but not when it is killed, so the result may be a killed daemon. That
- * is intended: its Pod will restart with the same settings, and the plan must predict what happens then. With the command's
- * own settings, the plan could show a prune as blocked that the restarted daemon then carries out.
+ * A killed daemon cannot remove its name from the ConfigMap, so it is returned too. That is intended: its Pod will restart
+ * with the same settings, and the plan must predict what happens then. If the plan used the command's settings instead, it
+ * could show a prune as held, and the restarted daemon would still delete the object.
  */
 export function leadingDaemon<Options extends SetOptions>(
   stored: OwnConfigMap | undefined,

@@ -199,8 +199,9 @@ export async function openPrediction(
 }
 
 /**
- * Reads the files and the cluster, and chooses each add-on's version. When it makes a plan or checks a saved plan, it does
- * not wait for hooks and dependencies. It chooses the version that will be active once they are done.
+ * Reads the files and the cluster, and chooses each add-on's version. To make a plan or check a saved one, it does not wait
+ * for hooks and dependencies. Instead it chooses the version that will be active after the hooks have run and the
+ * dependencies are ready.
  */
 export async function openLoop(
   ports: PassPorts,

@@ -158,8 +158,8 @@ function reasonToLeave({ object }: Member, declared: DesiredObject | undefined):
 }
 
 /**
- * Throws if a field manager other than `from` applied the member. This must be checked before any write. Once a member is
- * relabelled, it has left kubectl's ApplySet, so a second attempt with the right manager could not adopt its fields.
+ * Throws if a field manager other than `from` applied the member. Call this before any write, so that the user can retry
+ * with the right manager. A retry would miss a member that is already relabelled, because it has left kubectl's ApplySet.
  */
 function requireManager({ member: { object }, report }: Planned, from: string): void {
   if (report.action !== "adopt" || entryOf(object, from, "Apply") !== undefined) return;

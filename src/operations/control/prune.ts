@@ -48,8 +48,8 @@ export async function confirmPrune(
     if (covered.change === undefined) rejectUnlisted(status);
     const { by, now } = await requestOf(client, io);
     const earlier = await storedConfirmation(client, { set: settings.set, now, signal });
-    // The cluster stores one confirmation, and this write replaces it. Carry over the earlier digests that have not been
-    // acted on yet. For example, if no daemon is running, a confirmed digest waits for the next `keelson apply`.
+    // The cluster stores a single confirmation with a list of digests, and this write replaces it. Keep the earlier digests
+    // whose deletions or changes are still pending. For example, without a daemon they wait for the next `keelson apply`.
     const pending = (earlier?.digest.split(" ") ?? []).filter(
       (each) => status.held.addons && each !== covered.digest && isListed(status.held, each),
     );

@@ -39,8 +39,8 @@ export function retry(settings: Settings, addon: string, io: OperationIo): Promi
 export async function requestRetry(ports: HistoryPorts, { by, now }: Request, text: string): Promise<RetryReport> {
   const { client, set, signal } = ports;
   const names = namesOf(set);
-  // Look the name up in the saved list of packages first. A removed package may need a retry because its delete hook has
-  // failed. If it has no objects left, the status report does not list it, and `knownAddon` may not find it.
+  // Look for the name among the packages in the status ConfigMap first, because `knownAddon` can miss a removed package.
+  // Such a package may have no objects left, but still need a retry because its delete hook has failed.
   const isStored = packageFoldersOf(await readOwn(client, names.statusConfigMap, signal)).has(text);
   const addon = isStored ? text : await knownAddon(ports, text);
   const { pins, setPin } = await controlOf(ports);

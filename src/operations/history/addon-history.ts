@@ -55,8 +55,8 @@ function rowOf({ summary, members, change, isAlone }: AddonInRevision, isOldest:
   const { added = 0, changed = 0, removed = [] } = change ?? {};
   const isOwnCause =
     change === undefined || isAlone || summary.rollbackTo !== undefined || summary.cause === FIRST_REVISION;
-  // If earlier revisions have expired, the oldest stored revision has no predecessor to compare with. It would always look
-  // like a change, so do not describe it as one.
+  // If earlier revisions have expired, the oldest stored revision is compared with an empty one, so the add-on always seems
+  // to have changed in it. Do not show that false change as the revision's cause.
   const isExpired = isOldest && summary.revision > 1 && change !== undefined;
   const cause = isExpired ? "the oldest stored revision" : isOwnCause ? summary.cause : describeChange(change);
   return { ...summary, objects: members.size, added, changed, removed: removed.length, cause };
@@ -74,9 +74,10 @@ async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevisi
 }
 
 /**
- * Returns the add-on's upgrades that were not applied, and so are not in any revision. `changedIn` is the last revision
- * that changed the add-on. A status that was written before that revision may still show its upgrade as `pending`, so the
- * flag is ignored in such a status.
+ * Returns the add-on's upgrades that were not applied, and so are not in any revision.
+ *
+ * `changedIn` is the last revision that changed the add-on. If the status is older than that revision, its `pending` flag is
+ * ignored: the flag may refer to the upgrade that the revision already records.
  */
 export async function unappliedOfAddon(
   ports: HistoryPorts,

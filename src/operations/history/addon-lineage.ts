@@ -143,14 +143,14 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
     throw new KeelsonError("Refused", message, { object: place });
   }
   const isOfOther = (key: string, { all, members }: AddonInRevision): boolean => all.has(key) && !members.has(key);
-  // Restore the target revision's objects, except those that now belong to another add-on. That exception does not apply if
-  // this add-on has no objects in the newest revision. The add-on may then have been renamed, and a rollback under its old
-  // name must still work.
+  // Restore the target revision's objects, except those that now belong to another add-on. If this add-on has no objects in
+  // the newest revision, restore them all. The "other" add-on may then be this one under a new name, and a rollback under
+  // the old name must still work.
   const restored = [...(target?.members.keys() ?? [])].filter(
     (key) => !newest?.members.size || !isOfOther(key, newest),
   );
-  // Roll back the add-on's current objects too, except those that it took over from another add-on. Such an object belonged
-  // to another add-on either in the target revision, or in the revision that introduced the object.
+  // Roll back the add-on's current objects too, except those that moved here from another add-on. An object has moved if
+  // another add-on owned it in the target revision, or in the revision that added the object.
   const introducing = (key: string): AddonInRevision | undefined =>
     stored[stored.findLastIndex(({ all }) => !all.has(key)) + 1];
   const undone = [...(newest?.members.keys() ?? [])].filter(

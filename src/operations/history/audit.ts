@@ -85,8 +85,8 @@ async function clusterPart(
 }
 
 /**
- * Whether the local journal contains the last change that the status reports. The instance name in the status does not
- * answer this: it names the last writer of the status, which may have changed no object.
+ * Whether the local journal contains the last change that the status reports. Comparing instance names would not work: the
+ * status names the instance that last wrote the status, and another instance may have made the change.
  */
 async function isWrittenHere(settings: Settings, { lastChange }: StatusReport): Promise<boolean> {
   if (lastChange === undefined) return false;

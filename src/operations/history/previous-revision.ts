@@ -54,8 +54,8 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
       ?.summary.revision ?? 0;
   const newest = all.at(-1)?.revision;
   const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn: latestIn(lineage) }));
-  // Start over if the leader stored a revision in the meantime. That revision may contain the newer version, which the
-  // history that was read above would then lack.
+  // Start over if the leader has stored a revision since `all` was read. If that revision records the add-on's newer
+  // version, both `all` and `hasNewer` may have missed the version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
   const rejectedVersions = [...new Set(lineage.flatMap(({ name }) => rejected?.get(name) ?? []))];
   const targetIn = (stored: readonly AddonInRevision[]): number | undefined =>
@@ -99,9 +99,12 @@ async function withoutEmptyChanges(
 }
 
 /**
- * Several consecutive revisions can contain the same add-on version. `revision` is the first of them, but may not be the
- * best to restore. It may still contain objects that were waiting to be pruned. It may also lack the `keelson.dev/masked`
- * annotation, if values were encrypted later. Returns the first revision that includes those later prunes and annotations.
+ * Chooses the best revision to restore among consecutive revisions with the same add-on version. `revision` is the first of
+ * them, and can have two flaws:
+ * - It still contains objects that were waiting to be pruned.
+ * - It lacks the `keelson.dev/masked` annotation, because values were encrypted later.
+ *
+ * Returns the first revision in which those prunes and annotations are complete.
  */
 function afterPrunes(stored: readonly AddonInRevision[], revision: number): number {
   const since = stored.filter(({ summary }) => summary.revision >= revision);

@@ -4,8 +4,8 @@ import type { HistoryPorts } from "./history-ports.ts";
 
 /**
  * Checks that `addon`, or all add-ons, can be rolled back to a revision. The revision must contain all their objects, and
- * the API server must still serve the objects' kinds. A kind is exempt if it was not served when the revision was stored
- * either.
+ * the API server must still serve the objects' kinds. Kinds that were already unavailable when the revision was stored are
+ * ignored.
  *
  * @throws KeelsonError `Refused` if the rollback is not possible
  */

@@ -27,8 +27,8 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
   );
   const isRejected = (version: AddonInRevision): boolean => rejected.some((each) => wasRejected(version, each));
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, version]) => {
-    // Versions that were rolled back automatically are normally skipped. Make an exception for the running version: if it
-    // runs despite such a rollback, a user may have restored it with `keelson resume`.
+    // Skip versions that were rolled back automatically, except the version that is running now. A user may have
+    // deliberately restored that version with `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
     const isAllowed = isRunning || !isRejected(version);
     return canRestore(version.members) && isApplied(stored, at) && !isContinued(stored, at, isRejected) && isAllowed;
@@ -37,8 +37,8 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
 }
 
 /**
- * Whether the version at `stored[at]` runs again after changes that do not count. For example, the source went from A to B
- * and back to A, but B was never applied, or was rolled back automatically.
+ * Whether the add-on returned to the version at `stored[at]`, with no usable version in between. For example, the source
+ * went from A to B and back to A, but B was never applied, or was rolled back automatically.
  */
 function isContinued(
   stored: readonly AddonInRevision[],
@@ -49,19 +49,19 @@ function isContinued(
   const returned = later.findIndex(
     ([index, each]) => canRestore(each.members) && outcomeOf(stored, index) !== "abandoned" && !isRejected(each),
   );
-  // To identify the version, use the last revision that contains it, not the first (`stored[at]`). An object may have moved
-  // to another add-on in between. That changes the version's digest, but does not count as a new version.
+  // Take the version's digest from the last revision that contains it, not from the first (`stored[at]`). The two digests
+  // differ if an object moved to another add-on in between, because such a move does not create a new version.
   const last = stored[(later[0]?.[0] ?? 0) - 1];
   const [before, after] = [last, later[returned]?.[1]].map((each) => each && storedVersionOf(each.name, each.members));
   return returned > 0 && before === after;
 }
 
 /**
- * Whether expired revisions may hide a version between `target` and `latest`. A rollback to `target` would then go back
- * further than the user expects.
+ * Whether a version between `target` and `latest` may be missing because its revisions have expired. A rollback to `target`
+ * would then go back further than the user expects.
  *
- * Such a gap can occur because the history keeps only an add-on's last few versions, and none once the add-on is
- * uninstalled. A much older revision can survive if another add-on needs it, while the revisions after it expire.
+ * The history keeps only an add-on's last few versions, and none once the add-on is uninstalled. But an old revision
+ * survives if another add-on needs it. For example, revision 3 may be kept for another add-on while 4 to 9 expire.
  */
 export function maySkipVersion(
   stored: readonly AddonInRevision[],

@@ -65,9 +65,9 @@ interface Content {
 }
 
 /**
- * ConfigMap contents with one key per file. Undefined if a file is not UTF-8, or if the files do not fit into one
- * ConfigMap. The files are never spread over several ConfigMaps, because those are not updated atomically. Keelson can
- * detect a missing or outdated ConfigMap only if the files are packed as a bundle.
+ * ConfigMap contents with one key per file. Undefined if a file is not UTF-8, or if the files do not fit into one ConfigMap.
+ * Several ConfigMaps are not updated atomically, so one of them could be missing or outdated. Keelson detects that only in
+ * the compressed bundle format, so this format is limited to one ConfigMap.
  */
 function asText(files: readonly DirectoryFile[]): readonly Content[] | undefined {
   const size = files.reduce((sum, { path, bytes }) => sum + path.length + bytes.length, 0);

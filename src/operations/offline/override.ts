@@ -79,8 +79,9 @@ function manualChange(evidence: Evidence, named: readonly string[]): ManualChang
   let patch = current;
   const isCurrent = isEmpty(current) ? isPaused && replicas !== undefined : isPaused || drift.length > 0;
   if (reverted !== undefined && !isCurrent) {
-    // Keelson has reverted the manual change, so rebuild the change from the status. Then merge in any manual change that
-    // is still on the live object: Keelson does not revert added fields, and the user may have added more since.
+    // Keelson has reverted the manual change, so rebuild the change from the status. Then merge in the manual changes that
+    // are still on the live object. These can be added fields, which Keelson does not revert, or edits made after the
+    // revert.
     const earlier = revertedChange(reverted);
     patch = createPatch(manifest, strategicMerge(strategicMerge(manifest, earlier.patch), current));
     notes.unshift(...earlier.notes);
@@ -111,8 +112,8 @@ function parseRecorded(patch = "null"): unknown {
 }
 
 /**
- * Returns a workload's replica count if a user has scaled it, but managedFields do not show this. That happens if the
- * manifest omits `replicas`: the API server then records no owner for the field when the workload is scaled.
+ * Returns the replica count of a workload that was scaled manually, if managedFields do not record the scaling. If the
+ * manifest omits `replicas`, the API server records no owner for that field when the workload is scaled.
  */
 function untrackedReplicas(manifest: KubeObject, live: KubeObject): number | undefined {
   const replicas = fieldOf(live.spec, "replicas");
@@ -125,8 +126,8 @@ function untrackedReplicas(manifest: KubeObject, live: KubeObject): number | und
 }
 
 /**
- * The override includes added fields only if kubectl or one of `editors` added them. Returns a note for each other field
- * manager that has added fields, to tell the user that these were omitted.
+ * Returns notes about the added fields that the override leaves out, one note per field manager. The override includes an
+ * added field only if kubectl or one of `editors` added it.
  */
 function omittedAdditions(manifest: KubeObject, { live, manager }: Evidence, editors: readonly string[]): string[] {
   const pathsWith = (...more: readonly string[]): readonly string[] =>

@@ -46,9 +46,9 @@ export function heldOfAddon(held: HeldReport, addon: string): HeldReport {
   };
   const listed = addons?.find(isOwn);
   if (listed !== undefined) return withFullDigest({ ...own, digest: listed.digest, addons: [listed] });
-  // No digest confirms only this add-on's deletions. This happens in a status from an earlier Keelson release, which stored
-  // no digest per add-on. It also happens in a plan, which does not know the add-on of a removed file. Fall back to the
-  // digest of all blocked prunes, but only if it would delete no other add-on's objects.
+  // The report has no digest for this add-on alone. Earlier Keelson releases stored none in the status, and a plan has none
+  // if it does not know a removed file's add-on. Fall back to the digest of all held prunes, but only if every object that
+  // it would delete belongs to this add-on.
   const covered = objects.filter(({ confirmable, foreign }) => confirmable && foreign !== true);
   const isSame = covered.length > 0 && covered.every((each) => isOwn(each) && !isData(each));
   return withFullDigest({ ...own, ...(digest !== undefined && leftOut === undefined && isSame && { digest }) });
@@ -121,8 +121,8 @@ function verdictOf(own: StatusReport): Pick<StatusReport, "summary" | "phase" | 
     leftOver: kept.filter(({ leftOver }) => leftOver).length,
     problems: problems.filter(({ file }) => file !== "").length,
   };
-  // If the add-on has no entry in the status, infer from its files whether it is in sync. Do not rely on the files if the
-  // status's list of add-ons was truncated. The omitted entry may report a pending version, which the files do not show.
+  // If the add-on has no entry in the status, infer from its files whether it is in sync. That is unreliable if the status's
+  // list of add-ons was truncated: the add-on's entry may have been cut, and only that entry would show a pending version.
   const isKnown = own.leftOut?.addons === undefined || own.asDeclared;
   const asDeclared =
     addon?.asDeclared ??

@@ -4,9 +4,9 @@ import type { OpenLoop } from "../apply/open-loop.ts";
 import type { PlanReport } from "../reports.ts";
 
 /**
- * Lists the add-ons that are in the cluster but not in the source. This includes add-ons whose deletion is blocked in this
- * cluster, for example by a pause, a rollback or a missing confirmation. In other clusters, the same source may delete
- * them. An add-on does not count as removed if all its objects have moved to other add-ons.
+ * Lists the add-ons that are in the cluster but not in the source. An add-on is listed even if a pause, a rollback or a
+ * missing confirmation blocks its deletion, because other clusters with the same source may not block it. An add-on is not
+ * listed if all its objects have moved to other add-ons.
  */
 export function removedAddons(
   { steps }: Pick<PlanReport, "steps">,
