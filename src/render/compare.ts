@@ -80,8 +80,9 @@ export function lastOfEach(objects: readonly ManifestObject[]): readonly Manifes
 }
 
 /**
- * Warns of each object that {@link lastOfEach} drops in favor of a different one from another template. That happens if a
- * template was renamed, and a copy over the chart has left the old file.
+ * Returns a warning if two templates of a chart render the same object with different content. {@link lastOfEach} keeps only
+ * the last one. This happens if a new chart version renames a template and is copied over the old version, so that both
+ * files exist.
  */
 export function describeShadowed(objects: readonly ManifestObject[]): readonly string[] {
   const last = byIdentity(objects);

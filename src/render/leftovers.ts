@@ -1,4 +1,5 @@
-// Rejects a package in which an editor, a merge or an incomplete copy has left something that Helm or kustomize would use.
+// Rejects a package with leftovers that Helm or kustomize would use: backups of templates, merge conflict markers, and
+// archives of old subchart versions.
 import { posix } from "node:path";
 import { KeelsonError } from "../errors/index.ts";
 import { describeMergeConflict, mergeConflictsIn } from "../manifest/index.ts";
@@ -19,13 +20,14 @@ const COPY = /(?: copy(?: \d+)?| - Copy| \(\d+\)|_(?:BACKUP|BASE|LOCAL|REMOTE)_\
 export function rejectLeftovers(base: string, files: Files): void {
   rejectBackups(base, files);
   rejectOldSubcharts(base, files);
-  // Skip documentation and stray files, because no template reads them.
+  // Skip documentation and files such as `.DS_Store` or `values.yaml.bak`, because no template reads them.
   for (const [path, bytes] of files)
     if (!path.endsWith(".md") && !isStrayFile(path)) rejectMergeConflict(posix.join(base, path), bytes);
 }
 
 /**
- * Rejects a file with conflict markers. If the file is not parsed, the markers would otherwise end up in an object.
+ * Rejects a file with merge conflict markers. Some files are copied into an object without being parsed, so no syntax error
+ * would reveal the markers.
  *
  * @throws KeelsonError `InvalidTemplate`
  */
@@ -37,8 +39,8 @@ export function rejectMergeConflict(path: string, { buffer, byteOffset, length }
 }
 
 /**
- * Rejects a backup of a template, as `sed -i.bak` or a merge leaves it. Helm would render the backup too: its objects would
- * replace the edited ones, and its hooks would run as well.
+ * Rejects a backup file in `templates/`, such as one from `sed -i.bak` or a merge. Helm would render the backup too: its
+ * objects would replace the edited ones, and its hooks would also run.
  */
 function rejectBackups(base: string, files: Files): void {
   const isBackup = (path: string): boolean => {
@@ -52,8 +54,8 @@ function rejectBackups(base: string, files: Files): void {
 }
 
 /**
- * Rejects more archives of a subchart than `Chart.yaml` asks for. Copying a new version over a chart leaves the old archive,
- * and Helm may then render the old subchart.
+ * Rejects a chart that has more archives of one subchart than `Chart.yaml` lists versions of it. This happens if a new chart
+ * version is copied over the old one. The old archive remains, and Helm may render it instead of the new one.
  */
 function rejectOldSubcharts(base: string, files: Files): void {
   const archives = [...files.keys()].flatMap((path) => {

@@ -55,8 +55,8 @@ export function withMaskedFields(
 
 /**
  * Masks the words of an error message that may encode a secret. `twin` is the error message of a second render, with
- * placeholders for the secrets. A word that is not also in `twin` is masked, unless it is an ordinary word or a file
- * position.
+ * placeholders for the secrets. Three kinds of word stay visible: words that also appear in `twin`, ordinary words, and file
+ * positions such as `a.yaml:3`.
  */
 export function withoutDifferingWords(message: string, twin: string): string {
   const shared = new Set(twin.split(" "));
