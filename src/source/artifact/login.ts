@@ -35,8 +35,8 @@ export class Login {
   #secrets: readonly string[] = [];
   /**
    * Whether a 404 should trigger a login. Some registries hide a private repository from anonymous requests by responding
-   * with 404 instead of 401. This flag is set at the start of each poll of the registry. It is cleared once a request ends
-   * with a response other than a temporary error, 401 or 403.
+   * with 404 instead of 401. The flag is true at the start of each poll of the registry, and false after the first completed
+   * request. A temporary error, a 401 or a 403 leaves it unchanged.
    */
   #mayBeHidden = true;
 

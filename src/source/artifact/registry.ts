@@ -91,9 +91,9 @@ export class Registry {
       const what = `${isTag ? "tag " : ""}${version} (${this.#login.describe(reply)})`;
       throw unavailable(`the registry has no ${what}: push it, or correct the reference`);
     }
-    // The GET succeeded although the HEAD gave no usable result, so this registry may not support HEAD. Stop using HEAD for
-    // a while, unless its failure has another explanation: a transient error, or a 401 or 403. In the latter case, the
-    // credentials may have been renewed between the two requests.
+    // HEAD gave no usable result but GET succeeded, so the registry may not support HEAD. Stop using HEAD for a while. Keep
+    // using it if it failed with a transient error. Also keep using it after a 401 or 403, because the credentials may have
+    // been renewed between the two requests.
     if (head !== undefined && !isTransient(head) && head.status !== 401 && head.status !== 403)
       this.#headFrom = clock.monotonic() + WITHOUT_HEAD_MS;
     const digest = digestOfContent(manifest);

@@ -290,8 +290,8 @@ export class DirectorySource implements Source {
     const scan = scanDirectory(this.#fileSystem, this.root, { role, environments: this.#selected });
     const now = this.#clock.monotonic();
     this.#scanMs = now - before;
-    // Date the changes to the latest file notification (`notifiedAt`) instead of to this scan. No file can have changed
-    // since then, or there would have been another notification.
+    // Use the time of the latest file notification as the time of the changes, instead of the time of this scan. Any later
+    // change would have caused another notification.
     this.#ledger.observe(scan, { now, changedAt: notifiedAt ?? now, wall: this.#clock.now() });
     if (this.#mustReread) this.#ledger.distrust(now);
     this.#mustReread = false;

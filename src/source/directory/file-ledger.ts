@@ -6,9 +6,9 @@ import type { ScannedFile, ScanResult } from "./scan.ts";
 /** How long a file that shrank, disappeared or lost an object stays listed in {@link FileLedger.reduced}, in milliseconds. */
 const REMEMBER_REDUCED_MS = 600_000;
 /**
- * The maximum duration of two kinds of wait:
- * - While any file is being written, a removed file's objects stay in snapshots, because they may be moving to the written
- *   file. If `settleMs` is longer than this constant, it is the maximum instead.
+ * The time limit for two kinds of wait:
+ * - A removed file's objects stay in snapshots while another file is being written, because they may be moving to that file.
+ *   The limit for this wait is never shorter than `settleMs`.
  * - While a file in `_environments` is changing, the changes to all other files wait too.
  */
 const VANISH_PATIENCE_MS = 10_000;

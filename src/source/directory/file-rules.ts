@@ -45,8 +45,8 @@ export function ruleFor(name: string): NameRule {
 }
 
 /**
- * The name of the empty key that records a ConfigMap's own name, so that the name shows up as a file in a mounted volume.
- * Large content is split over further ConfigMaps, `NAME-2` to `NAME-8`, and the key for `NAME` represents those too.
+ * Builds the name of a ConfigMap's marker key. The key has no content, and makes the ConfigMap's name visible as a file in a
+ * mounted volume. If large content continues in the ConfigMaps `NAME-2` to `NAME-8`, the key for `NAME` stands for them too.
  */
 export function originKey(namespace: string, name: string): string {
   return `${namespace}.${name}.keelson-configmaps`;

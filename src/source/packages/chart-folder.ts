@@ -32,8 +32,10 @@ export function chartFolder(tree: PackageFiles, folder: string): PackageFiles {
 }
 
 /**
- * Whether a tool has left this file in a chart: metadata of macOS, Windows or an editor, a temporary file of rsync, Helm or
- * `git mergetool`, or a backup of `Chart.yaml` or a values file. Other backups do not count, because a template may read them.
+ * Whether a file in a chart is a stray file, which some tool has left behind:
+ * - metadata of macOS, Windows or an editor
+ * - a temporary file of rsync, Helm or `git mergetool`
+ * - a backup of `Chart.yaml` or of a values file. Other backups are not stray files, because a template may read them.
  */
 export function isStrayFile(path: string): boolean {
   return isMacMetadata(path) || STRAY_FILES.some((pattern) => pattern.test(path));

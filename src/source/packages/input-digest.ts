@@ -58,9 +58,13 @@ export function digestsOfTree(descriptor: Descriptor, tree: PackageFiles): Input
 }
 
 /**
- * The input digest of a package, including its `valuesFrom` values. The chart values are merged before they are hashed. So
- * the digest stays the same if a value only moves, for example from a values file to a ConfigMap. It also ignores a chart's
- * stray files, which `InputDigests.input` has to cover for earlier Keelson releases. Undefined if the inputs cannot be read.
+ * The input digest of a package, including its `valuesFrom` values. Undefined if the inputs cannot be read.
+ *
+ * The chart values are merged before they are hashed. So the digest stays the same if a value only moves, for example from a
+ * values file to a ConfigMap.
+ *
+ * This digest ignores stray files in a chart, such as `.DS_Store`. `InputDigests.input` includes them, to stay compatible
+ * with earlier Keelson releases.
  */
 export function mergedInputOf(descriptor: Descriptor, tree: PackageFiles): Digest | undefined {
   try {

@@ -1,4 +1,5 @@
-// Finds the objects that a chart's templates or a kustomization's resources name literally, without rendering them.
+// Searches a chart's templates or a kustomization's resources for an object, without rendering them. Finds the object only
+// if its kind and name are written as literal text.
 import { FileError } from "../directory/file-system.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 

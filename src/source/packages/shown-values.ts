@@ -20,8 +20,8 @@ const SENSITIVE_KEY =
   /pass(?:word|phrase|wd)?s?$|secrets?$|tokens?$|credentials?$|(?:api|access|secret|private|license|account|tls)[-_.]?key$|^auth$/i;
 const SENSITIVE_TEXT = /:\/\/[^/\s]*:[^/\s]*@|PRIVATE KEY-----/;
 /**
- * Chart values are compared with secrets by substring search. A text shorter than this would match by accident, so it must
- * be equal instead.
+ * The minimum length for a substring match between a chart value and a secret. Shorter text would match by accident, so it
+ * counts only if both are equal.
  */
 const MIN_PART = 4;
 

@@ -88,9 +88,9 @@ export function withClusterValues(
   }
   return {
     ...found,
-    // The content of an optional reference is stored, for use if its object is deleted later. It is stored only when the
-    // package is rendered. So the input digest includes the key of each optional reference that has content. Adding such a
-    // reference then triggers rendering, even if the merged values stay the same.
+    // Add the key of each optional reference that has content to the input digest. A new optional reference then triggers a
+    // render, even if the merged values stay the same. That render is needed to store the reference's content, which Keelson
+    // uses if the ConfigMap or Secret is deleted later.
     ...withAdditions(found, additions, Object.keys(optionalValues)),
     filesInput: found.input,
     clusterLayers,
@@ -122,9 +122,9 @@ function withAdditions(
   const former = { ...written, clusterValues: inOrder };
   if (clusterTargets.length === 0 || mergedInputOf(former, tree) === mergedInputOf(descriptor, tree))
     return { input: formerInput, descriptor };
-  // The digest must change whenever Helm's values change. `inOrder` is not always enough for that: it lacks a `targetPath`
-  // value that a later values file overwrites. Helm still gets that value, because `targetPath` values are applied last. If
-  // `inOrder` lacks such a value, add the `targetPath` values to the digest.
+  // The digest must change whenever Helm's values change. If a later entry overwrites a `targetPath` value, `inOrder` loses
+  // that value. Helm still gets it, because `targetPath` values are applied last. In that case, add the `targetPath` values
+  // to the digest.
   const isCovered = equalJson(clusterTargets.reduce(withTarget, inOrder), inOrder);
   return { input: isCovered ? formerInput : digestOf([formerInput, clusterTargets]), descriptor, formerInput };
 }
