@@ -18,8 +18,8 @@ const FAULTS: readonly (readonly [string, FaultAction])[] = [
 ];
 
 /**
- * The daemon's startup requests. Each entry gets its own fault. A fault affects only a limited number of requests, so a
- * shared fault would hit only the first entries.
+ * The daemon's startup requests. Each entry gets its own fault, because a fault hits only a limited number of requests. With
+ * one shared fault, the first requests would use up that number.
  */
 const REQUESTS: readonly FaultMatch[] = [
   { path: /\/serviceaccounts\/default$/ },

@@ -120,9 +120,9 @@ export function watchCases({ admin, proxy, start }: ProxiedFixture): void {
     const files = { "a.yaml": file(...names.map((name) => configMap(name))) };
     const keelson = start(context, through, { set, env, files, kubectlOptions: "--request-timeout=120s" });
     await keelson.converged(admin(), 2);
-    // This test delays GET requests, so first make the daemon send some, by causing drift on each object. The daemon reads
-    // an object that is missing from a list response only if the object has drifted before. Otherwise it applies the object
-    // at once.
+    // This test delays the GET request that the daemon sends for an object that is missing from a list response. The daemon
+    // sends that request only if the object has drifted before; otherwise it applies the object at once. So first cause
+    // drift on each object.
     for (const name of names) {
       await admin().patch(configMapPath(name), { data: { a: "drift" } });
       await keelson.untilLogged(new RegExp(`${name} configured: drift`));
