@@ -68,8 +68,9 @@ describeWithControlPlane(
         await each(async (sequence, { after }) => {
           sequence.changeNode();
           await sequence.take(after);
-          // Copy the `after` changes to the second node too. They may happen to revert the release. The second node would
-          // then still have the release's files, and Keelson would treat those files as the newer ones.
+          // Copy the `after` changes to the second node too, because these random changes may happen to revert the release.
+          // Without the copy, the second node would keep the release's files, and Keelson would treat them as newer than the
+          // reverted ones.
           sequence.changeNode();
           sequence.upgrade();
           sequence.changeNode();

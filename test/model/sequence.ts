@@ -116,8 +116,9 @@ export class Sequence {
   /**
    * Corrupts one file on the node that {@link addNode} added, and returns a function that restores the file.
    *
-   * Keelson must still be able to tell that this node's files are older. For that, an intact file must declare an object
-   * that was since changed or removed on the first node. If no such file would be left, this method corrupts nothing.
+   * Keelson must still be able to tell that this node's files are older. So at least one file with an outdated object must
+   * stay intact. An object is outdated if it has since been changed or removed on the first node. Corrupts nothing if no
+   * file can be chosen that way.
    */
   breakFile(seed: number): () => void {
     const random = new Random(seed);
