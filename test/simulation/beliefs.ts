@@ -23,11 +23,14 @@ export class Beliefs {
    * revision, because that release keeps only the newest `--revisions` revisions.
    */
   mayLackVersions = false;
-  /** True if the revisions were ever lost while an add-on ran another version than the one in the source. */
+  /**
+   * True if the stored revisions were ever lost while the cluster may have differed from the source, for example during a
+   * pause. The version that was running then may be missing from the revisions.
+   */
   hasLostUnapplied = false;
   /**
-   * Add-ons whose objects were deleted by a rollback of all add-ons to an earlier revision. Keelson does not treat that as
-   * an uninstall. If such an add-on comes back, it is therefore upgraded and runs no install hook.
+   * Add-ons that were deleted when all add-ons were rolled back to an earlier revision. Keelson does not treat that as an
+   * uninstall. So if such an add-on comes back, Keelson treats it as an upgrade and runs no install hook.
    */
   readonly deletedByRollback: Set<string> = new Set();
   /**
@@ -41,8 +44,8 @@ export class Beliefs {
    */
   readonly lineage: Map<string, string[]> = new Map();
   /**
-   * The revisions so far, as pairs of numbers: the undisturbed run's, then the disturbed run's. The two revisions of a pair
-   * were current at the same moment.
+   * The revision numbers so far. Each entry has the current revision of both runs at one moment: first the undisturbed
+   * run's, then the disturbed run's.
    */
   readonly revisions: (readonly number[])[] = [];
 

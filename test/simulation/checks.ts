@@ -160,8 +160,9 @@ const isUpgrade = ({ key, what }: Effect): boolean =>
   what === "succeeded" || (what !== "deleted" && /^(Secret|Deployment)\//.test(key));
 
 /**
- * Whether this Deployment changed because a pre hook timed out. Keelson blocks an add-on's changes during the hook, but only
- * for ten minutes if the hook's Pod never starts. That time can run out while the simulation is changing another add-on.
+ * Whether this Deployment changed because a pre hook timed out. Keelson blocks an add-on's changes while the hook runs. If
+ * the hook's Pod never starts, the block ends after ten minutes. By then, the simulation may be in a step for another
+ * add-on.
  */
 function endsWaitForHook({ cluster }: World, { key, addon, at }: Effect): boolean {
   const hook = cluster.effects.all.findLast((each) => each.addon === addon && each.what === "started");

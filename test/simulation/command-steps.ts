@@ -31,8 +31,8 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
   const running = simulation.running(addon);
   if (isRemoved || hasTypo || beliefs.isHeld(addon.id) || addon.after !== undefined || lineage.at(-1) !== running)
     return undefined;
-  // Make no prediction if Keelson may once have rolled the previous version back automatically. `keelson rollback` never
-  // chooses such a version as its target, even if `keelson resume` has since applied it again.
+  // Make no prediction if the previous version may have been rolled back automatically at some point. `keelson rollback`
+  // never returns to such a version, even if `keelson resume` has since applied it again.
   const mayBeRejected =
     has(addon, "auto-rollback") && /image|invalid|post-/.test(releaseOf(lineage.at(-2) ?? "v0/good").flaw ?? "");
   if (running === stampOf(source, addon.id)) return mayBeRejected ? undefined : lineage.at(-2);
@@ -41,7 +41,8 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
 
 async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   // A chart that once ran in a mistyped namespace has an extra version in the disturbed run, so the two runs could roll back
-  // to different versions. Continue only if the target is predictable, which means that it is newer than that mistake.
+  // to different versions. Continue only if `rollbackTarget` can predict the target. It predicts only versions that are
+  // newer than the extra one.
   if (simulation.beliefs.misplaced.has(addon.id) && rollbackTarget(simulation, addon) === undefined) return;
   // Skip a pinned add-on that was once uninstalled, because Keelson may have deleted the revisions with its earlier
   // versions.
@@ -98,7 +99,8 @@ async function rollbackSet(simulation: Simulation, back: number): Promise<void> 
  * changes in both runs of the simulation.
  */
 async function rollbackFar(simulation: Simulation, addon: Addon): Promise<void> {
-  // A preview masks passwords. If one run has lost old versions, two versions that differ only in them would look equal.
+  // Skip a chart with a generated password if one run may have lost old versions. `--dry-run` masks passwords, so the two
+  // runs could show the same changes and still roll back to different passwords.
   if (simulation.beliefs.mayLackVersions && has(addon, "generated")) return;
   const targets = await simulation.both(async (world) => {
     const { code, out } = await world.keelson(["history", world.nameOf(addon), "-o", "json"]);

@@ -51,7 +51,8 @@ async function revertAfterKill(simulation: Simulation, addon: Addon): Promise<vo
   const { source, disturbed: world, machine, beliefs } = simulation;
   const { release } = source.addons[addon.id]!;
   if (!simulation.runsCleanly(addon)) return;
-  // A real control plane does not report writes, so the leader could not be killed in time.
+  // Skip this step on a real control plane. It does not call `onWrite`, which is needed to kill the leader at the right
+  // moment.
   if (beliefs.isHeld(addon.id) || !machine.reportsWrites) return;
   const { leader } = world;
   const record = `/secrets/${renderName("", world.nameOf(addon))}`;
@@ -113,8 +114,8 @@ async function lend(simulation: Simulation, addon: Addon): Promise<void> {
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   const isRunning = simulation.running(addon)?.includes("/extra/") === true;
   if (!release.extra || !isRunning || isRemoved || hasTypo || beliefs.isHeld(addon.id)) return;
-  // Skip a broken version that a user may have reapplied with `keelson resume` after its automatic rollback. Moving an
-  // object out of the add-on creates a new version, which Keelson would roll back again.
+  // Skip a broken version if a user may have reapplied it with `keelson resume` after an automatic rollback. Moving an
+  // object out of the add-on creates a new version. That version is still broken, so Keelson would roll it back too.
   if (release.flaw !== undefined && has(addon, "auto-rollback") && !beliefs.isRejected(source, addon.id)) return;
   await withLayout(simulation, addon, { lendsExtra: true }, () => machine.sleep(9_000));
 }
@@ -202,7 +203,8 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
   "revert-after-kill": {
     law: "Undo",
     weight: 2,
-    // Skip charts with a pre-upgrade hook, which would rightly run before the render is stored as active.
+    // Skip charts with a pre-upgrade hook. Keelson runs that hook before it stores the render as active, so the hook would
+    // run before the leader is killed.
     fits: (addon) => addon.kind === "chart" && !has(addon, "pre-hooks"),
     play: revertAfterKill,
   },

@@ -20,10 +20,9 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
   const fresh = Math.floor(machine.now());
   const { beliefs, source: current, addons } = simulation;
   const isBroken = ["render", "slow-render", "pre-fails", "pre-hangs"].includes(how);
-  // Do not add a broken chart while a manifest file is unreadable or a prune is blocked. In those states an object may be
-  // missing from the source, and Keelson assumes that it may have moved into any changed add-on, including the new chart.
-  // The object's deletion would rightly wait for that chart. Only the disturbed run has the chart, so the two runs would
-  // differ.
+  // Do not add a broken chart while a manifest file is unreadable or a prune is blocked. An object may then be missing from
+  // the source. Keelson assumes that such an object may have moved into any changed add-on, so its deletion would wait for
+  // the broken chart. Only the disturbed run has that chart, so the two runs would differ.
   const isUnreadable = addons.some((each) => !isPackage(each) && current.addons[each.id]!.hasTypo);
   if (isBroken && (isUnreadable || (await disturbed.status())?.held.objects.length)) return;
   if (how === "gone") {
@@ -40,8 +39,8 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
       await machine.sleep(3_000);
     }
   } else if (!beliefs.isSetPinned) {
-    // Upgrade the extra chart, which is not under test, only while the add-ons are not all pinned. Otherwise
-    // `keelson resume` would apply this upgrade together with the changes under test, and the upgrade could affect them.
+    // Upgrade the extra chart, which is not under test. Skip this after a rollback of all add-ons: `keelson resume` would
+    // apply the upgrade together with the changes under test, and the upgrade could affect them.
     const addon: Addon = { id: NEIGHBOUR, kind: "chart", traits: ["pre-hooks", "crds", "generated"] };
     const release = {
       version: fresh,
@@ -81,8 +80,8 @@ const heldIn = async (world: World): Promise<readonly string[]> =>
   (await world.status())?.held.objects.map(({ object }) => `${object.kind}/${object.name}`) ?? [];
 
 /**
- * Checks that the leader, whose files are outdated, keeps reconciling the Deployments after the other nodes have lost their
- * files. The check fails if the status lists a Deployment as a blocked prune, unless it was already in `before`.
+ * Checks that a leader with outdated files keeps reconciling the Deployments after the other nodes have lost their files.
+ * The status must list no new Deployment as a blocked prune. `before` has the prunes that were already blocked.
  */
 async function requireReconciled(simulation: Simulation, world: World, before: readonly string[]): Promise<void> {
   const dropped = (await heldIn(world)).filter((key) => key.startsWith("Deployment/") && !before.includes(key));
@@ -313,8 +312,9 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     play: (simulation, _, { how, n }) => {
       const { disturbed: world, beliefs } = simulation;
       if (how === "lease") return world.elect(followers(world)[0] ?? world.leader);
-      // Keelson checks a restored render against the live objects. If they are from a version whose revision was lost, it
-      // rightly asks for `keelson adopt`.
+      // Kill the leader instead of restoring a backup if the running version may be missing from the stored revisions. After
+      // a restore, Keelson checks each stored render against the live objects. It could not verify that version, and would
+      // ask for `keelson adopt`.
       const isUnverifiable = beliefs.hasLostUnapplied && !isPlain(simulation);
       return how === "kill" || isUnverifiable ? crash(world, n!) : restoreState(world);
     },

@@ -90,8 +90,8 @@ export async function checkPlan(
     releaseOf(world.cluster.effects.running(id) ?? "v0/good").flaw,
   ]);
   if (flaws.some((flaw) => flaw !== undefined && flaw !== "slow-hook")) return;
-  // Keep only the objects whose changes the simulation records. That excludes the ConfigMaps of `valuesFrom`, whose names
-  // end with a hash, because they are in another namespace.
+  // Keep only the objects whose changes the simulation records. It does not record the `valuesFrom` ConfigMaps, because they
+  // are in another namespace. They are recognized by the hash at the end of their names.
   const isObserved = (line: string): boolean =>
     new RegExp(
       `^(ConfigMap|Secret|Deployment|Job|PersistentVolumeClaim)/(claim|settings|${addons.map(({ id }) => id).join("|")})\\b`,

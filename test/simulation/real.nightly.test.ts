@@ -1,5 +1,5 @@
-// Runs the simulation's random step sequences in real time, with the real Helm, kustomize and sops. Of the two clusters
-// that are compared, the one with injected disturbances has a real control plane.
+// Runs the simulation's random step sequences in real time, with the real Helm, kustomize and sops. The simulation compares
+// two clusters. The one that gets the disturbances, such as failovers, has a real control plane.
 import { expect, it } from "vitest";
 import { findBinaries } from "../control-plane/index.ts";
 import { hasPrograms } from "../delivery/programs.ts";

@@ -39,8 +39,8 @@ async function emptyFile(simulation: Simulation, addon: Addon, how: string): Pro
 }
 
 /**
- * Upgrades an add-on and rolls it back. With `reverted`, also reverts the files. Then runs `keelson refresh` while the add-on
- * is still pinned, followed by `keelson resume`. Checks that the password changes exactly once.
+ * Upgrades an add-on and rolls it back. If `how` is "reverted", also reverts the files. Then runs `keelson refresh` while
+ * the rollback still pins the add-on, followed by `keelson resume`. Checks that the password changes exactly once.
  */
 async function refreshUnderPin(simulation: Simulation, addon: Addon, how = "reverted"): Promise<void> {
   if (!isIdle(simulation)) return;
@@ -72,8 +72,8 @@ async function rollBackFailedHook(simulation: Simulation, addon: Addon, flaw: st
 }
 
 /**
- * Lets two upgrades be rolled back automatically, returns the files to the first of them, and runs `keelson resume`. That
- * must retry the version in the files.
+ * Makes two broken upgrades, which Keelson rolls back automatically. Then reverts the files to the first broken version and
+ * runs `keelson resume`. Checks that Keelson tries that version again.
  */
 async function resumeEarlierRejection(simulation: Simulation, addon: Addon): Promise<void> {
   if (!isIdle(simulation)) return;
@@ -91,8 +91,11 @@ async function resumeEarlierRejection(simulation: Simulation, addon: Addon): Pro
 }
 
 /**
- * Lets an upgrade be rolled back automatically, and runs `keelson resume` while the files contain another version. That version
- * waits behind a user's pin, or behind its failed pre hook. Checks that the rejected version is still refused when it returns.
+ * Checks that resuming a fix does not unblock the broken version that came before it:
+ * 1. Makes a broken upgrade, which Keelson rolls back automatically.
+ * 2. Puts a newer version into the files. It is not applied, because a user has pinned the add-on or its pre hook fails.
+ * 3. Runs `keelson resume`, and upgrades once more.
+ * 4. Reverts the files to the broken version. Keelson must not apply it.
  */
 async function resumeFix(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   if (!isIdle(simulation)) return;
@@ -130,8 +133,9 @@ async function returnDuringUninstall(simulation: Simulation, addon: Addon): Prom
 }
 
 /**
- * Removes a chart while another add-on's Deployment uses its ConfigMap, which holds that deletion. The chart's hook Secret
- * must stay meanwhile. The chart then returns, unchanged or upgraded, and the general checks require its install hook.
+ * Removes a chart while another add-on's Deployment uses the chart's ConfigMap, so that Keelson blocks the ConfigMap's
+ * deletion. Checks that the Secret which the chart created as a hook is not deleted meanwhile. Then restores the chart,
+ * unchanged or upgraded. The checks that run after every step verify that its install hook runs.
  */
 async function returnWhileHeld(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { source, addons, worlds } = simulation;
@@ -213,8 +217,9 @@ async function abandonUninstall(simulation: Simulation, addon: Addon): Promise<v
 }
 
 /**
- * Reverts one or two upgrades that have not reached the chart's Deployment, because the Deployment is paused or the API server rejects
- * it. The Pods still run the earlier version, so that version must keep its password and run no hook.
+ * Makes one or two upgrades that do not reach the chart's Deployment, because the Deployment is paused or the API server
+ * rejects it. Then reverts them. The Pods have run the earlier version all along, so the revert must keep the password and
+ * run no hook.
  */
 async function revertPartialUpgrade(simulation: Simulation, addon: Addon, { how = "", n = 0 }: Step): Promise<void> {
   if (!isIdle(simulation)) return;
@@ -224,7 +229,8 @@ async function revertPartialUpgrade(simulation: Simulation, addon: Addon, { how 
   if (how === "paused") await simulation.command(["pause", deployment]);
   for (let count = 0; count <= n % 2; count += 1) await upgrade(simulation, addon, how === "paused" ? "version" : how);
   const mark = calm.cluster.effects.all.length;
-  // Sometimes edit the override in the same change. Overrides of objects are not part of a chart's input.
+  // Sometimes change the replica override along with the revert. It is still a revert, because a chart's version does not
+  // depend on overrides of its objects.
   const { replicas } = source.addons[id]!;
   await change(simulation, n < 3 ? source : changed(source, id, { replicas: 1 + (replicas % 3) }), addon);
   await simulation.settle();
@@ -236,8 +242,10 @@ async function revertPartialUpgrade(simulation: Simulation, addon: Addon, { how 
 }
 
 /**
- * Upgrades a package and edits its override in one change. The upgrade may have to wait for a pause. If the package has a
- * dependency, that is upgraded too, and the override is removed. Neither change may reach the old version.
+ * Upgrades a package and edits its override in one change. Checks that the override's change is never applied to the old
+ * version, even if the upgrade has to wait:
+ * - If `how` is "paused", the package is paused during the change.
+ * - If the package has a dependency, the dependency is upgraded too. In this case the edit removes the override.
  */
 async function upgradeWithOverride(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   if (!isIdle(simulation)) return;
@@ -263,7 +271,9 @@ async function upgradeWithOverride(simulation: Simulation, addon: Addon, how: st
   simulation.require(!isOld, "Prediction/override", `the edited override of ${id} was applied to its old version`);
 }
 
-/** In the disturbed run, adds a file that a tool has left in a chart's folder, or removes it again. */
+/**
+ * In the disturbed run, adds a stray file such as `.DS_Store` to a chart's folder. Removes the file if it is already there.
+ */
 async function leaveStrayFile(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   const { disturbed } = simulation;
   const layout = disturbed.layoutOf(addon);

@@ -137,7 +137,7 @@ export class Simulation {
     return this.calm.cluster.effects.running(id);
   }
 
-  /** Whether the add-on is in the source, has no flaw or typo, and runs in the source's version. */
+  /** Whether the cluster runs the add-on's version from the source, and that version has no injected defect or typo. */
   runsCleanly(addon: Addon): boolean {
     const { release, isRemoved, hasTypo } = this.source.addons[addon.id]!;
     return this.running(addon) === stampOf(this.source, addon.id) && !release.flaw && !isRemoved && !hasTypo;

@@ -149,9 +149,9 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { id } = addon;
   const stamp = simulation.running(addon);
   if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id)) return;
-  // Skip an add-on that was uninstalled and may be running only because a rollback recreated its objects. Restoring its
-  // files would be a new installation, not an undo. The add-on can be in this state even after its pin has ended, if the
-  // version in the source cannot be installed.
+  // Skip an uninstalled add-on if a rollback may have recreated its objects. Restoring its files would be a new
+  // installation, not an undo. The recreated objects can outlast the rollback's pin: they stay if the version in the source
+  // cannot be installed.
   const last = calm.cluster.effects.all.findLast(({ key }) => key === `Deployment/${id}`);
   const mayBeRestored = beliefs.isPinned(id) || (last?.what === "created" && stamp !== stampOf(source, id));
   if (wasUninstalled(calm, addon) && mayBeRestored) return;
@@ -189,7 +189,7 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
     const isPost = (effect: Effect): boolean => effect.key === `Job/${id}-post` && effect.stamp === stamp;
     const { all } = world.cluster.effects;
     const owesHook = !all.some((each) => isPost(each) && each.what === "succeeded" && !own.includes(each));
-    // The retry of a failed hook may fall due before Keelson has noticed the new files.
+    // Also allow a retry of the reverted version's failed hook, if it starts before Keelson has noticed the revert.
     const isLastRetry = (effect: Effect): boolean =>
       effect.what === "started" && effect.stamp !== stamp && effect.at < noticedAt;
     const effects = own

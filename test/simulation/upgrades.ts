@@ -8,8 +8,10 @@ import { change, edited } from "./source-steps.ts";
 
 /**
  * Runs the previous Keelson release for a while on the leader of the `disturbed` cluster. Unless `how` is "idle", that
- * leader also upgrades an add-on. With "image", it rolls that upgrade back automatically, and the files are reverted once the
- * current release leads again.
+ * leader also upgrades an add-on.
+ *
+ * If `how` is "image", the upgrade has a missing image, so the leader rolls it back automatically. The step then reverts the
+ * files, after the current Keelson release is the leader again.
  */
 async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }: Step): Promise<void> {
   const { disturbed: world, machine, source } = simulation;
@@ -28,7 +30,8 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   await world.stop(leader);
   world.start(leader);
   // The previous Keelson release deletes old revisions when it stores a new one, so earlier versions of any add-on may be
-  // gone. With "idle" it stores one only beside a broken chart, for whose files it computes another digest.
+  // gone. If `how` is "idle", it stores a revision only if the extra chart (not under test) is broken. The two releases
+  // compute different digests for that chart's files, so the files look changed.
   if (how !== "idle" || simulation.beliefs.hasBrokenNeighbour) simulation.beliefs.mayLackVersions = true;
   if (how !== "image") return;
   await simulation.settle();

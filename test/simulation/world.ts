@@ -45,8 +45,8 @@ export class World {
   readonly checkout: Node = { name: "checkout", files: {}, isDown: false };
   readonly layouts: Map<string, Layout> = new Map();
   /**
-   * Maps an add-on's id to its name in the status, for add-ons whose name may not match the current files. These are removed
-   * add-ons and, after a rollback of the whole set, all add-ons. A rollback may restore an earlier name.
+   * Maps an add-on's id to its name in the status, if the current files may not give that name. This applies to removed
+   * add-ons. After a rollback of all add-ons it applies to every add-on, because the rollback may restore an earlier name.
    */
   readonly removedAs: Map<string, string> = new Map();
   /** The files of extra add-ons that exist in this cluster but not in the one it is compared with. The keys are arbitrary. */
