@@ -118,8 +118,9 @@ function isReplaced({ record, situation }: PackageState): boolean {
   if (returnsToChosen(record, situation)) return true;
   // The rollback's revision may contain the active render itself. That render can then take over from the revision without
   // changing any object, so it does not count as replaced.
-  const runs = record.active?.id !== undefined && record.active.id === situation.running?.renders?.[record.name];
-  return !runs && (isRefreshed(record, situation) || (record.next?.input ?? "") === situation.found?.input);
+  const [{ name, active, next }, { running, found }] = [record, situation];
+  if (running === undefined || (active?.id !== undefined && active.id === running.renders?.[name])) return false;
+  return isRefreshed(record, situation) || (next !== undefined && next.input === found?.input);
 }
 
 /** A render's id. For a chart it is computed, because a plan's render is not stored and so has no id yet. */
