@@ -66,8 +66,7 @@ export async function writePin(
   const ended = removing(own, (entry) => [addon, ...aliases].some((name) => pinsOf(name)(entry)));
   const key = addon === undefined ? CONTROL_KEYS.setPin : addonKey("pin", addon);
   const replaced = parseControl(own).pins?.find((each) => addon !== undefined && each.addon === addon);
-  const wasRejected = replaced?.rejected ?? replaced?.wasRejected;
-  const pin = { revision, addon, by, at, reason, objects: ifStorable(objects), wasRejected };
+  const pin = { revision, addon, by, at, reason, objects: ifStorable(objects), unresumed: replaced?.unresumed };
   await request({ client, signal }, names, { ...ended, [key]: pin });
 }
 
@@ -158,6 +157,7 @@ export function writeAutomaticPin(
         members: ifStorable(pin.members),
         by: AUTOMATIC,
         rejected,
+        unresumed: rejected.filter((each) => barred.includes(each) || inputs.includes(each)),
       },
       // Remove the failed version's digests from `barred`, so that only the pin blocks that version. A user can then allow
       // the version again just by removing the pin.
@@ -180,13 +180,13 @@ export function retargetPin(
   names: SetNames,
   { pin, retried }: { readonly pin: Pin; readonly retried: readonly Digest[] },
 ): Promise<boolean> {
-  const { addon = "", wasRejected = [], rejected = wasRejected } = pin;
-  const barred = rejected.filter((each) => !retried.includes(each));
-  return compareAndSwap(term, names, ({ pins = [], rejected: all }) =>
-    pins.some((each) => each.addon === addon && isSamePin(each, pin))
-      ? { [addonKey("rejected", addon)]: { addon, rejected, barred, versions: all?.get(addon)?.versions } }
-      : undefined,
-  );
+  const { addon = "", unresumed = [] } = pin;
+  return compareAndSwap(term, names, ({ pins = [], rejected: all }) => {
+    if (!pins.some((each) => each.addon === addon && isSamePin(each, pin))) return undefined;
+    const { rejected = unresumed, versions } = all?.get(addon) ?? {};
+    const barred = unresumed.filter((each) => !retried.includes(each));
+    return { [addonKey("rejected", addon)]: { addon, rejected, barred, versions } };
+  });
 }
 
 /**

@@ -124,8 +124,11 @@ export interface Pin extends Authored {
   readonly objects?: readonly string[];
   /** For an automatic rollback: the shortened digests of the rejected version's objects. */
   readonly members?: readonly string[] | undefined;
-  /** If a user's pin has replaced an automatic pin: the automatic pin's `rejected` list. */
-  readonly wasRejected?: readonly string[];
+  /**
+   * The digests in `rejected` that no user had allowed again when the automatic rollback began. A user's pin that replaces
+   * an automatic pin keeps this list.
+   */
+  readonly unresumed?: readonly string[];
 }
 
 /** The target of a pause: one object, or everything that an add-on or a file declares. */
@@ -274,7 +277,7 @@ const ADDON_PIN = v.object({
   addon: v.string(),
   rejected: v.exactOptional(TEXTS),
   members: v.exactOptional(TEXTS),
-  wasRejected: v.exactOptional(TEXTS),
+  unresumed: v.exactOptional(TEXTS),
   objects: v.exactOptional(TEXTS),
 });
 const REJECTIONS = v.object({

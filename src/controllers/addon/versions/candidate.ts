@@ -20,7 +20,7 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
   const progress = {
     ...progressOf(view),
     ...(view?.isPaused === true && { isPaused: true }),
-    ...(pin && view?.keys && { filesKey: view.keys.files }),
+    ...(pin && view?.keys && (view.state !== "failed" || view.stage !== undefined) && { filesKey: view.keys.files }),
   };
   if (directory.staleOverrides.has(addon))
     return {

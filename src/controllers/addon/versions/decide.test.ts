@@ -89,7 +89,19 @@ const ROWS: readonly Row[] = [
     name: "5: nor are files that still change",
     record: { pin: AUTOMATIC },
     facts: { isSettled: false },
+    result: [at(3, true), "rolled-back", "activates"],
+  },
+  {
+    name: "5: a pending fix blocks the rejected version",
+    record: { pin: { ...AUTOMATIC, unresumed: ["bad"] } },
+    candidate: { ...stuck("hooks"), filesKey: "fix" },
     result: [at(3, true), "rolled-back", "activates", "retarget"],
+  },
+  {
+    name: "5: but not a version that was resumed before",
+    record: { pin: { ...AUTOMATIC, unresumed: [] } },
+    candidate: { ...stuck("hooks"), filesKey: "fix" },
+    result: [at(3, true), "rolled-back", "activates"],
   },
   {
     name: "5: nor is a fix before its pre hooks",
@@ -119,7 +131,7 @@ const ROWS: readonly Row[] = [
     name: "7: a new version ends no automatic pin while the package is paused",
     record: { active: at(3, true), pin: AUTOMATIC },
     candidate: { ...offered("new"), isPaused: true },
-    result: [at(3, true), "rolled-back", "activates", "retarget"],
+    result: [at(3, true), "rolled-back", "activates"],
   },
   {
     name: "9: one resume is enough for it",

@@ -54,7 +54,7 @@ export interface Candidate {
   readonly digests?: CandidateDigests | undefined;
   /** True if the package is not rendered, because a version with the same files and values was rolled back before. */
   readonly isRefused?: boolean;
-  /** For a package: the digest of its current files and values, whether or not they are rendered. */
+  /** For a package: the digest of its current files and values, unless they are invalid or fail to render. */
   readonly filesKey?: Digest | undefined;
   /** The package is missing from the source but is not uninstalled yet, so it may return. */
   readonly isAway?: boolean | undefined;
@@ -214,7 +214,7 @@ function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick
   const { isReady, digests, filesKey } = candidate;
   const own = isReady ? [digests?.input, digests?.declared, digests?.render, digests?.key] : [filesKey];
   if (own.every((each) => each === undefined)) return {};
-  const all = pin?.rejected ?? pin?.wasRejected ?? [];
+  const all = pin?.unresumed ?? [];
   const isOutdated = all.some((each) => own.includes(each) === rejected.includes(each));
   return isOutdated ? { action: "retarget", retried: all.filter((each) => own.includes(each)) } : {};
 }
