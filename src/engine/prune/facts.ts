@@ -48,9 +48,12 @@ export interface PruneFacts {
   readonly policies?: Pick<RemovalPolicies, "of">;
   readonly order?: RemovalOrder | undefined;
   /**
-   * Returns the unapplied manifests that may have to be applied before `object` is pruned. Default: none. They are:
-   * - the manifests that were edited in the same source change that removed `object`;
-   * - a pending version of another add-on, if its files mention `object`. The object may be moving to that add-on.
+   * Returns the source changes that are not applied yet, and so can delay the prune of `object`:
+   * - manifests that were edited in the source change that removed `object`;
+   * - manifests of the object's own add-on that were edited after that change;
+   * - a pending version of another add-on, if it may add objects and its files mention `object`, which may be moving there.
+   *
+   * If this function is omitted, no unapplied change delays a prune.
    */
   readonly unappliedWith?: (object: Removed) => readonly Unapplied[];
   /** Returns the sequence number of the source change that removed an object. */

@@ -6,7 +6,8 @@ import type { DryRun, DryRunContext } from "./take-over-dry-run.ts";
 export interface Renders {
   readonly renderer: Renderer;
   /**
-   * Runs Helm or kustomize at most once for each value of `isUpgrade`. In a plan, each object lists its `generated` fields.
+   * Renders the package with Helm or kustomize, and caches the result for each value of `isUpgrade`. For a plan, a chart is
+   * rendered twice. The fields that differ, such as random passwords, are listed in their object's `generated.fields`.
    */
   first(isUpgrade: boolean): Promise<Render>;
   /**
