@@ -69,3 +69,20 @@ describe("a rollback of plain manifests", () => {
     expect((await run("rollback db.yaml --yes")).err).toContain("no earlier version");
   });
 });
+
+it("a plan warns that a rejected version which has returned will be pinned", { timeout: 60_000 }, async () => {
+  const { run, write, client } = await cluster({}, { KEELSON_ROLLBACK_AFTER: "1s" });
+  const node = { metadata: { name: "a" }, status: { conditions: [{ type: "Ready", status: "True" }] } };
+  await client.raw("POST", "/api/v1/nodes", { body: JSON.stringify({ apiVersion: "v1", kind: "Node", ...node }) });
+  const invalid = map("bad").replace("{v:", '{"no key!": a, v:');
+  for (const text of [map("one"), invalid, map("two")]) {
+    write({ "db.yaml": text });
+    await run("apply DIR --wait --timeout 15s");
+  }
+
+  write({ "db.yaml": invalid });
+
+  expect(JSON.parse((await run("plan DIR -o json")).out).warnings).toEqual([
+    { addon: "db.yaml", message: expect.stringMatching(/rolled back before.* pinned to revision \d+$/) },
+  ]);
+});

@@ -8,6 +8,7 @@ type Warnings = NonNullable<PlanReport["warnings"]>;
 /**
  * Collects the warnings for a plan. They are about:
  * - upgrades that automatic rollback would not protect;
+ * - versions that were rolled back before, and so are not applied;
  * - stuck StatefulSet Pods;
  * - objects that a paused kustomization drops;
  * - charts that may render more objects once this plan has added an API, such as a CRD.
@@ -32,10 +33,20 @@ export async function planWarnings(
   const stuck = await stuckPods.preview(({ key }) => restarted.has(key));
   return [
     ...unprotected.flat(),
+    ...ofRejectedVersions(parts),
     ...stuck.map(([addon, message]) => ({ addon, message })),
     ...ofPausedDrops(parts),
     ...(await ofNewApis(parts, steps, signal)),
   ];
+}
+
+function ofRejectedVersions({ versions, healthy }: SetParts): Warnings {
+  return [...versions.decisions.all].flatMap(([addon, { action }]) => {
+    const revision = action === "pin" ? healthy.get(addon)?.revision : undefined;
+    if (revision === undefined) return [];
+    const message = `this version was rolled back before, so it is not applied: the add-on will be pinned to revision ${revision}`;
+    return [{ addon, message }];
+  });
 }
 
 function ofPausedDrops({ packages }: SetParts): Warnings {
