@@ -250,7 +250,8 @@ export class NodeSets {
     before: NotedDirectory | undefined,
     nodes: OwnConfigMap | undefined,
   ): Record<string, string> {
-    const { [this.#ports.node]: replaced = now.digest, ...others } = nodes?.data ?? {};
+    // This node has no entry if the ConfigMap was lost while the node was a follower.
+    const { [this.#ports.node]: replaced = (before ?? now).digest, ...others } = nodes?.data ?? {};
     // An unchanged `filesSequence` means that the files are the same, so nothing is outdated. The digest then differs only
     // because a package's input digest was replaced by an equivalent one (see `withAlias`).
     if (!this.#ports.isLeading() || before?.filesSequence === now.filesSequence || replaced === now.digest) return {};
