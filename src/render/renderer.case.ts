@@ -1,0 +1,20 @@
+import { readdirSync } from "node:fs";
+import { expect } from "vitest";
+import { type ChartContext, type Rendered, Renderer, type RenderSettings } from "./index.ts";
+import { type Files, folderOf, PROGRAMS, packageOf } from "./packages.case.ts";
+
+const never = new AbortController().signal;
+
+/** Renders a package with the real programs, and checks that no temporary file is left. */
+export async function render(
+  spec: object,
+  files: Files,
+  { signal = never, client, ...settings }: Partial<RenderSettings> & ChartContext & { signal?: AbortSignal } = {},
+): Promise<Rendered> {
+  const [found, TMPDIR] = [await packageOf(spec, files), folderOf()];
+  try {
+    return await new Renderer({ ...PROGRAMS, environment: { TMPDIR }, ...settings }).render(found, { client }, signal);
+  } finally {
+    expect(readdirSync(TMPDIR)).toEqual([]);
+  }
+}
