@@ -173,7 +173,9 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   const refusal = { action: "pin", stage: "rolled-back", reason: "this version was rolled back before" } as const;
   if (isRefused) return { version: active, ...refusal };
   if (!isReady) return { version: active, stage, reason };
-  if (isRejected && record.healthy !== undefined) return { version: UNKNOWN, ...refusal };
+  // Keep a revision that is still active, because it also covers the objects of an add-on that was renamed.
+  if (isRejected && record.healthy !== undefined)
+    return { version: active.kind === "revision" ? active : UNKNOWN, ...refusal };
   // If a rolled-back package is missing from the source but not uninstalled yet, leave its stored active version unchanged.
   // That version must still be active if the package is added back.
   return { version: SOURCE, activates: candidate.isAway ? undefined : true, action: pin && "unpin", stage, reason };
