@@ -181,8 +181,8 @@ export function retargetPin(
   { pin, retried }: { readonly pin: Pin; readonly retried: readonly Digest[] },
 ): Promise<boolean> {
   const { addon = "", unresumed = [] } = pin;
-  return compareAndSwap(term, names, ({ pins = [], rejected: all }) => {
-    if (!pins.some((each) => each.addon === addon && isSamePin(each, pin))) return undefined;
+  return compareAndSwap(term, names, ({ pins, rejected: all }) => {
+    if (!isAmong(pin, pins)) return undefined;
     const { rejected = unresumed, versions } = all?.get(addon) ?? {};
     const barred = unresumed.filter((each) => !retried.includes(each));
     return { [addonKey("rejected", addon)]: { addon, rejected, barred, versions } };
@@ -200,8 +200,8 @@ export function endAutomaticPin(
 ): Promise<boolean> {
   const { addon = "" } = pin;
   const rejected = pin.rejected?.filter((each) => each !== tried) ?? [];
-  return compareAndSwap(term, names, ({ pins = [], rejected: all }, own) =>
-    pins.some((each) => each.addon === addon && isSamePin(each, pin))
+  return compareAndSwap(term, names, ({ pins, rejected: all }, own) =>
+    isAmong(pin, pins)
       ? {
           ...removing(own, pinsOf(addon)),
           [addonKey("rejected", addon)]: { addon, rejected, barred: rejected, versions: all?.get(addon)?.versions },
@@ -217,6 +217,10 @@ export function endAutomaticPin(
  */
 function ifStorable(objects: readonly string[] | undefined): readonly string[] | undefined {
   return objects !== undefined && objects.length <= MAX_COVERED ? objects : undefined;
+}
+
+function isAmong(pin: Pin, pins: readonly Pin[] = []): boolean {
+  return pins.some((each) => each.addon === pin.addon && isSamePin(each, pin));
 }
 
 function withNewest(list: readonly string[], newest: readonly string[]): readonly string[] {
