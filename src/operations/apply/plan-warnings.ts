@@ -31,12 +31,13 @@ export async function planWarnings(
     ),
   );
   const stuck = await stuckPods.preview(({ key }) => restarted.has(key));
+  const names = parts.packages.views.map(({ name }) => name);
   return [
     ...unprotected.flat(),
     ...ofRejectedVersions(parts),
     ...stuck.map(([addon, message]) => ({ addon, message })),
-    ...ofPausedDrops(parts),
-    ...(await ofNewApis(parts, steps, signal)),
+    ...ofPausedDrops(parts, names),
+    ...(await ofNewApis(parts, { names, steps }, signal)),
   ];
 }
 
@@ -49,8 +50,8 @@ function ofRejectedVersions({ versions, healthy }: SetParts): Warnings {
   });
 }
 
-function ofPausedDrops({ packages }: SetParts): Warnings {
-  return packages.views.flatMap(({ name: addon }) =>
+function ofPausedDrops({ packages }: SetParts, names: readonly string[]): Warnings {
+  return names.flatMap((addon) =>
     packages.droppedBy(addon).map(({ kind, name }) => ({
       addon,
       message: `when its pause ends, it drops ${kind} ${name}, which then becomes subject to pruning`,
@@ -65,7 +66,7 @@ function ofPausedDrops({ packages }: SetParts): Warnings {
  */
 async function ofNewApis(
   { engine, packages }: SetParts,
-  steps: readonly StepReport[],
+  { names, steps }: { readonly names: readonly string[]; readonly steps: readonly StepReport[] },
   signal: AbortSignal,
 ): Promise<Warnings> {
   const added = steps.flatMap(({ action, object, addon }) => {
@@ -75,7 +76,7 @@ async function ofNewApis(
     return [{ group: object.name.slice(object.name.indexOf(".") + 1), knownTo }];
   });
   const warnings: Warnings[number][] = [];
-  for (const { name: addon } of packages.views) {
+  for (const addon of names) {
     const groups = [...new Set(added.filter(({ knownTo }) => knownTo !== addon).map(({ group }) => group))];
     const message =
       "its chart may test for an API that this plan adds, and then gets objects that the plan does not list";

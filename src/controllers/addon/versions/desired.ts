@@ -118,7 +118,7 @@ function policiesOf(
       // Look up the password Secrets only when a prune rule needs them. This code also runs for each desired object.
       passwords: isPackage ? { has: (key: string) => guards.passwordsOf?.(addon)?.has(key) === true } : undefined,
     };
-    if (keepsAll(decisions.of(addon))) return { ...always, keep: reason };
+    if (keepsAll({ stage, version })) return { ...always, keep: reason };
     if (version.kind === "revision") return { ...always, ...policyOfRevision(version, stage) };
     const own = view ?? nameless;
     const isUnknown = own !== undefined && own.rendered === undefined;
