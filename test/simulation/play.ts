@@ -5,6 +5,7 @@ import { DETOURS } from "./detours.ts";
 import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { RACE_STEPS } from "./races.ts";
+import { ROLLBACK_TRIPS } from "./rollback-trips.ts";
 import { ROUND_TRIPS } from "./round-trips.ts";
 import { Simulation, type SimulationOptions, type StepKind, Violation } from "./simulation.ts";
 import { SOURCE_STEPS } from "./source-steps.ts";
@@ -19,6 +20,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...DISTURBANCES,
   ...UPGRADE_STEPS,
   ...ROUND_TRIPS,
+  ...ROLLBACK_TRIPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */

@@ -1,0 +1,112 @@
+// Fixed sequences of operations around a rollback. As in round-trips.ts, a step starts only if every add-on is in sync.
+import { isIdle, upgrade } from "./round-trips.ts";
+import type { Simulation, StepKind } from "./simulation.ts";
+import { type Addon, has, stampOf } from "./source.ts";
+import { change } from "./source-steps.ts";
+
+/**
+ * Upgrades an add-on and rolls it back. If `how` is "reverted", also reverts the files. Then runs `keelson refresh` while
+ * the rollback still pins the add-on, followed by `keelson resume`. Checks that the password changes exactly once.
+ */
+async function refreshUnderPin(simulation: Simulation, addon: Addon, how = "reverted"): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { source, beliefs, calm } = simulation;
+  await upgrade(simulation, addon, "version");
+  await simulation.command(["rollback", "ADDON", "--yes"], addon);
+  await simulation.settle();
+  const mark = calm.cluster.effects.all.length;
+  if (how === "reverted") await change(simulation, source, addon);
+  for (const verb of ["refresh", "resume"]) {
+    await simulation.settle(4_000);
+    await simulation.command([verb, "ADDON"], addon);
+    beliefs.commanded(verb, addon.id);
+  }
+  await simulation.settle();
+  const { length } = calm.cluster.effects.all.slice(mark).filter(({ key }) => key === `Secret/${addon.id}-generated`);
+  simulation.require(length === 1, "Truth/refresh", `the refresh of ${addon.id} changed its password ${length} times`);
+}
+
+/** Rolls back an upgrade whose hook fails. Checks that `keelson wait` accepts the pinned version. */
+async function rollBackFailedHook(simulation: Simulation, addon: Addon, flaw: string): Promise<void> {
+  if (!isIdle(simulation)) return;
+  await upgrade(simulation, addon, flaw);
+  if ((await simulation.command(["rollback", "ADDON", "--yes"], addon)).code !== 0) return;
+  simulation.beliefs.commanded("rollback", addon.id);
+  await simulation.settle();
+  const { code, err } = await simulation.command(["wait", "ADDON", "--timeout=4s"], addon);
+  simulation.require(code === 0, "Truth/pinned-wait", `the pinned version of ${addon.id} is ready, but: ${err}`);
+}
+
+/**
+ * Makes two broken upgrades, which Keelson rolls back automatically. Then reverts the files to the first broken version and
+ * runs `keelson resume`. Checks that Keelson tries that version again.
+ */
+async function resumeEarlierRejection(simulation: Simulation, addon: Addon): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { id } = addon;
+  await upgrade(simulation, addon, "image");
+  const first = simulation.source;
+  await upgrade(simulation, addon, "image");
+  await change(simulation, first, addon);
+  await simulation.settle();
+  await simulation.command(["resume", "ADDON"], addon);
+  simulation.beliefs.commanded("resume", id);
+  await simulation.settle();
+  const running = simulation.running(addon);
+  simulation.require(running === stampOf(first, id), "Truth/resume", `${id} was resumed, but runs ${running}`);
+}
+
+/**
+ * Checks that resuming a fix does not unblock the broken version that came before it:
+ * 1. Makes a broken upgrade, which Keelson rolls back automatically.
+ * 2. Puts a newer version into the files. It is not applied, because a user has pinned the add-on or its pre hook fails.
+ * 3. Runs `keelson resume`, and upgrades once more.
+ * 4. Reverts the files to the broken version. Keelson must not apply it.
+ */
+async function resumeFix(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { id } = addon;
+  await upgrade(simulation, addon, "image");
+  const broken = simulation.source;
+  if (how === "pinned")
+    await simulation.both(async (world) => {
+      const pin = (await world.status())?.pins?.find((each) => each.addon?.startsWith(id));
+      await world.keelson(["rollback", world.nameOf(addon), String(pin?.revision), "--yes"]);
+    });
+  await upgrade(simulation, addon, how === "pinned" ? "version" : how);
+  await simulation.command(["resume", "ADDON"], addon);
+  simulation.beliefs.commanded("resume", id);
+  await simulation.settle();
+  await upgrade(simulation, addon, "version");
+  await change(simulation, broken, addon);
+  await simulation.settle();
+  const isApplied = simulation.running(addon) === stampOf(broken, id);
+  simulation.require(!isApplied, "Truth/rejected", `the resume of a fix of ${id} allowed its rejected version`);
+}
+
+export const ROLLBACK_TRIPS: Readonly<Record<string, StepKind>> = {
+  "refresh-under-pin": {
+    weight: 1,
+    variants: ["reverted", "displaced"],
+    fits: (addon) => has(addon, "generated"),
+    play: (simulation, addon, { how }) => refreshUnderPin(simulation, addon, how),
+  },
+  "roll-back-failed-hook": {
+    weight: 1,
+    variants: ["pre-fails", "post-fails"],
+    fits: (addon, how) => has(addon, how === "pre-fails" ? "pre-hooks" : "post-hook") && !has(addon, "auto-rollback"),
+    play: (simulation, addon, { how }) => rollBackFailedHook(simulation, addon, how!),
+  },
+  "resume-earlier-rejection": {
+    weight: 1,
+    fits: (addon) => has(addon, "auto-rollback") && addon.after === undefined,
+    play: resumeEarlierRejection,
+  },
+  "resume-fix": {
+    weight: 1,
+    variants: ["pinned", "pre-fails"],
+    fits: (addon, how) =>
+      has(addon, "auto-rollback") && addon.after === undefined && (how === "pinned" || has(addon, "pre-hooks")),
+    play: (simulation, addon, { how }) => resumeFix(simulation, addon, how!),
+  },
+};
