@@ -1,5 +1,5 @@
 // Fixed sequences of operations around a rollback. As in round-trips.ts, a step starts only if every add-on is in sync.
-import { isIdle, upgrade } from "./round-trips.ts";
+import { isIdle, passwordOf, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, has, stampOf } from "./source.ts";
 import { change } from "./source-steps.ts";
@@ -24,6 +24,33 @@ async function refreshUnderPin(simulation: Simulation, addon: Addon, how = "reve
   await simulation.settle();
   const { length } = calm.cluster.effects.all.slice(mark).filter(({ key }) => key === `Secret/${addon.id}-generated`);
   simulation.require(length === 1, "Truth/refresh", `the refresh of ${addon.id} changed its password ${length} times`);
+}
+
+/**
+ * Upgrades a chart twice, and rolls it back twice. Then reverts the files to the version of the first rollback, and runs
+ * `keelson resume`. The second pin has displaced that version, so it must return with its password and run no hook.
+ */
+async function rollBackTwice(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { calm, beliefs } = simulation;
+  const { id } = addon;
+  await upgrade(simulation, addon, "version");
+  const [wanted, password] = [simulation.source, passwordOf(calm, addon)];
+  await upgrade(simulation, addon, "version");
+  const mark = calm.cluster.effects.all.length;
+  for (const moment of ["between", "after"]) {
+    await simulation.command(["rollback", "ADDON", "--yes"], addon);
+    beliefs.commanded("rollback", id);
+    await simulation.settle();
+    if (how === moment) await change(simulation, wanted, addon);
+    await simulation.settle();
+  }
+  await simulation.command(["resume", "ADDON"], addon);
+  beliefs.commanded("resume", id);
+  await simulation.settle();
+  const isMigrated = calm.cluster.effects.all.slice(mark).some(({ key }) => key === `Job/${id}-migrate`);
+  const message = `the version of ${id} that a pin displaced returned with another password, or ran its migration`;
+  simulation.require(passwordOf(calm, addon) === password && !isMigrated, "Undo/displaced", message);
 }
 
 /** Rolls back an upgrade whose hook fails. Checks that `keelson wait` accepts the pinned version. */
@@ -90,6 +117,12 @@ export const ROLLBACK_TRIPS: Readonly<Record<string, StepKind>> = {
     variants: ["reverted", "displaced"],
     fits: (addon) => has(addon, "generated"),
     play: (simulation, addon, { how }) => refreshUnderPin(simulation, addon, how),
+  },
+  "roll-back-twice": {
+    weight: 1,
+    variants: ["between", "after"],
+    fits: (addon) => has(addon, "generated"),
+    play: (simulation, addon, { how }) => rollBackTwice(simulation, addon, how!),
   },
   "roll-back-failed-hook": {
     weight: 1,

@@ -11,7 +11,7 @@ import type { World } from "./world.ts";
 export const isIdle = (simulation: Simulation): boolean =>
   isPlain(simulation) && !simulation.beliefs.hasBrokenNeighbour && simulation.beliefs.refreshing.size === 0;
 
-function passwordOf({ cluster }: World, { id }: Addon): string | undefined {
+export function passwordOf({ cluster }: World, { id }: Addon): string | undefined {
   return cluster.effects.live(`Secret/${id}-generated`)?.data.password;
 }
 

@@ -4,6 +4,7 @@ import { isLongRunning, isWorkload } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import {
   addonOfEntry,
+  type EarlierRender,
   type PackageRecord,
   type Render,
   type Revision,
@@ -282,6 +283,24 @@ export async function recordedDigests(
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
     return { own: [], shared: [] };
   }
+}
+
+/**
+ * The earlier render of the current files, if a rollback restored it and a second rollback then displaced it. Such a render
+ * is in a revision that is newer than every revision of the record's active render.
+ */
+export async function displacedRender(
+  { name, active, earlier = [] }: PackageRecord,
+  found: AliasedPackage,
+  { revisions, signal }: { readonly revisions: RevisionReader | undefined; readonly signal: AbortSignal },
+): Promise<EarlierRender | undefined> {
+  const matching = earlier.filter(({ input }) => input === found.input);
+  if (matching.length === 0 || active?.id === undefined || revisions === undefined) return undefined;
+  const all = await revisions.list(signal);
+  const last = all.findLastIndex(({ renders }) => renders?.[name] === active.id);
+  const since = last < 0 ? [] : all.slice(last + 1);
+  const restored = since.findLast(({ inputs }) => inputs?.[name] === inputKey(mergedOf(found)));
+  return restored && matching.findLast(({ id }) => id === restored.renders?.[name]);
 }
 
 /**

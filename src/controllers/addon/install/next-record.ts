@@ -7,6 +7,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
 import {
   compareInput,
+  displacedRender,
   existedSince,
   isContradicted,
   type RevisionInputPorts,
@@ -99,7 +100,9 @@ export async function returnedRecord(
   // Use the revision's render id to identify the running render. Revisions from earlier Keelson releases have no such id.
   // Without an id, check the live objects to find out whether the earlier render still runs.
   const isNamed = running?.renders?.[record.name] !== undefined;
-  const earlier = isNamed ? returnedTo(record, situation) : record.earlier?.findLast((e) => e.input === found.input);
+  const earlier = isNamed
+    ? (returnedTo(record, situation) ?? (await displacedRender(record, found, context)))
+    : record.earlier?.findLast(({ input }) => input === found.input);
   const stored = earlier && synced(await store.open(earlier, term.signal), found);
   const kept = stored && (isNamed || (await isRunning(stored, record, { ports, term }))) ? stored : undefined;
   if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
