@@ -85,4 +85,7 @@ export class Beliefs {
   }
 }
 
-const inputOf = (source: Source, id: string): string => `${stampOf(source, id)} x${source.addons[id]!.replicas}`;
+function inputOf(source: Source, id: string): string {
+  const { replicas, hasSecondOverride } = source.addons[id]!;
+  return `${stampOf(source, id)} x${replicas} ${!hasSecondOverride}`;
+}

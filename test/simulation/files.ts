@@ -169,12 +169,14 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
 
 export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt: (text: string) => string): Delivery {
   const { id, kind, after } = addon;
-  const { isRemoved, hasTypo, replicas } = source.addons[id]!;
+  const { isRemoved, hasTypo, replicas, hasSecondOverride } = source.addons[id]!;
   if (isRemoved) return { files: {}, configMaps: {} };
   const folder = `addons/${layout.folder}`;
   const [comment, typo] = [`# ${layout.comment}\n`, hasTypo ? "typo: [\n" : ""];
   const override = `apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: ${id}, namespace: ${NAMESPACE}}\nspec: {replicas: ${replicas}}\n`;
   const files: Record<string, string> = replicas === 1 ? {} : { [`overrides/${id}.yaml`]: override };
+  if (hasSecondOverride)
+    files[`overrides/${id}-second.yaml`] = override.replace(/replicas: \d+/, "revisionHistoryLimit: 3");
   if (layout.mistake === "override") files[`overrides/${id}.yaml`] = `${override}typo: [\n`;
   const documents = manifestsOf(addon, source).split("---\n");
   if (layout.mistake === "label") documents[0] = documents[0]!.replace("Reconcile", "reconcile");

@@ -165,13 +165,15 @@ async function revertPartialUpgrade(simulation: Simulation, addon: Addon, { how 
  * Upgrades a package and edits its override in one change. Checks that the override's change is never applied to the old
  * version, even if the upgrade has to wait:
  * - If `how` is "paused", the package is paused during the change.
- * - If the package has a dependency, the dependency is upgraded too. In this case the edit removes the override.
+ * - If the package has a dependency, the dependency is upgraded too. In this case the edit removes the override. If
+ *   `how` is "one-of-two", the Deployment has a second override, which stays.
  */
 async function upgradeWithOverride(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   if (!isIdle(simulation)) return;
   const [{ id }, before] = [addon, simulation.running(addon)];
   if (addon.after !== undefined) {
-    await change(simulation, changed(simulation.source, id, { replicas: 3 }), addon);
+    const hasSecondOverride = how === "one-of-two";
+    await change(simulation, changed(simulation.source, id, { replicas: 3, hasSecondOverride }), addon);
     await simulation.settle();
   }
   const { source, calm, addons } = simulation;
@@ -217,8 +219,8 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
   },
   "upgrade-with-override": {
     weight: 2,
-    variants: ["following", "paused"],
-    fits: isPackage,
+    variants: ["following", "paused", "one-of-two"],
+    fits: (addon, how) => isPackage(addon) && (how !== "one-of-two" || addon.after !== undefined),
     play: (simulation, addon, { how }) => upgradeWithOverride(simulation, addon, how!),
   },
   "stray-file": {

@@ -58,6 +58,8 @@ export interface AddonSource {
   readonly release: Release;
   /** The Deployment's replica count. Any value other than 1 comes from an override. */
   readonly replicas: number;
+  /** If true, a second override changes another field of the Deployment. */
+  readonly hasSecondOverride?: boolean;
   readonly isRemoved?: boolean;
   /** If true, one of the add-on's files does not parse. */
   readonly hasTypo?: boolean;
@@ -145,8 +147,8 @@ export function changed(source: Source, id: string, change: Partial<AddonSource>
 export function isSameSource(a: Source, b: Source): boolean {
   const textOf = (source: Source): string =>
     Object.entries(source.addons)
-      .map(([id, { replicas, isRemoved, hasTypo }]) =>
-        isRemoved ? "" : `${stampOf(source, id)} ${replicas} ${!hasTypo}`,
+      .map(([id, { replicas, hasSecondOverride, isRemoved, hasTypo }]) =>
+        isRemoved ? "" : `${stampOf(source, id)} ${replicas} ${!hasSecondOverride} ${!hasTypo}`,
       )
       .join();
   return textOf(a) === textOf(b);

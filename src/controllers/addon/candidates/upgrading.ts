@@ -2,7 +2,8 @@
 // unnecessary. The edited overrides must not reach the old version while the new one waits, is rendered or runs its pre hooks.
 import { throwIfAborted, withTimeout } from "../../../async/index.ts";
 import type { Revision, RevisionStore } from "../../../history/index.ts";
-import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
+import { type ManifestObject, namespaceOf, treeOf } from "../../../manifest/index.ts";
+import { type FieldChange, fieldDiff } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
 import type { PackageView } from "./package-view.ts";
@@ -90,10 +91,10 @@ export class EarlierOverrides {
       // The object was not applied before, for example because an override disabled it. Leave out a Job, because running it
       // cannot be undone. Keep any other object, because leaving it out could prune it.
       if (old === undefined) return object.kind === "Job" ? [] : object;
-      // The wait for a dependency may be long, so edited overrides apply at once during that wait. An object keeps its
-      // earlier overrides only if all of them were removed.
-      const isEdit = view?.waitsFor === "dependency" && view.isWaitBrief !== true && object.overridden !== undefined;
-      return isEdit || old.digest === object.digest ? object : old;
+      if (view === undefined || old.digest === object.digest) return object;
+      // The wait for a dependency may be long, so added and edited overrides apply at once during that wait.
+      const isLong = view.waitsFor === "dependency" && view.isWaitBrief !== true;
+      return isLong && !dropsOverride(old, object, view) ? object : old;
     });
   }
 
@@ -122,6 +123,15 @@ export class EarlierOverrides {
 
 function isUpgrading({ rendered, input, state }: PackageView): boolean {
   return rendered !== input && (state === "rendering" || state === "progressing");
+}
+
+/** Whether a field that was overridden in `old` has the rendered value again in `object`, because no override sets it. */
+function dropsOverride(old: ManifestObject, object: ManifestObject, { objects }: PackageView): boolean {
+  const rendered = objects.find((each) => keyOf(each) === keyOf(object));
+  if (rendered === undefined || object.overridden === undefined) return true;
+  const changesIn = (merged: ManifestObject): readonly FieldChange[] => fieldDiff(treeOf(rendered), treeOf(merged));
+  const kept = new Set([...changesIn(object), ...object.overridden].map(({ path }) => path));
+  return changesIn(old).some(({ path }) => !kept.has(path));
 }
 
 function keyOf(object: ManifestObject): string {
