@@ -36,11 +36,12 @@ export interface GateSides extends Pick<ConfigSpec, "featureGates"> {
 }
 
 /**
- * Returns a message if the config daemon and the device plugin disagree on {@link BLOCK_GATE}. Pure.
- * - The plugin has the gate's init container, but the daemon's image is too old to run it. The plugin cannot start.
+ * Returns a message if the config daemon and the device plugin disagree on {@link BLOCK_GATE}. There are two cases:
+ * - The plugin has the gate's init container, which runs the daemon's image. That image is too old, so the plugin cannot
+ *   start.
  * - The daemon uses the gate, but the plugin has no init container. The daemon waits for that container at every sync.
  *
- * `isCertain` is false if the result is a guess, because the image tag does not show the daemon's version.
+ * `isCertain` is false if the result is a guess, because the image tag does not show the daemon's version. Pure.
  */
 export function gateMismatch(sides: GateSides): { readonly message: string; readonly isCertain: boolean } | undefined {
   const { daemonImage, hasInitContainer, featureGates } = sides;

@@ -19,8 +19,8 @@ export function effectOfDisableDrain(
   const others = waiting.filter((state) => requestOf(state) !== REBOOT_REQUIRED);
   const effects = [
     rebooting.length > 0 && `reboots ${namesOf(rebooting)} at once, without evicting Pods`,
-    // Warn of a possible reboot even for nodes that have not requested one. A config daemon cannot change its request
-    // during a drain. So if a later spec edit needs a reboot, the request does not show that.
+    // These nodes have not requested a reboot, but warn that they may reboot anyway. The spec may have been edited since
+    // the drain began, and may need a reboot. The config daemon cannot update its request during a drain.
     others.length > 0 &&
       `reconfigures the VFs of ${namesOf(others)} at once under running Pods, with a reboot if the change needs one`,
   ];

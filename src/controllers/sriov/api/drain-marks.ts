@@ -14,9 +14,9 @@ export const CURRENT_ANNOTATION: string = `${SRIOV_GROUP}/current-state`;
 /** On a SriovNetworkNodeState: `true` if another controller drains the node. */
 export const EXTERNAL_DRAINER_ANNOTATION: string = `${SRIOV_GROUP}/use-external-drainer`;
 /**
- * On a SriovNetworkNodeState: the requested drain can be skipped, because the node already matches the latest spec. For
- * example, a policy edit was reverted. The config daemon never withdraws a drain request, so the request alone cannot show
- * this.
+ * On a SriovNetworkNodeState: the requested drain can be skipped, because the node already matches the latest spec. This
+ * happens, for example, if a policy edit is reverted. A separate annotation is needed because the config daemon keeps its
+ * drain request even if the drain has become unnecessary.
  *
  * If the annotation is present and the drain state is `DrainComplete`, the drain was skipped. The annotation is removed
  * when the daemon finishes its current sync.

@@ -12,9 +12,11 @@ export interface SpecAndStatus {
 /** One difference between a node's reported state and its spec. */
 export interface NicDifference {
   /**
-   * `unconfigured`: the NIC has no VFs yet. `changed`: existing VFs or settings have to change. `unrequested`: the NIC has
-   * VFs but is not in the spec. The daemon removes such VFs only if it created them, and the status does not show who did.
-   * `missing`: the NIC is in the spec but not in the status.
+   * - `unconfigured`: the NIC has no VFs yet.
+   * - `changed`: existing VFs or settings have to change.
+   * - `unrequested`: the NIC has VFs but is not in the spec. The config daemon removes such VFs only if it created them.
+   *   The status does not show who created them.
+   * - `missing`: the NIC is in the spec but not in the status.
    */
   readonly kind: "unconfigured" | "changed" | "unrequested" | "missing";
   readonly text: string;

@@ -29,16 +29,15 @@ export function reportsVfio(status: unknown): boolean {
 }
 
 /**
- * Whether the config daemon may still reboot the node after `spec` is replaced with `next`. Covers the reboots that a
- * comparison of `next` with the node's status would not reveal. Pure.
+ * Whether the config daemon may still reboot the node after `spec` is replaced with `next`. Such a reboot can happen even
+ * if the node's status already matches `next`. Pure.
  */
 export function mayLeaveReboot(
   { spec, hasVfio }: { readonly spec: JsonObject; readonly hasVfio: boolean },
   next: JsonObject,
 ): boolean {
-  // Assume a reboot if the RDMA mode changes, because the mode is a kernel argument. The status cannot show whether the
-  // running kernel already has the argument for the new mode. It reports `shared` in two cases: if the argument sets that
-  // mode, and if there is no argument.
+  // Assume a reboot if the RDMA mode changes, because the mode is a kernel argument. The node's status does not prove that
+  // the argument is already set. For example, the status reports `shared` even if the kernel has no such argument.
   if (rdmaModeOf(spec) !== rdmaModeOf(next)) return true;
   // Assume a reboot if the old spec uses vfio-pci and no VF is bound to that driver yet. A config daemon that has read such
   // a spec keeps requiring the IOMMU kernel arguments, even if later specs do not need them.

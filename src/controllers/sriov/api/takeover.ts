@@ -48,9 +48,9 @@ export function manages({ metadata }: KubeObject, manager: string, path: Managed
 }
 
 /**
- * Determines who manages `spec`. Once Keelson manages the spec, an edit by another client is only drift, and the result
- * stays `ours`. An edit by the upstream operator is the exception: it shows that the cluster was switched back to that
- * operator, so the result is `upstream`.
+ * Determines who manages `spec`. Once Keelson manages the spec, the result stays `ours` even if another client edits it,
+ * because such an edit is only drift. The exception is an edit by the upstream operator. That edit means that the cluster
+ * was switched back to the upstream operator, so the result is `upstream`.
  */
 export function claimOnSpec(object: KubeObject, manager: string, fields: readonly ManagedPath[]): Claim {
   if (fields.some((path) => manages(object, UPSTREAM_MANAGER, path) && !manages(object, manager, path)))

@@ -29,8 +29,8 @@ export class OperandGate {
     isSafe: (manifest: ManifestObject) => boolean,
   ): Promise<ReadonlyMap<string, Hold>> {
     const open = declared.filter(({ manifest }) => this.#passed.get(keyOf(manifest)) !== inputsOf(manifest));
-    // If the MachineConfig needs checking, inspect all operands, so that the config daemon's DaemonSet is among them. That
-    // DaemonSet shows whether a migration is unfinished, in which case creating the MachineConfig needs confirmation.
+    // If the MachineConfig must be inspected, inspect all operands. Creating the MachineConfig needs confirmation during a
+    // migration from the upstream operator. To detect a migration, `inspectOperands` needs the config daemon's DaemonSet.
     const hasMachineConfig = open.some(({ manifest }) => manifest.kind === "MachineConfig");
     const unknown = hasMachineConfig ? declared : open.filter(({ manifest }) => !isSafe(manifest));
     const holds = new Map<string, Hold>();

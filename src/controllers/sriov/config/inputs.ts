@@ -22,8 +22,8 @@ const GATES: ReadonlyMap<string, ComponentName | undefined> = new Map([
   ["resourceInjectorMatchCondition", "injector"],
   ["metricsExporter", "metrics-exporter"],
   ["mellanoxFirmwareReset", undefined],
-  // Map this feature gate to no component, so that `mistypedSwitch` does not look for misspellings of its name. The gate is
-  // on by default, so a misspelled name cannot disable anything.
+  // With no component, `mistypedSwitch` does not check for misspellings of this gate. A misspelling cannot disable anything
+  // here, because this gate is on by default.
   [BLOCK_GATE, undefined],
 ]);
 

@@ -145,9 +145,9 @@ async function compare(pair: Pair, options: InspectOptions): Promise<OperandChan
 }
 
 /**
- * Predicts the result of writing an operand, using a dry run. For an object that Keelson has not adopted yet, it dry-runs a
- * replace instead of an apply. A replace, like the real adoption, removes the fields that only the upstream operator set.
- * An apply would keep them.
+ * Predicts the result of writing an operand, using a dry run. If Keelson has not adopted the object yet, the dry run is a
+ * replace (PUT) instead of an apply. Adoption removes the fields that only the upstream operator set. A replace shows that
+ * removal, whereas an apply would keep those fields.
  */
 async function dryRun({ desired, resource, live }: Pair, { client, signal }: InspectOptions): Promise<KubeObject> {
   const object = withLiveBundles(desired, live);
@@ -203,12 +203,12 @@ function held(change: OperandChange, live: KubeObject | undefined, config: Opera
 }
 
 /**
- * Handles a migration in which the upstream operator failed to create the MachineConfig. Creating it reboots the pool's
- * nodes, so the user must confirm first.
+ * Requires confirmation before the MachineConfig is created during a migration from the upstream operator. The object is
+ * missing if that operator failed to create it. Creating it reboots the pool's nodes.
  *
- * Keelson recognizes a migration from the config daemon's DaemonSet, which it has not adopted yet. So the adoption of that
- * DaemonSet waits for the same confirmation. Otherwise, after a restart, Keelson would see no migration and would create
- * the MachineConfig without confirmation.
+ * Adopting the config daemon's DaemonSet waits for the same confirmation, because an unadopted DaemonSet is how Keelson
+ * detects the migration. If Keelson adopted the DaemonSet first and then restarted, it would create the MachineConfig
+ * without confirmation.
  */
 function holdFirstMachineConfig(found: readonly Inspection[], config: OperatorConfig): readonly Inspection[] {
   const daemon = found.find(({ desired }) => desired.kind === "DaemonSet" && desired.metadata.name === CONFIG_DAEMON);

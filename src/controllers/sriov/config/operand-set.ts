@@ -107,9 +107,10 @@ export class OperandSet {
 
   /**
    * Passes the desired operands to the engine, with writes paused. Call this before the engine first lists the live
-   * objects, and before {@link OperandGate} makes its requests. The engine compares each live object with its desired state
-   * during that list, and does not keep the object. If the desired state arrived later, the engine could not tell which
-   * objects are unchanged, and would apply them again.
+   * objects, and before {@link OperandGate} makes its requests.
+   *
+   * The engine does not cache live objects, so it must compare each one with its desired state as it is listed. Without the
+   * desired state, it could not tell which objects are in sync, and would apply them again.
    */
   async preload(context: RenderContext): Promise<void> {
     await this.#declarePaused(desiredOperands(this.#templates, context).input);

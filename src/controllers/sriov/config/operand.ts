@@ -108,8 +108,8 @@ function adapt(kind: string, object: JsonObject, { manifest, selector }: Adaptat
 }
 
 /**
- * The operand's labels. A MachineConfig also gets the labels of the config's node selector, but always keeps its role
- * label, because its MachineConfigPool selects it by that label.
+ * The operand's labels. A MachineConfig also gets the labels of the config's node selector. Those never override its role
+ * label, because the MachineConfigPool selects the MachineConfig by that label.
  */
 function labelsOf(kind: string, metadata: JsonObject, { config }: RenderContext): Readonly<Record<string, string>> {
   const rendered = isJsonObject(metadata.labels) ? (metadata.labels as Readonly<Record<string, string>>) : {};

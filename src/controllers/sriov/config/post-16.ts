@@ -1,6 +1,6 @@
 // The template variables that the upstream operator introduced after version 1.6. They are set only if SRIOV_COMPATIBILITY
-// is `post-1.6`. Otherwise they are omitted instead of being empty. Even an empty variable would change the digest in the
-// `keelson.dev/inputs` annotation, which Keelson uses to detect an upgrade.
+// is `post-1.6`. Otherwise they must be absent, not just empty: an empty variable would change the digest in the
+// `keelson.dev/inputs` annotation, and Keelson would mistake that change for an upgrade.
 import { BLOCK_GATE, lacksBlockGate, type OperatorEnvironment, parseTlsSettings } from "../api/index.ts";
 import type { ComponentName, RenderContext, Variables } from "./components.ts";
 

@@ -12,10 +12,11 @@ export interface TeardownOptions {
 }
 
 /**
- * Deletes the cluster-scoped operands, which the garbage collector cannot delete. The webhook configurations are deleted
- * first, because once the webhooks' Pods are gone, every write that they intercept would be rejected. Each deletion is
- * attempted even if another fails. The MachineConfig stays, because deleting it reboots nodes. A missing object counts as
- * deleted.
+ * Deletes the cluster-scoped operands, which the garbage collector cannot delete.
+ * - The webhook configurations are deleted first. If they outlived the webhooks' Pods, the API server would reject every
+ *   write that they intercept.
+ * - The MachineConfig stays, because deleting it reboots nodes.
+ * - Each deletion is attempted even if another fails. A missing object counts as deleted.
  *
  * @throws KeelsonError with every failure in its message
  */

@@ -22,8 +22,8 @@ export interface LoadOptions extends Term {
 }
 
 /**
- * If the watch has not delivered a write within this time, the node states are listed again. The watch is probably broken,
- * or etcd was restored from a backup.
+ * How long to wait for one of our writes to appear in the watch. After this time, the node states are listed again, because
+ * the watch is probably broken or etcd was restored from a backup.
  */
 const WATCH_LAG_MS = 10_000;
 

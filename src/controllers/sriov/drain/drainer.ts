@@ -151,8 +151,8 @@ export class Drainer {
   async #take(step: DrainStep, subject: Subject): Promise<Requeue | undefined> {
     switch (step.kind) {
       case "rest":
-        // If the node's drain state is Idle, stop counting the node toward its pool's `maxUnavailable`. An Idle node can
-        // still be counted if its node state was recreated after we had set Draining, but before we had cordoned the node.
+        // An Idle node must not count toward its pool's `maxUnavailable`, so remove it from `holders`. It can still be
+        // listed there after this sequence: we set Draining, then the node state was recreated before we cordoned the node.
         if (marksOf(subject).current === IDLE && this.#slots.holders.delete(subject.name)) await this.#resumePools();
         return undefined;
       case "initialise":
@@ -204,8 +204,8 @@ export class Drainer {
     if (subject === undefined) return undefined;
     const step = this.#stepOf(subject);
     if (step.kind === "claim" && !isRaised(subject.node, CORDON)) this.#slots.holders.delete(name);
-    // The caller chose `claim` earlier, and the step was just recomputed from the live objects. If it is no longer `claim`,
-    // take no drain slot: either the drain request has changed, or the node already has a slot.
+    // The live objects may show that the step is no longer `claim`: the drain request has changed, or the node already has
+    // a drain slot. In that case, continue without taking a slot.
     if (step.kind !== "claim") return { subject, slot: FREE };
     const slot = isRaised(subject.node, CORDON) ? FREE : this.#slots.judge(name);
     if (slot.kind !== "free") return { subject, slot };
@@ -248,9 +248,8 @@ export class Drainer {
   }
 
   async #complete({ name, state }: Subject): Promise<undefined> {
-    // Write the drain state under the field manager that already owns that annotation. This manager began the drain, and
-    // may be a previous operator. When the drain ends, Keelson looks this manager up in managedFields, and removes the
-    // cordon that it has set.
+    // Keep the drain state annotation's current field manager, because it records who began the drain. That may be a
+    // previous operator. When the drain ends, Keelson needs this record to remove the cordon that the same manager set.
     const manager = writerOf(state, CURRENT_ANNOTATION);
     // Make the write fail if the node state has changed since it was read. The config daemon may have requested a reboot
     // meanwhile, which requires evicting all Pods and not only those that use VFs.
@@ -287,8 +286,8 @@ export class Drainer {
     this.#slots.holders.delete(name);
     await lowerFlag(node, CORDON, { ...this.#options, raisedBy: writerOf(state, CURRENT_ANNOTATION) });
     await this.#resumePools();
-    // Remove only the annotations that were present when the node state was read. An annotation that was added later
-    // belongs to the config daemon's next sync.
+    // Remove only the annotations that were present when the node state was read. An annotation that was added later is
+    // about the config daemon's next attempt to apply a spec, so it must stay.
     const present = ended.filter((key) => state.metadata.annotations?.[key]);
     await this.#slots.answer(state, IDLE, { along: Object.fromEntries(present.map((key) => [key, null])) });
     await reporter.restored(stateRefOf(state));

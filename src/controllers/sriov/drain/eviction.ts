@@ -19,9 +19,9 @@ export interface RemainingPod {
 }
 
 /**
- * Drains one node over several reconciles. Evicts only the Pods that are on the node at the time of the cordon. A Pod that
- * is scheduled later must tolerate the cordon. Evicting it would be pointless, because its replacement could be scheduled
- * on the same node.
+ * Drains one node over several reconciles. Evicts only the Pods that are on the node at the time of the cordon. A Pod can
+ * be scheduled there later only if it tolerates the cordon. Evicting such a Pod would be pointless, because its replacement
+ * could be scheduled on the same node.
  */
 export class Eviction {
   readonly #options: EvictionOptions;
@@ -109,8 +109,8 @@ export function pollDelayOf(elapsedMs: number, remaining: readonly RemainingPod[
 }
 
 /**
- * Returns the result of `answer`, but only after `write` has settled too, even if `answer` fails first. Otherwise `write`
- * could outlast this reconcile, and undo a write of the next reconcile.
+ * Waits for both promises to settle, and returns the result of `answer`. Unlike `Promise.all`, it waits for `write` even if
+ * `answer` fails first. Otherwise `write` could finish after this reconcile, and undo a write of the next reconcile.
  */
 async function during<T>(write: Promise<unknown> | undefined, answer: Promise<T>): Promise<T> {
   const [written] = await Promise.allSettled([write, answer]);

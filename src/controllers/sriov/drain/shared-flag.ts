@@ -29,9 +29,10 @@ export async function raiseFlag(object: KubeObject, flag: SharedFlag, term: Term
 }
 
 /**
- * Gives up our ownership of a flag. The API server then clears the flag, unless another client owns it too. `raisedBy` is
- * the field manager that set the flag for this drain. If that manager is a previous operator, this function clears the flag
- * explicitly, on that operator's behalf.
+ * Gives up our ownership of a flag. The API server then clears the flag, unless another client owns it too.
+ *
+ * `raisedBy` is the field manager that set the flag for this drain. If a previous operator set the flag, giving up our
+ * ownership would not clear it. This function then clears the flag explicitly.
  */
 export async function lowerFlag(
   object: KubeObject,

@@ -37,8 +37,8 @@ export class SlotLedger {
   }
 
   /**
-   * Drops the local copy of the drain state that we last wrote for a node, once the informer cache reflects that write.
-   * `record` is the node's record from the cache.
+   * Call this with a node's record from the informer cache. If the record includes our last write of the node's drain
+   * state, the local copy of that write is dropped.
    */
   confirm(record: DrainRecord): void {
     this.#answers.confirm(record);

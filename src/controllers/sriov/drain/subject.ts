@@ -70,7 +70,7 @@ export async function initialise(subject: Subject, term: Term): Promise<void> {
  */
 async function inheritedRequest({ name, node, state }: Subject, { client, signal }: Term): Promise<string> {
   if (!projectNodeState(state).isOwned || (projectNode(node).request ?? IDLE) === IDLE) return IDLE;
-  // Read the Node again, because `node` may have been read before the node state was created. The daemon may have changed
-  // its request in between, and could then write it only to the Node. The daemon writes later requests to both objects.
+  // Read the Node again, because `node` may be stale. If the daemon changed its request while the node state did not exist,
+  // it wrote the new request only to the Node. Now that the node state exists, the daemon writes requests to both objects.
   return projectNode(await client.get(NODES, { namespace: "", name }, { signal })).request ?? IDLE;
 }

@@ -46,7 +46,8 @@ export interface DrainNodeState
   /**
    * The node state's generation. Set only if both of these are true:
    * - The drain state is DrainComplete.
-   * - The config daemon has nothing to configure. NICs that appear only in the spec or only in the status are ignored.
+   * - The status matches the spec, so the config daemon has nothing to configure. The comparison ignores a NIC that appears
+   *   only in the spec or only in the status.
    */
   readonly settledGeneration: number | undefined;
 }

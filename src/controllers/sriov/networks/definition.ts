@@ -41,7 +41,7 @@ export interface Definition {
    * The time (RFC 3339) at which another program, such as the upstream operator, wrote the current `config`. Undefined in
    * two cases:
    * - Keelson wrote `config`.
-   * - Keelson already managed the object, so the other program's write is ordinary drift.
+   * - Another program overwrote `config` while Keelson was managing the object. That is ordinary drift.
    */
   readonly inheritedAt: string | undefined;
 }

@@ -116,9 +116,9 @@ function staleDefinitions({ definitions }: Namesakes, all: readonly Leaving[]): 
     (network.isDeleting ? left : wanted).add(network.target);
     (isBlocked ? wanted : left).add(network.lastNamespace);
   }
-  // A NetworkAttachmentDefinition that matches no network is normally deleted. Do not delete it while any network is
-  // blocked (`isBlocked`). A blocked network may lack its last-namespace annotation, so the object could still belong to
-  // that network.
+  // A NetworkAttachmentDefinition that Keelson wrote is normally deleted if it matches no network. Keep it while any
+  // network's spec cannot be applied (`isBlocked`). The object may belong to that network, whose last-namespace annotation
+  // may be missing.
   const isCertain = all.every(({ isBlocked }) => !isBlocked);
   return definitions.filter(
     ({ namespace, claim }) => !wanted.has(namespace) && (left.has(namespace) || (claim === "ours" && isCertain)),

@@ -1,6 +1,6 @@
-// A NIC can be missing from a config daemon's report for a while, for example during a firmware reset. The NIC's spec entry
-// is kept meanwhile. Without the entry, a NIC that returns with its VFs would no longer match the spec, which causes a
-// drain. In systemd mode, the node would reboot twice: when the entry is removed, and when it is added again.
+// A NIC can be missing from a config daemon's report for a while, for example during a firmware reset. Keelson keeps the
+// NIC's spec entry meanwhile. Otherwise the NIC would come back with VFs that the spec does not list, which causes a drain.
+// In systemd mode, the node would also reboot twice: when the entry is removed, and when it is added again.
 import { fieldOf, type JsonObject } from "../../../object/index.ts";
 import { type NodePolicy, parsePfName, textOf, withoutEmptyContainers } from "../api/index.ts";
 import { inLiveOrder, objectsOf } from "./lists.ts";
@@ -11,8 +11,10 @@ interface Input extends Pick<NodeSpecInput, "policies" | "nodeNics" | "managesBr
 }
 
 /**
- * Returns `desired`, plus the live spec entries and bridges of missing NICs. A NIC counts as missing if the config daemon
- * no longer reports it, although a policy that configured the NIC still selects it. Pure.
+ * Returns `desired`, plus the live spec entries and bridges of missing NICs. Pure. A NIC counts as missing if both of these
+ * are true:
+ * - The config daemon no longer reports the NIC.
+ * - A policy configured the NIC, and still selects it.
  */
 export function retainMissingNics(desired: JsonObject, input: Input): JsonObject {
   const { live, managesBridges } = input;

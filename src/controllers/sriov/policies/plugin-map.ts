@@ -127,9 +127,9 @@ export async function writePluginMap(
   const { uid, resourceVersion } = map;
   const restarts = restartsOf(map);
   for (const node of restarting) restarts.set(node, resourceVersion);
-  // Add the resourceVersion as a precondition, so that the patch fails if the cache was stale. An invalid policy keeps its
-  // device plugin resources, which are copied from the cached ConfigMap. With a stale cache, the patch could write outdated
-  // resources back.
+  // Add the resourceVersion as a precondition, so that the patch fails if the cache was stale. The patch may contain data
+  // from the cache: if a policy is invalid, its device plugin resources are copied from the cached ConfigMap. Without the
+  // precondition, the patch could restore outdated resources.
   const guard = restarting.length === 0 ? { resourceVersion } : restartsPatch(map, restarts);
   const metadata = { uid, ...guard, ...(isOwned ? {} : { ownerReferences }) };
   const body = stringifyJson({ metadata, ...(changes.size === 0 ? {} : { data }) });

@@ -9,8 +9,8 @@ import { PLUGIN_MAP, type PluginMap, restartsOf, restartsPatch } from "./plugin-
 /** The label of the device plugin's Pods. */
 const PLUGIN_PODS = "app=sriov-device-plugin";
 /**
- * Limits concurrent restarts to one in every SHARE device plugins, because a node advertises no VFs during a restart. At
- * least one restart is always allowed.
+ * At most 1/SHARE of the device plugins restart at the same time, because a node advertises no VFs during a restart. One
+ * restart is always allowed, even in a small cluster.
  */
 const SHARE = 3;
 const POLL_MS = 1_000;

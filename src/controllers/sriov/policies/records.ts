@@ -56,8 +56,8 @@ export interface PolicyNodeState {
   readonly hasVfio?: boolean;
   /**
    * The state of the config daemon's current sync (its work on applying the spec). It includes the node state's full
-   * status, which has large lists of VFs. To save memory, this field is set only until the sync and its drain have ended.
-   * It is never set if another controller drains the node.
+   * status, which has large lists of VFs. To save memory, this field is dropped once the sync and its drain have ended. It
+   * is never set if another controller drains the node.
    */
   readonly sync?: RunningSync;
 }

@@ -35,9 +35,9 @@ export function restorationPatch(plan: NodePlan): JsonObject {
 }
 
 /**
- * The annotation changes that revoke DrainComplete. That state was set for the previous spec, possibly without evicting any
- * Pods. If the planned spec needs a drain, the config daemon must not treat the old DrainComplete as permission to apply
- * it.
+ * The annotation changes that revoke the drain state DrainComplete. DrainComplete allows the config daemon to change the
+ * node. It was set for the previous spec, possibly without evicting any Pods. So it must not carry over to a new spec that
+ * needs a drain.
  */
 function withdrawal(plan: NodePlan): JsonObject {
   const sync = plan.state?.sync;

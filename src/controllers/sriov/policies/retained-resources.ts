@@ -31,9 +31,9 @@ export function retainResources(desired: PluginConfig, retention: ResourceRetent
   const kept = invalid.flatMap(({ name, resourceName }) => {
     const own = groups.filter(({ policyName }) => policyName === name).map(nameOf);
     if (own.length > 0) return own;
-    // No VF group names this policy, so find its device plugin resource by `resourceName`. If no live resource has that
-    // name, the edit that made the policy invalid may also have changed the name. The old name is unknown, so keep every
-    // live resource that belongs to no valid policy or VF group.
+    // No VF group names this policy, so find its device plugin resource by `resourceName`. If there is no such live
+    // resource, the user may have changed `resourceName` in the same edit that broke the policy. The old name is unknown,
+    // so keep every live resource that no valid policy or VF group uses.
     return live.has(resourceName) ? [resourceName] : unattributed;
   });
   for (const { resourceName } of unresolved) {
@@ -62,9 +62,9 @@ export function resourcesOf(text: string | undefined): ReadonlyMap<string, JsonO
 }
 
 /**
- * Adds the selector entries of `desired` to the resource `kept`. `desired` is the resource of the same name, computed from
- * the valid policies. A selector list that `kept` lacks is not added. A VF must match every list, so a new list would
- * exclude VFs that `kept` selects.
+ * Extends the selector lists of the resource `kept` with the entries from `desired`. `desired` is the resource of the same
+ * name, computed from the valid policies. Only lists that `kept` already has are extended. A VF must match every list, so
+ * adding a new list would exclude VFs that `kept` selects.
  */
 function widen(kept: JsonObject, desired: JsonObject | undefined): JsonObject {
   if (desired === undefined || !isJsonObject(kept.selectors)) return kept;

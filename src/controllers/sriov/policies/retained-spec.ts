@@ -50,8 +50,9 @@ function retainInterface(
 ): JsonObject | undefined {
   const kept = keptGroups(live, invalid);
   if (kept.length === 0) {
-    // No invalid policy has a VF group on this NIC, but one may still have raised the NIC's numVfs or mtu: among policies
-    // of equal priority, the highest values win. So do not lower these values, unless the NIC's VF groups change too.
+    // No invalid policy has a VF group on this NIC. The live numVfs or mtu may still come from an invalid policy, because
+    // the highest values win among policies of equal priority. So if the NIC's VF groups are unchanged, do not lower these
+    // values.
     return desired !== undefined && equalJson(live.vfGroups, desired.vfGroups) ? atLeast(desired, [live]) : desired;
   }
   const beside = objectsOf(desired?.vfGroups).filter((group) => kept.every((other) => isBeside(group, other)));

@@ -22,9 +22,8 @@ export function isForeign(claim: Claim | undefined): boolean {
  */
 export function isHeldBack(plan: NodePlan): boolean {
   const claims = [plan.state?.claim, plan.pluginClaim];
-  // `claims` says who manages the node state and who manages the device plugin's ConfigMap entry. The node is already
-  // migrated if Keelson manages at least one of them and the upstream operator manages neither. A migrated node needs no
-  // confirmation, because Keelson treats other clients' edits as drift.
+  // A node is already migrated if Keelson manages its node state or its device plugin ConfigMap entry, and the upstream
+  // operator manages neither. A migrated node needs no confirmation, because Keelson treats other clients' edits as drift.
   if (claims.includes("ours") && !claims.includes("upstream")) return false;
   if (!claims.some(isForeign)) return plan.isSelected && plan.state !== undefined && losesPlugin(plan);
   return isDifferent(plan) || isPluginDifferent(plan) || losesPlugin(plan);
@@ -85,8 +84,9 @@ export async function confirmNodes(
   const confirmed = held.filter(({ node }) => nodes.length === 0 || nodes.includes(node.name));
   const writer = fencedClient(client, () => {}, signal);
   const { namespace } = cluster.config;
-  // For each node, adopt only as many objects as are needed to unblock its change. Once the node is unblocked, a running
-  // controller immediately writes to the node's other objects. Adopting those objects here could conflict with its writes.
+  // Adopt a node's ConfigMap entry, its node state, or both: only as many as the node needs to stop waiting for
+  // confirmation. From that moment, a running controller writes to the node's objects. A further adoption here could
+  // conflict with those writes.
   const entries = confirmed.filter(({ state, pluginClaim }) => pluginClaim === "upstream" || state === undefined);
   await adoptPluginEntries(writer, namespace, entries);
   for (const plan of confirmed) {

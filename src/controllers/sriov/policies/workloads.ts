@@ -1,5 +1,5 @@
-// Reads the Pods and DaemonSets that explain why a node is stuck. The operator reports the same information in conditions,
-// but those are unavailable with upstream's CRDs, which cannot store conditions.
+// Reads the Pods and DaemonSets that explain why a node is stuck. The operator also reports the cause in status conditions.
+// The CLI cannot rely on those conditions, because upstream's CRDs cannot store them.
 import { isKeelsonError } from "../../../errors/index.ts";
 import { type ApiResource, defineResource, type KubeClient, type RequestOptions } from "../../../kube/index.ts";
 import { fieldOf, type KubeObject } from "../../../object/index.ts";

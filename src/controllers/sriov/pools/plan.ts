@@ -130,9 +130,9 @@ export async function adoptOffload(
       verb: "patch",
     });
   } catch (error) {
-    // Ignore Conflict and NotFound if a MachineConfig exists. That MachineConfig was adopted above, which lets a running
-    // controller proceed at once. The controller may therefore have changed the pool config, or removed its finalizer,
-    // before this write.
+    // If a MachineConfig exists, ignore Conflict and NotFound. A running controller stops waiting for confirmation as soon
+    // as the MachineConfig is adopted, above. So that controller may already have changed the pool config or removed its
+    // finalizer.
     if (live === undefined || !isKeelsonError(error, "Conflict", "NotFound")) throw error;
   }
 }

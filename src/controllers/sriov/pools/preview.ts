@@ -29,8 +29,8 @@ export async function previewOffload(
     const step = await planOffload(client, pool, pools);
     const object = `MachineConfig ${machineConfigName(pool.machineConfigPool)}`;
     if (step.kind === "blocked") problems.push({ object: `${POOLS.kind} ${pool.name}`, message: step.note });
-    // Several pool configs may need the same MachineConfig, but list only one write for it. If one of their writes needs no
-    // confirmation, list that write.
+    // List one write per MachineConfig, even if several pool configs need that MachineConfig. Prefer a write that needs no
+    // confirmation.
     if (step.kind === "write" && writes.get(object)?.step.isHeld !== false) writes.set(object, { pool, step });
   }
   return {

@@ -33,7 +33,7 @@ export async function reviewConfig(
   const effect = effectOfDisableDrain(states, ({ metadata }) => metadata.annotations?.[DESIRED_ANNOTATION]);
   if (effect !== undefined) warnings.push(`disableDrain ${effect}`, SAFER_WAYS);
   // Allow `disableDrain` if a config daemon is waiting for a drain, because users need this setting to end a blocked drain.
-  // Return early: a waiting daemon reports InProgress, and the check below denies the change while any daemon does so.
+  // This check must come first. A waiting daemon reports InProgress, so the InProgress check below would deny the change.
   if (states.some(awaitsDrain)) return { kind: "allowed", warnings };
   const updating = states.find(({ status }) => fieldOf(status, "syncStatus") === "InProgress");
   if (updating === undefined) return { kind: "allowed", warnings };
