@@ -35,8 +35,8 @@ function numberToGo(value: number): Value {
   if (Number.isSafeInteger(value)) return intOf(value);
   if (!Number.isInteger(value) || Math.abs(value) > INT64_LIMIT) return floatOf(value);
   // Above 2^53, JavaScript prints a number with rounded digits: 2 ** 60 is 1152921504606846976, but prints as
-  // 1152921504606847000. Convert the printed digits, because they are the digits that the data's author wrote. For the
-  // smallest int64, the printed digits are outside the int64 range, so that number becomes a float.
+  // 1152921504606847000. Use the printed digits, because they are the digits that the data's author wrote. Rounding can
+  // push a number out of the int64 range, as it does for -(2 ** 63). Such a number becomes a float.
   const shown = BigInt(String(value));
   return shown === BigInt.asIntN(64, shown) ? intOf(shown) : floatOf(value);
 }

@@ -126,8 +126,8 @@ function byteAt(item: StringValue, at: number): number {
 }
 
 /**
- * Throws the panic message of Go's reflect package for an index that equals the length. The bounds check of Go's `index`
- * function wrongly accepts such an index, so the reflect package panics instead.
+ * Throws Go's error for an index that equals the length, such as index 3 in a list of three. Go's `index` function has an
+ * off-by-one bug that accepts this index, so the error is a panic message from the reflect package.
  */
 function outOfRange(kind: "slice" | "string"): never {
   throw failure(`reflect: ${kind} index out of range`);

@@ -81,8 +81,8 @@ function walkRange(state: State, dot: Ref, node: BranchNode): Flow {
   let flow: Flow = "next";
   if (isEmpty && node.elseList !== undefined) flow = walkList(state, dot, node.elseList);
   state.pop(outer);
-  // A `break` in the `{{else}}` branch is outside this loop, so one would expect it to end an enclosing `range`. Go only
-  // ends the `{{else}}` branch, so do not pass the `break` on.
+  // Do not pass a `break` from the `{{else}}` branch on to an enclosing `range`. In Go, such a `break` ends only the
+  // `{{else}}` branch, even though that branch is outside this loop's body.
   return flow === "break" ? "next" : flow;
 }
 

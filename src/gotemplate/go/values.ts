@@ -117,9 +117,11 @@ export interface GoFunction {
   readonly result: GoType;
   /**
    * The function's implementation, called with arguments that match the signature. A thrown KeelsonError becomes the Go
-   * function's error. An argument's `interface {}` wrapper ({@link Boxed}) is removed unless the parameter's type is
-   * reflect.Value. Go does the same, and templates can notice it: the builtin `slice .x .n` fails because its index is
-   * still wrapped.
+   * function's error.
+   *
+   * As in Go, a parameter of type reflect.Value receives its argument still wrapped in `interface {}` ({@link Boxed}).
+   * Other parameters receive it unwrapped. This affects results: the builtin `slice .x .n` fails because `.n` is still
+   * wrapped.
    */
   readonly call: (args: readonly Ref[], scope: CallScope) => Value;
 }

@@ -15,8 +15,8 @@ const ESCAPES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Go's JSON errors say what was being parsed, with a phrase such as "in numeric literal". This pattern matches the phrases
- * for places in which a space is invalid: inside `true`, `false`, `null`, a number or an escape sequence.
+ * Go's JSON errors say what was being parsed, with a phrase such as "in numeric literal". This pattern matches that phrase
+ * if the parser was inside `true`, `false`, `null`, a number or an escape sequence. A space is invalid in those places.
  */
 const BLANK_REFUSED = /^in literal|numeric literal$|escape/;
 
