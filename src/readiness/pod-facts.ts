@@ -56,8 +56,9 @@ export interface WorkloadFacts extends PodCounts {
 const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
 const REVISION_LABEL = "controller-revision-hash";
 /**
- * The tolerance for deciding that a Pod's `Ready` condition has not changed since the Pod started. The kubelet sets the
- * start time and the first conditions together, but records each in whole seconds, so the timestamps can differ.
+ * If a Pod's `Ready` condition last changed within this time of the Pod's start, it counts as unchanged since the start.
+ * The kubelet sets the start time and the first conditions together, but records each in whole seconds, so the timestamps
+ * can differ.
  */
 const SAME_MOMENT_MS = 1_000;
 

@@ -35,8 +35,8 @@ function lackOf(object: KubeObject, rule: ReadyWhen & { readonly kind: "conditio
 }
 
 /**
- * The `observedGeneration` closest to the tested field. `parts` are the objects around that field, such as its condition,
- * innermost first. Falls back to `status.observedGeneration`.
+ * The `observedGeneration` that applies to the field in a `ready-when` rule. `parts` are the objects that contain the
+ * field, innermost first, such as a condition. Uses the first of them that has an `observedGeneration`, or else `status`.
  */
 function observedNear(object: KubeObject, parts: readonly unknown[]): unknown {
   return [...parts, object.status]
