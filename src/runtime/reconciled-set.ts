@@ -16,7 +16,8 @@ const DRAIN_WITHIN_MS = 5_000;
 export async function reconcileForTerm(set: ReconciledSet, term: ManagedTerm): Promise<void> {
   set.lead(term.signal, term.check);
   await fired(term.stopping);
-  // Call `drain` only on shutdown, because it stops the set permanently. If `term.signal` has fired, leadership was lost
-  // instead. Writes have then already stopped, and the set must stay usable for the next term.
+  // Call `drain` only on shutdown, because it stops the set permanently. If `term.signal` has fired, this is a loss of
+  // leadership and not a shutdown. Writes have already stopped in that case, and the set must stay usable for the next
+  // term.
   if (!term.signal.aborted) await set.drain(DRAIN_WITHIN_MS);
 }
