@@ -15,10 +15,11 @@ export interface LeaseFollowerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   /**
-   * Decides whether this host may lead if the Lease does not exist. The Lease does not exist if a single controller manager
-   * runs without leader election, as in k3s. Returns undefined to allow leading, which requires that this host is certain
-   * to be the only control-plane node. Otherwise returns the reason why the host may not lead. If this option is absent,
-   * the host never leads without a Lease.
+   * Decides whether this host may lead if the Lease does not exist. There is no Lease if a single controller manager runs
+   * without leader election, as in k3s.
+   *
+   * Returns undefined, which allows leading, only if this host is certainly the only control-plane node. Otherwise returns
+   * the reason why the host may not lead. If this option is absent, the host never leads without a Lease.
    */
   readonly obstacleToActingAlone?: (signal: AbortSignal) => Promise<string | undefined>;
   /** The Lease's name in messages; default `kube-system/kube-controller-manager`. */
@@ -33,9 +34,9 @@ export interface LeaseFollowerOptions {
  */
 const SILENCE_MS = 10_000;
 /**
- * The interval between direct reads once a read has succeeded and the watch is still silent. This is normal while the
- * controller manager is down, because nothing renews the Lease. The interval can be long, because the watch still reports
- * changes.
+ * If a direct read succeeds and the watch stays silent, further reads use this longer interval. A silent watch is normal
+ * while the controller manager is down, because nothing renews the Lease. The watch still reports any change, so frequent
+ * reads are not needed.
  */
 const IDLE_SILENCE_MS = 60_000;
 const READ_TIMEOUT_MS = 4000;

@@ -7,8 +7,8 @@ const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
 
 /**
  * Checks that this host is the only control-plane node. Returns undefined if it is, and otherwise the reason why this
- * cannot be confirmed. The check also fails if the cluster lists no control-plane Nodes. A hosted control plane lists none,
- * however many hosts it runs on.
+ * cannot be confirmed. The check also fails if the cluster has no control-plane Nodes. That is the case with a hosted
+ * control plane, which may still run on several hosts.
  */
 export async function obstacleToSoleControlPlane(
   client: KubeClient,
