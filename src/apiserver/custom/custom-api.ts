@@ -163,8 +163,8 @@ function codecOf({ version, storage, metadata }: Source, kind: string): Api["cod
     const draft = copyObject({ ...object, apiVersion: version.apiVersion, kind });
     const meta = toGoForm(isDraft(draft.metadata) ? draft.metadata : {}, metadata);
     unknownFields.push(...meta.unknownFields.map((field) => `metadata.${field}`));
-    // `toGoForm` decoded the metadata as an ObjectMeta, which drops empty values. It also added the keys `apiVersion` and
-    // `kind`, which do not belong in metadata.
+    // `toGoForm` adds the keys `apiVersion` and `kind` to its result. Remove them, because they do not belong in metadata.
+    // The result also has no empty values, because the metadata was decoded as an ObjectMeta.
     const { apiVersion: _, kind: __, ...fields } = meta.object;
     draft.metadata = fields;
     pruneUnknown(draft, version.schema, unknownFields);

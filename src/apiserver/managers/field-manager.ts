@@ -67,7 +67,7 @@ export interface ManagedApi {
   readonly fieldSets: FieldSetCache;
   /** Pairs an object with its schema type in the request's version. */
   typed(object: JsonObject): TypedObject;
-  /** An object of this kind with no fields set. Serves as the previous state when all fields must count as added. */
+  /** An object of this kind with no fields set. Comparing an object with it reports all of that object's fields as added. */
   empty(): JsonObject;
   /** The current time in RFC 3339, with whole seconds. */
   now(): string;

@@ -35,8 +35,8 @@ function keepApplied(lhs: unknown, rhs: unknown): unknown {
 function mergeMaps(lhs: unknown, rhs: unknown, map: MapNode, place: Place): unknown {
   const left = isJsonObject(lhs) ? lhs : undefined;
   const right = isJsonObject(rhs) ? rhs : undefined;
-  // An atomic map is replaced as a whole by the applied value. Do the same if neither value has any keys. Each is then `{}`
-  // or null, and a key-by-key merge would lose the difference between the two.
+  // The applied value replaces an atomic map as a whole. It also replaces the live value if both are empty (`{}` or null),
+  // because a key-by-key merge could not distinguish `{}` from null.
   if (map.atomic || (isEmptyObject(left) && isEmptyObject(right))) return keepApplied(lhs, rhs);
   const out: Record<string, unknown> = {};
   let size = 0;
@@ -147,8 +147,8 @@ function interleave(live: IndexedList, applied: IndexedList, emit: Emit): void {
       r += 1;
       nextShared = shared.shift();
     } else if (left !== undefined && right !== undefined && nextShared !== undefined && nextShared !== left) {
-      // The live item is in both lists, but another item precedes it in the applied list. Skip it for now: it is emitted at
-      // its position in the applied list.
+      // The item `left` is in both lists, but the applied list puts another shared item before it. Skip `left` here. It is
+      // emitted later, at its position in the applied list.
       l += 1;
     } else {
       if (left !== undefined && merged.has(left)) l += 1;

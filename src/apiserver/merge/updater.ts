@@ -169,8 +169,8 @@ export class Updater {
   }
 
   /**
-   * Removes the fields that the manager's previous apply had and its current apply omits. Keeps the fields that another
-   * manager also owns.
+   * Removes the fields that the manager applied last time but omits this time. Keeps a field if another manager also owns
+   * it.
    */
   #prune(
     merged: TypedObject,
@@ -201,8 +201,9 @@ export class Updater {
     for (const entry of managers.values()) {
       owned.set(entry.version, (owned.get(entry.version) ?? FieldSet.EMPTY).union(entry.set));
     }
-    // Pruning may have removed fields that a manager still owns. Restore them one apiVersion at a time. Start with the
-    // version in which the object was pruned, because converting the object to another version may need those fields.
+    // Restore any pruned fields that a manager still owns. Managers may use different apiVersions, so convert the object to
+    // each of these in turn. Start with `version`, in which the object was pruned: a conversion may fail while that
+    // version's fields are still missing.
     const order = [version, ...[...owned.keys()].filter((other) => other !== version)];
     let [whole, rest] = [merged, pruned];
     for (const at of order) {
@@ -225,7 +226,7 @@ export class Updater {
     return rest;
   }
 
-  /** Restores the fields that pruning removed although they were not in the manager's previous apply (`last`). */
+  /** Pruning may only remove fields of the manager's previous apply (`last`). Restores any other field that it removed. */
   #addBackDangling(merged: TypedObject, pruned: TypedObject, last: VersionedSet): TypedObject {
     const atLast = this.#versions.convert(pruned, last.version);
     if (atLast === undefined) return merged;

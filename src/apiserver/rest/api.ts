@@ -48,9 +48,8 @@ export interface Api {
   readonly strategy: Strategy;
   readonly codec: Codec;
   /**
-   * Returns the converter between the kind's API versions, which is needed to update managedFields. The converter's
-   * `ignored` method lists the fields that a write to `subresource` cannot change. The writer does not become the owner of
-   * those fields.
+   * Returns a converter between the kind's API versions, for updating managedFields. Its `ignored` method lists the fields
+   * that a write to `subresource` cannot change. Such a write does not take ownership of them.
    */
   versions(subresource: string): Versions;
   /** Pairs an object with its schema type, for server-side apply. */

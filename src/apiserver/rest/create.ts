@@ -95,8 +95,8 @@ export function storeNew(cluster: ServedCluster, request: WriteRequest, object: 
 }
 
 /**
- * Deep-copies an object. After defaulting, a Job's labels and its Pod template's labels can be the same map (see
- * `defaultJob`). They are then also the same map in the copy, so a label added to the template still appears on the Job.
+ * Deep-copies an object, with one special case for Jobs. A Job may share one labels map with its Pod template (see
+ * `defaultJob`). The copy preserves this sharing, so that a label added to the template also appears on the Job.
  */
 function copyWithSharedLabels(object: JsonObject): Draft {
   const draft = copyObject(object);

@@ -75,8 +75,8 @@ export function deleteObject(cluster: ServedCluster, request: WriteRequest, opti
     return RETURNS_OBJECT.has(api.table) ? api.codec.fromStored(stored) : successStatus(api, stored);
   }
   if (marked === stored) return api.codec.fromStored(stored);
-  // `fromStored` fills in defaults that the stored object may lack. Store them together with the deletion mark, as
-  // kube-apiserver does. Otherwise a later no-op update would store them, and so count as a change.
+  // Store any missing defaults together with the deletionTimestamp, as kube-apiserver does. (`fromStored` fills them in.)
+  // Otherwise the next update would store the defaults, and would modify the object even if the client changed nothing.
   const read = api.codec.fromStored(marked);
   return dryRun ? read : api.codec.fromStored(cluster.store.put(api.table, key, api.codec.toStored(read)));
 }

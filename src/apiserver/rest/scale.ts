@@ -193,9 +193,12 @@ function entriesOf(value: unknown): readonly JsonObject[] {
  * Computes the managedFields of the parent object (such as a Deployment) after a write to its scale subresource. Such a
  * write can change who owns the replicas field.
  *
- * As in kube-apiserver, an Update entry of the parent that owns the replicas is split in two. One entry has no timestamp
- * and owns the replicas, and the other owns the remaining fields. The reason is that an Update entry's identity includes
- * its apiVersion. The Scale has a different apiVersion, so its entry is not recognized as the parent's entry.
+ * If an Update entry of the parent still owns the replicas field, it is split in two, as in kube-apiserver:
+ * - The original entry keeps its other fields.
+ * - A new entry without a timestamp owns only the replicas field.
+ *
+ * The split happens because Update entries match only if their apiVersions are equal. The entry that comes back from the
+ * Scale has the Scale's apiVersion, so it does not match the original.
  */
 function parentEntries(parent: JsonObject, scaleFields: unknown, api: Api): readonly JsonObject[] {
   const path = replicasField(api);

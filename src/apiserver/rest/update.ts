@@ -62,8 +62,8 @@ export function updateObject(
   const key = objectKey(api.namespaced ? request.namespace : "", name);
   const stored = cluster.store.get(api.table, key);
   if (stored === undefined) {
-    // Some kinds can be created by a PUT. For those kinds, let a PUT to the status subresource create the object too. Such
-    // a create succeeds only if the object is valid without a spec.
+    // If a PUT can create this kind (`createOnUpdate`), a PUT to its status subresource can too. That succeeds only if the
+    // object is valid without a spec.
     const isCreatable = subresource === "" || subresource === "status";
     const mayCreate =
       (subresource === "" && change.allowCreate) || (isCreatable && api.strategy.createOnUpdate === true);
@@ -173,8 +173,8 @@ function copyField(draft: Draft, existing: JsonObject, field: string): void {
 }
 
 /**
- * The metadata fields that a write to the status subresource cannot change. This list is used if a kind's
- * `Strategy.statusResets` names `metadata` as a whole.
+ * The metadata fields that a write to the status subresource cannot change. If a kind's `Strategy.statusResets` contains the
+ * path `metadata`, that path stands for these fields.
  */
 const STATUS_METADATA = [
   "labels",
@@ -226,9 +226,8 @@ function validateChanged(api: Api, draft: Draft, existing: JsonObject, errors: F
 /**
  * If a write would change only the timestamps in managedFields, restores the old timestamps so that the write is a no-op.
  *
- * To detect such a write, the new object is compared with the stored one. A built-in object is first normalized to its
- * stored form. A custom resource is not, so an empty map in the new object differs from an absent map in the stored one. An
- * apply with such an empty map is therefore not a no-op.
+ * Built-in objects are normalized before they are compared with the stored object, but custom resources are not. For
+ * example, applying `foo: {}` counts as a change if the stored custom resource has no `foo`.
  */
 function revertTimes(draft: Draft, existing: JsonObject, api: Api): void {
   const metadata = ensureObject(draft, "metadata");

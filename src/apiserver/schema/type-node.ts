@@ -34,8 +34,8 @@ export interface ListNode {
 export interface FieldNode {
   readonly type: TypeNode;
   /**
-   * The schema's default value, used when defaulting an object. It is also used to identify a list item that omits this key
-   * field: a port without `protocol` is identified by the default, `TCP`.
+   * The schema's default value for this field. If the field is a list's key, the default also identifies items that omit the
+   * field. For example, a port without `protocol` is treated as the `TCP` port.
    */
   readonly default?: unknown;
   readonly pointer: boolean;

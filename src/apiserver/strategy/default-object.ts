@@ -10,8 +10,8 @@ export function defaultObject(value: Draft, type: TypeNode): void {
   if (type.name !== undefined) DEFAULTERS[type.name]?.(value);
   for (const [name, field] of type.map?.fields ?? []) {
     const declared = field.default;
-    // Ignore a schema default that is `{}`, "", 0 or false. Such a default only says that the Go field is not a pointer,
-    // and that it therefore starts with its zero value.
+    // Ignore the schema defaults `{}`, "", 0 and false. They are not real defaults, only the zero values of non-pointer Go
+    // fields.
     const isReal =
       declared !== undefined && declared !== "" && declared !== 0 && declared !== false && !isDraft(declared);
     if (isReal && isUnset(value[name])) value[name] = declared;

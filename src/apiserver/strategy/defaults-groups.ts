@@ -57,8 +57,8 @@ function defaultDaemonSet(daemonSet: Draft): void {
 function defaultStatefulSet(statefulSet: Draft): void {
   const spec = ensureObject(statefulSet, "spec");
   setDefaults(spec, { podManagementPolicy: "OrderedReady", replicas: 1, revisionHistoryLimit: 10 });
-  // Set apiVersion and kind on each claim template, as kube-apiserver does. A manifest may omit these two fields at first
-  // and add them later. Without the defaults, that would be rejected as a change to the immutable `volumeClaimTemplates`.
+  // Always set apiVersion and kind on each claim template, as kube-apiserver does. Otherwise, adding these two fields to a
+  // manifest later would be rejected, because `volumeClaimTemplates` is immutable.
   for (const claim of objectsAt(spec, "volumeClaimTemplates"))
     Object.assign(claim, { apiVersion: "v1", kind: "PersistentVolumeClaim" });
   const strategy = ensureObject(spec, "updateStrategy");

@@ -199,9 +199,8 @@ export function validateClaimUpdate(object: JsonObject, old: JsonObject, errors:
   const before = objectAt(old, "spec") ?? {};
   const { volumeAttributesClassName: _, ...rest } = spec;
   const { volumeAttributesClassName: __, ...fixedBefore } = before;
-  // `storageClassName` and `volumeName` may each be set once, so skip a field that the old spec does not have. Kubernetes
-  // sets `storageClassName` when it assigns a default StorageClass to an existing claim, and `volumeName` when it binds
-  // one.
+  // Allow `storageClassName` and `volumeName` to be set if they were unset. Kubernetes sets both on existing claims:
+  // `storageClassName` to assign the default StorageClass, and `volumeName` to bind the claim.
   const fixed: Record<string, unknown> = { ...rest };
   for (const field of ["storageClassName", "volumeName"]) if (before[field] === undefined) delete fixed[field];
   if (equalValues(fixed, fixedBefore)) return;
