@@ -31,9 +31,10 @@ export function linkedController(parent: AbortSignal | undefined): {
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
 /**
- * Returns a signal that fires when `signal` does, or after `ms`. It uses its own timer instead of `AbortSignal.timeout`.
- * Node.js may garbage-collect a timeout signal that only `AbortSignal.any` refers to, and the caller would then wait
- * forever.
+ * Returns a signal that fires when `signal` does, or after `ms`.
+ *
+ * Does not use `AbortSignal.timeout`. If such a signal is only passed to `AbortSignal.any`, Node.js may garbage-collect it,
+ * and the timeout then never fires.
  */
 export function withTimeout(signal: AbortSignal, ms: number): AbortSignal {
   const late = new AbortController();

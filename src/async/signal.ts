@@ -1,6 +1,6 @@
 import { abortError } from "./abort.ts";
 
-/** A level-triggered wake-up: `notify()` before or during `wait()` ends the wait. Notifications are coalesced. */
+/** Wakes a waiting task. A `notify()` that comes before `wait()` is remembered, and several notifications count as one. */
 export class Signal {
   #pending = false;
   #wake: (() => void) | undefined;

@@ -34,8 +34,8 @@ interface Item {
   /** The key's phase and monotonic start time while it runs; undefined while it waits. */
   running: { readonly phase: number; readonly since: number } | undefined;
   /**
-   * The earliest monotonic time at which the key may start. Undefined while the key is running, unless it has been added
-   * again for another run.
+   * The earliest monotonic time at which the key's next run may start. Undefined if the key is running and no further run is
+   * queued.
    */
   at: number | undefined;
   /** The phase under which this item is listed in `#ready`. */
