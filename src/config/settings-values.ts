@@ -142,9 +142,13 @@ export function parseSetName(text: string): Parsed<string> {
 }
 
 /**
- * Parses the leader election mode: `lease`, or a boolean. True selects `follow` (lead if this host holds
- * kube-controller-manager's Lease), and false selects `always` (no election). The booleans come from kube-addon-manager,
- * which ran the value as a shell command and so accepted only `true` and `false`.
+ * Parses the leader election mode:
+ * - `lease`: use Keelson's own Lease.
+ * - true selects `follow`: lead if this host holds kube-controller-manager's Lease.
+ * - false selects `always`: lead without an election.
+ *
+ * Booleans are accepted for compatibility with kube-addon-manager. It ran the value as a shell command, so only `true` and
+ * `false` worked.
  */
 export function parseLeaderElect(text: string): Parsed<LeaderElectMode> {
   if (text === "") return ok("follow");
