@@ -1,5 +1,5 @@
 /**
- * # daemon: the composition root
+ * # daemon: assembles and runs the daemon
  *
  * Wires controllers, metrics, dashboard and HTTP server into the long-running process (`keelson run`).
  *

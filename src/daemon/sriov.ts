@@ -43,9 +43,10 @@ import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
 import { countFunctions, sriovMetrics } from "./sriov-metrics.ts";
 
 /**
- * Builds only the SriovOperatorConfig controller, which deploys the operator's components, such as the config daemon. In
- * this mode, Keelson runs alongside the upstream operator, which still runs the other controllers. To stop the upstream
- * operator from deploying the components too, an empty volume is mounted over their templates in its Pod.
+ * Builds only the SriovOperatorConfig controller, which deploys the operator's components, such as the config daemon.
+ *
+ * In this mode, the upstream operator keeps running all other controllers. It must not deploy the components too, so its Pod
+ * has an empty volume mounted over the components' templates.
  */
 export function buildSriovConfig(settings: Settings, shared: SharedPorts): RunnableController {
   const config = buildConfig(settings, shared);
@@ -85,8 +86,8 @@ export function buildSriov(settings: Settings, shared: SharedPorts): RunnableCon
 }
 
 /**
- * Builds a controller manager with one leader election for all its controllers. `isRival` identifies the upstream
- * operator's Pods that do the same work as these controllers. While such a Pod runs, this instance does not become leader.
+ * Builds a controller manager with one leader election for all its controllers. `isRival` says whether a Pod of the upstream
+ * operator does the same work as these controllers. While such a Pod runs, this instance does not become leader.
  */
 function buildManager(settings: Settings, shared: SharedPorts, isRival: (pod: OriginalPod) => boolean): Manager {
   const { client, watchdog, io } = shared;
