@@ -34,9 +34,9 @@ export function requeueAfter(error: KeelsonError): Requeue {
     case "Refused":
     case "InvalidManifest":
       return { kind: "on-change" };
-    // Retry all other errors with back-off. This includes BadRequest, because a webhook that rejects a request may accept
-    // it later. It also includes SchemaError, because the API server needs a moment to load a CRD that changed together
-    // with its objects.
+    // Retry all other errors with back-off, including two that may look permanent:
+    // - BadRequest: a webhook may reject a request and accept it later.
+    // - SchemaError: if a CRD and its objects change together, the API server needs a moment to load the new schema.
     default:
       return { kind: "back-off", atLeastMs: error.retryAfterMs ?? 0 };
   }
