@@ -23,8 +23,8 @@ export class LoopbackAccess implements AccessControl {
     if (asked.method === "POST") return this.#reviews.permit(request, asked);
     if (request.headers.authorization === undefined) return LOCAL;
     const permit = await this.#reviews.permit(request, asked);
-    // A read without a token is allowed, so a read with a valid token must not be denied. If RBAC denies the token's user
-    // access to this path, allow the request as the user `local`.
+    // If the token is valid but RBAC denies the read, allow the read as the user `local`. The same request would succeed
+    // without any token.
     const mayReadAllTheSame = permit.kind === "refused" && permit.reply.status === 403;
     return mayReadAllTheSame ? LOCAL : permit;
   }
