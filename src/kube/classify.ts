@@ -136,8 +136,8 @@ function invalidCode({ details }: ApiStatus, asked: Asked): ErrorCode {
   // `test` operation fails or a path is missing. Both mean that the object has changed since the caller read it.
   if (asked.isJsonPatch && details.causes.length === 0) return "Conflict";
   const { causes } = details;
-  // Report a conflict if the uid is rejected. The request's uid then differs from the live object's uid, so the object was
-  // deleted and recreated in the meantime.
+  // The server rejects `metadata.uid` if it differs from the live object's uid. That means that the object was deleted and
+  // recreated after the caller read it, so report a conflict.
   if (causes.some((cause) => cause.field === "metadata.uid")) return "Conflict";
   const isImmutable = causes.some(
     ({ reason, message }) =>

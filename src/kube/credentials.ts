@@ -122,8 +122,8 @@ function bearer(token: string): Credential {
 /** Minimum delay before rerunning a plugin that failed or whose credential was rejected. */
 const PLUGIN_PAUSE_MS = 5_000;
 /**
- * A credential is renewed when a tenth of its lifetime is left. If a tenth is longer than this limit, the renewal waits
- * until only this much time is left.
+ * The maximum time by which a renewal precedes the expiry. Normally, a credential is renewed when a tenth of its lifetime is
+ * left. With this limit, a one-hour token is renewed one minute early instead of six.
  */
 const MAX_RENEWAL_LEAD_MS = 60_000;
 

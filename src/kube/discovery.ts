@@ -130,8 +130,8 @@ export class CachedDiscovery implements Discovery {
       } catch (error) {
         // The group-version was removed after the group list was read.
         if (isKeelsonError(error, "NotFound", "NoMatch")) return [];
-        // If only this group fails, mark it as stale and still return the other groups, as client-go does. This happens,
-        // for example, when the group's aggregated API server does not trust the front proxy's certificate.
+        // If only this group fails, mark it as stale and still return the other groups, as client-go does. For example, the
+        // group's aggregated API server may not trust the client certificate with which kube-apiserver forwards requests.
         const isOfGroup =
           gv.group !== "" && isKeelsonError(error) && (error.httpStatus !== undefined || error.code === "Timeout");
         if (!isOfGroup && !isKeelsonError(error, "ServerError")) throw error;

@@ -29,9 +29,10 @@ export interface RecordedEvent {
    */
   readonly about?: string | undefined;
   /**
-   * Marks a routine, high-volume Event. Minor Events share one rate limit across all objects: a burst of 25, then five per
-   * second. They are buffered until no new minor Event has arrived for half a second, but for at most 30 s. This keeps
-   * Event writes from slowing down the controller's other requests.
+   * Marks a routine, high-volume Event. Minor Events are throttled so that they do not slow down the controller's other
+   * requests:
+   * - All objects share one rate limit: a burst of 25, then five per second.
+   * - Writes wait until no new minor Event has arrived for half a second, but at most 30 s.
    */
   readonly isMinor?: boolean;
 }

@@ -1,9 +1,6 @@
 import type { Clock } from "../async/index.ts";
 
-/**
- * The shortest idle timeout that can be detected. A stream that is cut after a shorter silence is assumed to have been cut
- * for another reason.
- */
+/** The shortest idle timeout that is detected. If a watch is cut after a shorter silence, another cause is assumed. */
 const MIN_IDLE_MS = 4_000;
 /**
  * Longest idle timeout that is detected. A healthy watch receives a bookmark every minute, so a longer silence means that
@@ -19,9 +16,12 @@ const TOLERANCE = 0.15;
 const VALID_MS = 3_600_000;
 
 /**
- * Detects a load balancer's idle timeout, by noticing that two watches in a row are cut after equally long silences. Later
- * watches request a shorter `timeoutSeconds`, so that the API server ends them before the load balancer cuts them. This
- * avoids relists: a cut may mean that the API server went down, whereas a normal end proves that it was still running.
+ * Detects a load balancer that closes idle connections. The sign is that two watches in a row are cut off after the same
+ * time without events.
+ *
+ * Later watches then request a shorter `timeoutSeconds`, so that the API server ends them first. This avoids relists. A
+ * broken connection can force a relist, because the API server may have been down. A watch that ends normally proves that
+ * the server was running.
  */
 export class IdleTimeout {
   readonly #clock: Clock;

@@ -10,8 +10,8 @@ export interface Stored<R> {
 
 interface Entry<R> extends Stored<R> {
   /**
-   * The value of the store's `#list` counter when the object was last seen. Each LIST request increments that counter. So
-   * an entry with a lower value at the end of a LIST was not returned by the server, and `endList` removes it.
+   * The number of the latest LIST (`#list`) at the time the object was last seen. `endList` removes entries with an older
+   * number, because the LIST that just ended did not return them.
    */
   list: number;
 }
@@ -24,8 +24,8 @@ export class RecordStore<R> {
   readonly #entries: Map<string, Entry<R>> = new Map();
   #list = 0;
   /**
-   * The number of the first LIST whose resourceVersions are trusted. After a possible etcd restore, {@link distrust} sets
-   * this field to the number of the next LIST. {@link confirm} then returns false for entries that were cached earlier.
+   * A cached resourceVersion is trusted only if the entry's `list` number is at least this value. After a possible etcd
+   * restore, {@link distrust} raises the value, so that {@link confirm} returns false for all existing entries.
    */
   #trustedSince = 0;
 

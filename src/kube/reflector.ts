@@ -41,7 +41,7 @@ const HEARTBEAT_SLACK_MS = 2 * 60_000;
 const LIST_WITHIN_MS = 15 * 60_000;
 /** After this many interrupted WatchLists, a plain list is used. */
 const MAX_UNFINISHED_LISTS = 2;
-/** Check for an etcd restore after this long without an event. Watches that `IdleTimeout` shortens may get no bookmark. */
+/** Check for an etcd restore after this long without an event. A short watch (`IdleTimeout`) may end before a bookmark. */
 const UNCONFIRMED_MS = 10 * 60_000;
 /** If a stream ends sooner than this, the reflector backs off as if the server had rejected the watch. */
 const SHORT_STREAM_MS = 1_000;
@@ -58,10 +58,10 @@ const ENDS_EARLY_MS = 5_000;
  * Caches selected fields of one kind's objects. Uses WatchList if the server supports it, otherwise list and watch. Resumes
  * broken streams, and relists if our resourceVersion has expired or a stream goes silent.
  *
- * After etcd is restored from a backup, our resourceVersion is ahead of the server's. A watch from that version misses all
- * changes until the server catches up. So after a stream ends unexpectedly, `#checkServer` reads the server's version. The
- * reflector relists if the server's version is older than ours. It also relists if the read fails, because a later read
- * could miss the restore: the server's version may have caught up with ours by then.
+ * An etcd restore sets the server's resourceVersion back. A watch from our newer version would then miss all changes until
+ * the server reached that version again. So after a stream ends unexpectedly, `#checkServer` reads the server's version, and
+ * the reflector relists if it is older than ours. A failed read also forces a relist: before the next read, the server's
+ * version could pass ours, which would hide the restore.
  */
 export class Reflector<R> {
   readonly #options: ReflectorOptions<R>;
@@ -197,7 +197,7 @@ export class Reflector<R> {
         break;
       }
     } catch (error) {
-      // The server may be down for an etcd restore, so force a relist. A 429 needs none: it shows that the server is up.
+      // Force a relist, because the server may be down for an etcd restore. Skip this on a 429, which shows that it is up.
       if (!isKeelsonError(error, "TooManyRequests") && !isAborted(error)) this.#forget();
       throw error;
     }
@@ -228,7 +228,7 @@ export class Reflector<R> {
     if (lists) this.#store.beginList();
     this.#isListing = lists;
     this.#options.heartbeat?.expect("opening a stream", LIST_WITHIN_MS);
-    // If the server sends bookmarks, silence reveals a dead stream, so the timeout can be long. Jitter staggers reconnects.
+    // With bookmarks, a dead stream is noticed early, so a long timeout is safe. The random factor spreads out reconnects.
     const baseSeconds = this.#hasBookmarks ? 1_800 : 300;
     const timeoutSeconds = this.#idle.watchSeconds ?? Math.round(baseSeconds * (1 + clock.random()));
     this.#idle.noteActivity();
@@ -328,7 +328,7 @@ export class Reflector<R> {
   #waitAfter(thrown: unknown): number {
     const error = asKeelsonError(thrown, this.#options.resource);
     const wait = Math.max(this.#breakBackoff.next(), error.retryAfterMs ?? 0);
-    // If a WatchList fails on the server, use a plain list next, as client-go does. An old etcd makes it return HTTP 500.
+    // Like client-go, fall back to a plain list if a WatchList fails on the server, such as with a 500 due to an old etcd.
     const isOfServer = isKeelsonError(error, "ServerError", "Timeout") && !(error instanceof ConnectionFailure);
     if (this.#isListing && isOfServer) this.#unfinishedLists = MAX_UNFINISHED_LISTS;
     switch (error.code) {

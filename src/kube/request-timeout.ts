@@ -2,9 +2,10 @@ import { KeelsonError } from "../errors/index.ts";
 import { DEFAULT_REQUEST_TIMEOUT_MS } from "./cluster-config.ts";
 
 /**
- * Milliseconds per Go duration unit. For microseconds, Go accepts both the micro sign and the Greek mu. They are written as
- * escapes to save memory: one character outside Latin-1 would make V8 store Keelson's whole source with two bytes per
- * character.
+ * Milliseconds per Go duration unit. For microseconds, Go accepts both the micro sign and the Greek mu.
+ *
+ * Both are written as escapes to save memory. If Keelson's source contained any character outside Latin-1, V8 would store
+ * all of it with two bytes per character.
  */
 const UNIT_MS: Readonly<Record<string, number>> = {
   ns: 1e-6,

@@ -72,8 +72,8 @@ function choose({ kubeconfig, flags, place }: KubeconfigToResolve): ChosenEntrie
   const userName = flags.user || context?.user || "";
   const cluster = kubeconfig.clusters.get(clusterName);
   const user = kubeconfig.users.get(userName);
-  // Fail if `--cluster` or `--user` names an entry that the kubeconfig lacks. Do not fail if that name comes from the
-  // context, because flags such as `--server` and `--token` may supply the missing settings.
+  // A missing cluster or user entry is an error here only if `--cluster` or `--user` names it. The context may name a
+  // missing entry, because flags such as `--server` and `--token` can supply its settings.
   if (flags.cluster && cluster === undefined) {
     throw new KeelsonError("InvalidKubeconfig", `${place}: cluster ${JSON.stringify(clusterName)} does not exist`);
   }

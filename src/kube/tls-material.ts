@@ -123,8 +123,8 @@ export async function readSystemRoots({
   const read = (path: string): Promise<string> => readFile(path, "utf8").catch(() => "");
   let roots = "";
   for (const path of SYSTEM_ROOTS) roots ||= await read(path);
-  // Add SSL_CERT_FILE and SSL_CERT_DIR to the system's roots instead of replacing those roots. Go programs end up trusting
-  // both too, because Go still scans /etc/ssl/certs if SSL_CERT_FILE is set.
+  // Trust SSL_CERT_FILE and SSL_CERT_DIR in addition to the system's roots. This matches Go programs in practice: they still
+  // read /etc/ssl/certs if SSL_CERT_FILE is set.
   if (rootsFile) roots += `\n${await read(rootsFile)}`;
   for (const directory of rootsDirectories.split(delimiter).filter(Boolean)) {
     for (const name of await readdir(directory).catch(() => [])) roots += `\n${await read(join(directory, name))}`;
