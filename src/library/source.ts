@@ -1,8 +1,8 @@
 import type { Source as CurrentSource } from "../source/index.ts";
 
 /**
- * Provides the desired objects. `look` is the deprecated name of `scanNow`. Existing programs may call `look`, so it stays
- * required. They may also implement this interface without `scanNow`, so `scanNow` is optional.
+ * Provides the desired objects. `look` is the deprecated name of `scanNow`. For backward compatibility, `look` is required
+ * (existing programs may call it) and `scanNow` is optional (existing implementations may lack it).
  */
 export interface Source extends Omit<CurrentSource, "scanNow">, Partial<Pick<CurrentSource, "scanNow">> {
   /** @deprecated Use `scanNow`. */
