@@ -17,7 +17,7 @@ export interface HistoryMetrics {
   /** The number of active pauses. A pause suspends reconciliation of an add-on, a file or an object. */
   readonly pauses: number;
   readonly isJournalWritable: boolean;
-  /** How often the audit journal has recorded a loss of lines since this instance started. */
+  /** The number of gaps in the audit journal since this instance started. A gap is a place at which lines were lost. */
   readonly journalGaps: number;
   readonly journalLostLines: number;
 }

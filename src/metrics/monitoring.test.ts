@@ -35,7 +35,7 @@ const ALL_LABELS = new Set([
   ...Object.values(METRICS).flatMap(({ labels }) => labels),
 ]);
 
-/** The labels that the expression's selectors filter on, but that the selected metrics do not have. */
+/** Finds selectors of the form `metric{label=…}` in which the metric has no such label. */
 function wrongSelectors(expression: string): readonly string[] {
   const selectors = [...expression.matchAll(/\b((?:keelson|process|nodejs)_[a-z_]+)\{([^}]*)\}/g)];
   return selectors.flatMap(([, name = "", selector = ""]) => {
