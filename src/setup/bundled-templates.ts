@@ -6,9 +6,9 @@ import { KeelsonError } from "../errors/index.ts";
 const TEMPLATES = "templates/sriov";
 
 /**
- * Finds a folder that ships with the program, by searching for `path` in each parent folder of the module URL `from`. The
- * search ends at the package root, both in the bundle and when running from source. Undefined if the installation lacks the
- * folder.
+ * Finds a folder that ships with the program. Looks for `path` in each parent folder of the module URL `from`, nearest
+ * first. It is normally found in the package root, both in the bundle and when running from source. Returns undefined if no
+ * parent folder has it.
  */
 function findBundled(path: string, from: string): string | undefined {
   let folder = dirname(fileURLToPath(from));

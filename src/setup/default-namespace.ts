@@ -27,8 +27,8 @@ export async function withDefaultNamespace(
     if (saved === undefined && (await hasFormerState(client, name, signal))) return config;
     const source = saved === undefined ? "" : decodeState(saved)?.source?.source;
     if (source === "") return { ...config, namespace: "default" };
-    // Use the namespace in the saved state. If the state was imported from an earlier Keelson release, it has no namespace.
-    // Such releases used the Pod's namespace, so fall back to that.
+    // The saved source name ends with the namespace in parentheses. State that was imported from an earlier Keelson release
+    // lacks this suffix. Those releases used the Pod's namespace, so fall back to that.
     return { ...config, namespace: /\(([a-z0-9-]+)\)$/.exec(source ?? "")?.[1] ?? config.namespace };
   } finally {
     client.close();

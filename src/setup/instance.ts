@@ -20,7 +20,7 @@ export function instanceName(settings: Pick<Settings, "hostname">): string {
 export function isInstanceGone(name: string): boolean {
   const [, pid = "", place = ""] = /_(\d+)_([0-9a-f]+)_[0-9a-z]+$/.exec(name) ?? [];
   if (place === "" || place !== processPlace()) return false;
-  // If the PID is our own, an earlier process had the same PID. Two running processes cannot share one, so it has exited.
+  // If the name contains our own PID, the PID has been reused, so the process that had this name has exited.
   return Number(pid) === process.pid || !isRunning(Number(pid));
 }
 

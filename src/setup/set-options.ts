@@ -33,9 +33,11 @@ export function setOptions(
 }
 
 /**
- * This host's name, which Keelson uses to compare the copies of the add-on directory on different hosts. Undefined if
- * leader election is disabled. Also undefined in a Pod that uses Keelson's own Lease. Such Pods all read the same source,
- * so there is nothing to compare, and their names change with every rollout.
+ * This host's name, which Keelson uses to compare the copies of the add-on directory on different hosts. Undefined in two
+ * cases:
+ * - Leader election is disabled.
+ * - Keelson runs in a Pod and uses its own Lease. All such Pods read the same source, so there is nothing to compare. Their
+ *   names also change with every rollout.
  */
 function nodeOf(
   { leaderElect, hostname: name }: Settings,

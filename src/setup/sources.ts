@@ -23,8 +23,8 @@ import type { OperationIo } from "./io.ts";
 type SourceIo = Pick<OperationIo, "environment"> & Pick<SopsOptions, "onPlaceholders">;
 
 /**
- * If an override file gets shorter or disappears, it may be only half written, so Keelson waits before acting on it. The
- * wait is `--prune-settle`, capped at this value so that a long `--prune-settle` does not delay ordinary edits.
+ * The longest wait before Keelson acts on an override file that got shorter or disappeared. Such a file may be only half
+ * written. The wait is normally `--prune-settle`; this limit keeps a high setting from delaying ordinary edits.
  */
 const MAX_SHRINK_SETTLE_MS = 5_000;
 
