@@ -21,8 +21,8 @@ await build({
   },
   // The benchmark uses the tests' support files, and some of them import vitest.
   external: ["vitest"],
-  // The bundle is written outside the checkout. Point `import.meta.url` into the checkout, because the fixture derives the
-  // repository root from that URL.
+  // The test helpers find the repository root from `import.meta.url`. The bundle is written outside the checkout, so set
+  // that URL to a file inside the checkout.
   define: { "import.meta.url": JSON.stringify(pathToFileURL(join(root, "test/control-plane/binaries.ts"))) },
 });
 process.once("exit", () => rmSync(bundle, { force: true }));

@@ -61,8 +61,8 @@ export async function measureBesideKubectl(load: Workload, rounds: number, setti
 }
 
 async function costOfPass(command: Command): Promise<Cost> {
-  // Measure the control plane's CPU time as the total of all child processes. That total is read just before `command`
-  // starts and just after it has exited. At both moments, the control plane's processes are the only busy children.
+  // The control plane runs as child processes, so measure its CPU time as the total of all children. That total also counts
+  // children that have exited, so the result includes the CPU time of `command`.
   const serverCpu = (): number => {
     const { user, system } = process.cpuUsage();
     return cpuSecondsOf(process.pid) - (user + system) / 1e6;

@@ -12,7 +12,7 @@ export interface CrdLoad {
   readonly megabytes: number;
 }
 
-/** The number of schema fields of each of the 20 CRDs in a generated file. */
+/** A generated file has 20 CRDs. Each entry is the number of fields in one CRD's schema. */
 const FIELDS = [10_000, 2000, 700, 500, 300, ...Array.from({ length: 15 }, () => 50)];
 /** Schemas with more fields than this get no descriptions. Argo CD's largest schema has none either. */
 const MAX_DESCRIBED_FIELDS = 2000;

@@ -38,8 +38,8 @@ function figureOf(ratio: Ratio): Figure {
   const text = (values: readonly number[]): string => `${median(values).toFixed(digitsOf(ratio))} ${unit}`;
   const isUnsure = own.length === 1 && (unit === "s" || unit === "ms" || Math.abs(ratioOf(ratio) - 1) < 0.05);
   const caveat = isNoise(ratio) ? "within the noise" : isUnsure ? "in one run" : undefined;
-  // Use the format `VALUE; PEER VALUE` only if the result is certain, because RESULTS.md counts a result in that format as a
-  // win or a loss against the other tool.
+  // RESULTS.md counts a result such as `5.33 s; kubectl 9.11 s` as a win or a loss against the other tool. So use a
+  // different format if the result is uncertain.
   const measured =
     caveat === undefined ? `${text(own)}; ${peer} ${text(other)}` : `${text(own)} against ${text(other)}, ${caveat}`;
   return { name, bar: `${targetOf(ratio)} times ${peer}`, measured, isMet: ratioOf(ratio) <= limit, isMinor: true };

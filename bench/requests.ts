@@ -1,8 +1,8 @@
 import type { AuditedRequest } from "../test/control-plane/audit-log.ts";
 
 /**
- * One user's API requests, by type. Requests for Keelson's own Lease, ConfigMaps, revisions and Events are counted only in
- * `own`.
+ * One user's API requests, counted by type. `own` counts the requests for Keelson's own Lease, ConfigMaps, revisions and
+ * Events. The other counts exclude these requests.
  */
 export interface RequestCounts {
   /** All requests except those counted in `own`. */

@@ -19,7 +19,7 @@ interface Times {
   readonly edits: readonly number[];
 }
 
-/** Keelson's API writes and child processes (Helm runs), counted during a period in which Keelson should need neither. */
+/** Keelson's API writes and Helm runs (`children`) while the charts are unchanged. Both counts should be zero. */
 interface Needless {
   readonly writes: number;
   readonly children: number;

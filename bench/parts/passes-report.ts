@@ -18,7 +18,7 @@ export interface Outcome {
   failure: string | undefined;
 }
 
-/** The targets for reapplying unchanged manifests are fixed numbers, so they are checked only up to this many objects. */
+/** The targets for reapplying unchanged manifests do not grow with the object count, so skip them for larger workloads. */
 const MAIN_SIZE = 500;
 
 export function applySection(outcomes: readonly Outcome[], size: number): Section {

@@ -89,8 +89,8 @@ async function measureDaemons(fixture: Access, load: Charts): Promise<Section> {
       await daemon.untilIdle();
       return daemon.cpuSeconds() - before;
     };
-    // After switching between this build and the earlier release, run the daemon once without measuring. The measured daemon
-    // then finds its own build's stored state in the cluster, and not the other build's.
+    // The cluster may still contain state that the other build stored. So after switching builds, run the daemon once
+    // without measuring, to let it store its own state.
     if (program !== lastProgram) await withIdleDaemon(fixture, { load, program }, edit);
     lastProgram = program;
     return withIdleDaemon(fixture, { load, program }, async (daemon) => ({
