@@ -29,8 +29,8 @@ export interface ActionPreview {
   /** The effect of the action, in one sentence. */
   readonly summary: string;
   /**
-   * What the action does to each object. The list is cut after 200 entries, except that deletions are always included.
-   * `more` is the number of omitted entries.
+   * What the action does to each object. The list is truncated to 200 entries, but deletions are never omitted. `more` is
+   * the number of omitted entries.
    */
   readonly steps: readonly PlannedStep[];
   readonly more: number;

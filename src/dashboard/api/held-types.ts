@@ -10,8 +10,8 @@ export interface HeldObjectView extends ObjectName {
   /** Whether confirming the prune would delete this object. */
   readonly confirmable: boolean;
   /**
-   * Set if the object is a leftover: it is listed for information, but is not reported as an error. Keelson deletes a
-   * leftover only if a user confirms the deletion.
+   * Set if the object stays until a user chooses to delete it, such as the CRD of a removed package. Its deletion needs a
+   * confirmation, like a held prune. Unlike a held prune, it is not reported as an error.
    */
   readonly leftOver?: true;
   /** Set if Keelson never applied this object. */
@@ -25,8 +25,8 @@ export interface HeldObjectView extends ObjectName {
 export interface HeldList {
   readonly digest?: string;
   /**
-   * Like `digest`, but confirms the deletion of the objects that Keelson never applied (those marked `foreign`). If no
-   * other object can be confirmed, the two digests are equal.
+   * Like `digest`, but confirms the deletion of the `foreign` objects, which Keelson never applied. Equal to `digest` if
+   * all confirmable objects are `foreign`.
    */
   readonly foreignDigest?: string;
   /** CRD changes that wait for a confirmation, because they would drop stored values. */

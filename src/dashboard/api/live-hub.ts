@@ -6,7 +6,10 @@ import type { DashboardSource } from "./ports.ts";
 
 /** The heartbeat interval. The UI treats twelve seconds without data as a lost connection. */
 const HEARTBEAT_MS = 4_000;
-/** How long to wait after a change before sending the rows and the overview, so that a burst of changes becomes one update. */
+/**
+ * After a change, wait this long before sending the object rows and the overview. A burst of changes then becomes one
+ * update.
+ */
 const TOGETHER_MS = 250;
 /**
  * Keeps updates from using more than about a tenth of the daemon's time. After each update, the hub waits at least this

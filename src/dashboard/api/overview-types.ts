@@ -99,8 +99,8 @@ export interface AddonsSummary {
   /** Add-ons grouped by state, failures first. Omits add-ons that are ready and run the version in the source. */
   readonly groups: readonly AddonGroup[];
   /**
-   * Up to 30 add-ons that have a problem. If an add-on's main problem is one of its objects, the add-on is omitted, because
-   * the overview already lists that object under `attention`.
+   * Up to 30 add-ons that have a problem. Omits an add-on if its main problem is a single object, because
+   * {@link Overview.attention} lists such objects.
    */
   readonly troubled: readonly { readonly status: AddonStatusView; readonly cause: CauseText }[];
 }

@@ -69,6 +69,9 @@ export interface DashboardActions {
 
 /** The effects of an action. */
 export interface Preview extends Omit<ActionPreview, "digest"> {
-  /** A digest of the files that the action would apply. It is not shown, but a change of it makes the preview outdated. */
+  /**
+   * A digest of the files that the action would apply. Users do not see it. If these files change after the preview, the
+   * action is rejected.
+   */
   readonly source?: string;
 }

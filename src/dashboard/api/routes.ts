@@ -73,8 +73,8 @@ function asViewer(path: string, read: (query: RouteRequest["query"], viewer: Vie
     const { query, signal } = request;
     const token = bearerToken(request.header("authorization"));
     if (token === undefined) return errorAnswer(401, "Pods, Events and logs are read with your own RBAC permissions.");
-    // Respond to `Forbidden` with 403, because this route uses the user's own token. The other routes use the daemon's
-    // credentials, so a `Forbidden` there is not about the user's permissions.
+    // Here, `Forbidden` means that the user lacks an RBAC permission, so respond with 403. Other routes do not, because
+    // they use the daemon's credentials.
     return answering(request, () => read(query, { token, signal }), { Forbidden: 403 });
   };
   return { path: `${API_PATH}${path}`, respond };

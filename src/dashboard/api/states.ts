@@ -47,7 +47,7 @@ const ADDON_STATES: Readonly<Record<string, Appearance>> = {
   ready: READINESS.Current,
 } satisfies Record<AddonStatusView["state"], Appearance>;
 
-/** Labels for the values of an add-on's `stage` that would be unclear to users. Any other value is just capitalised. */
+/** Labels for an add-on's `stage`. A stage that is not listed is capitalised: `pinned` becomes `Pinned`. */
 const STAGE_LABELS: Readonly<Record<string, string>> = {
   "control-error": "Failed",
   "rolled-back": "Rolled back",
@@ -59,9 +59,10 @@ type AddonFacts = Pick<AddonStatusView, "state" | "stage" | "held"> &
   Partial<Pick<AddonStatusView, "objects" | "converged" | "ready">>;
 
 /**
- * The label and colour of an add-on. The colour comes from its `state`, such as `ready` or `failed`. The label normally
- * comes from its `stage`, which says why the running version is active, such as `pinned`. If the stage is `current`, the
- * label comes from the state too. Values that only a newer Keelson release knows are shown verbatim.
+ * The label and colour of an add-on. The colour comes from its `state`, such as `ready` or `failed`.
+ *
+ * The label comes from its `stage`, which says why the running version is active, such as `pinned`. For the default stage,
+ * `current`, the label shows the state instead. Unknown values from a newer Keelson release are used as the label.
  */
 export function appearanceOfAddon({
   state,

@@ -11,8 +11,9 @@ export interface DashboardPod {
 }
 
 /**
- * Finds the first of `leaders` (instance names such as `HOST_…`) that runs in one of `pods`. Returns that Pod, with the
- * port and scheme of its readiness probe. Returns undefined if all leaders run outside the cluster. Pure.
+ * Finds the Pod in which a leader runs, and takes the port and scheme from its readiness probe. `leaders` are instance
+ * names that start with a host name (`HOST_…`), and are tried in order. Returns undefined if no leader runs in one of
+ * `pods`. Pure.
  */
 export function dashboardPod(pods: readonly KubeObject[], leaders: readonly string[]): DashboardPod | undefined {
   const hosts = [...new Set(leaders.map(hostOf))];

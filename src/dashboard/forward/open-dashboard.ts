@@ -78,8 +78,7 @@ async function findLeaders(
   const lease = kubeLease({ client, clock: systemClock, namespace, name: SRIOV_LEASE });
   const answers = await Promise.allSettled([
     isSriov ? undefined : readStatus(client, settings, io).then(({ instance }) => instance),
-    // Look up the SR-IOV leader only without `--set`. That flag selects a set of add-ons, so the user wants their
-    // dashboard.
+    // Skip the SR-IOV leader if `--set` is given: the user has then asked for the dashboard of a named set of add-ons.
     settings.set === "" ? lease.get(io.signal).then((held) => held?.holderIdentity) : undefined,
   ]);
   const leaders = answers.flatMap((answer) => (answer.status === "fulfilled" ? [answer.value ?? ""] : []));

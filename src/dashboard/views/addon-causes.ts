@@ -56,8 +56,8 @@ function errors(input: CauseInput): readonly Cause[] {
   const isOfHook = (message: string): boolean =>
     hooks.some(({ failure }) => failure && message.includes(failure.slice(0, 200)));
   const problems = own.problems.filter(({ file }) => file !== "");
-  // A failed add-on has no entries in `problems` if the error is in an override (a user's patch to the add-on), because
-  // that error is listed under the override's file. In that case, use the add-on's status message as the cause.
+  // An error in an override (a user's patch to the add-on) is listed under the override's file, not under the add-on. So if
+  // the add-on has failed and `problems` is empty, use its status message as the cause.
   const found = problems.length === 0 && addon.stage === "failed" ? [{ message: addon.message ?? "" }] : problems;
   const isPackage = addon.kind === "package";
   const running = isPackage ? stillRunning(addon, "The last good render") : "Its valid documents are still applied.";
@@ -74,8 +74,8 @@ function errors(input: CauseInput): readonly Cause[] {
 }
 
 /**
- * Returns a sentence that says which version is still running. If Keelson has applied no objects of the add-on, the
- * sentence says only that. The add-on may be running anyway, because another tool may have installed it.
+ * Returns a sentence that says which version is still running. If Keelson has applied none of the add-on's objects, the
+ * sentence does not claim that nothing runs: another tool may have installed the add-on.
  */
 function stillRunning({ objects }: AddonStatus, version: string): string {
   return objects === 0 ? "Keelson has not applied it." : `${version} still runs.`;

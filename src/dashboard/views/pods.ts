@@ -43,8 +43,8 @@ export async function readPods(
     orNote("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
     worst === undefined ? undefined : orNote("log", readLog(client, worst, { signal, isHook })),
   ]);
-  // `whyUnready` could state the same cause twice if it got both the Events and the log. `nextEvidence` says which of the
-  // two explains the problem, so pass only that source.
+  // Pass either the Events or the log to `whyUnready`. With both, it could state the same cause twice. `nextEvidence`
+  // chooses the one that explains the problem.
   const next = nextEvidence({ workload, pods })?.kind;
   const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
   const why = whyUnready({ workload, pods, ...more });

@@ -138,7 +138,7 @@ export function previewPause(view: Pick<AddonView, "engine">, target: PauseTarge
   );
 }
 
-/** Previews the end of a pause, with the deletions and the upgrade that wait for it. Pure. */
+/** Previews ending a pause, including any deletions and upgrade that the pause has delayed. Pure. */
 export function previewUnpause(view: Pick<AddonView, "engine" | "status">, target: PauseTargetView): Preview {
   const status = view.status();
   if (!controlOf(status).pauses.some((pause) => equalJson(pause.target, target))) return refusal("It is not paused.");
@@ -155,8 +155,8 @@ export function previewUnpause(view: Pick<AddonView, "engine" | "status">, targe
 }
 
 /**
- * Whether a removed object can be deleted without a confirmation once this pause ends. The file of a removed object is not
- * known here, so for a paused file every paused deletion counts.
+ * Whether ending the pause of `target` lets Keelson delete this removed object without a confirmation. The object's former
+ * file is not known here. So if `target` is a file, any paused object is assumed to come from that file.
  */
 function waitsForPause({ live, addon, findings = [] }: Kept | Waiting, target: PauseTargetView): boolean {
   const isOfTarget =
