@@ -22,9 +22,9 @@ type Path = readonly Selector[];
 const IDENTITY = new Set(["apiVersion", "kind", "metadata", "metadata.name", "metadata.namespace"]);
 
 /**
- * The paths of the fields that a manifest leaves to other field managers: those in its `keelson.dev/ignore-fields`
- * annotation, and injected CA bundles. `invalid` lists the annotation's entries that are malformed or that name the
- * object's identity.
+ * The paths of the fields that Keelson leaves to other field managers. These are injected CA bundles, and the fields in the
+ * annotation `keelson.dev/ignore-fields`. `invalid` lists the annotation's unusable entries: malformed paths, and fields
+ * that identify the object, such as `metadata.name`.
  */
 export function ignoredFieldsOf(object: JsonObject): {
   readonly paths: readonly Path[];

@@ -22,8 +22,8 @@ export interface DuplicateKeys {
   /** The duplicate keys, formatted for users: `name=A`. */
   readonly keys: readonly string[];
   /**
-   * The first of `keys` whose dropped item mattered: without that item, the list means something else. Undefined if all
-   * dropped items were redundant.
+   * The first of `keys` for which dropping an item changed the list's meaning. Undefined if every dropped item was
+   * redundant.
    */
   readonly lossy: string | undefined;
 }

@@ -90,8 +90,8 @@ class ObjectLoader {
     const { fault: lossy } = normalised;
     if (lossy !== undefined) return () => this.#problem({ ...lossy, identity });
     const remarks = [...findings, ...normalised.findings, ...mistypedMarks(normalised.object.metadata)];
-    // The placeholder is not in `apiVersion`, `kind`, the name or the namespace, since that is an error above. Only warn
-    // about it. The API server may accept the object, so the object is applied, as kubectl would do.
+    // A template placeholder in `apiVersion`, `kind`, the name or the namespace was rejected above. In any other field it
+    // is only a warning: kubectl would apply the object too, and the API server may accept it.
     if (placeholder !== undefined) remarks.push({ message: placeholderMessage(placeholder), path: placeholder.path });
     return this.#object(normalised, identity, remarks);
   }

@@ -51,14 +51,13 @@ export interface ManifestObject extends ManifestIdentity {
   /** The events in the object's `helm.sh/hook` annotation. Absent if the object is not a hook. */
   readonly hooks?: readonly string[];
   /**
-   * Set on a CRD from a Helm chart. When the chart is rendered again, an unchanged CRD is then reused instead of parsed.
+   * Set on a CRD from a Helm chart, so that the next render can reuse this object instead of parsing the same text again.
    * `text` is the digest of the CRD's text in Helm's output. `digest` is the object's digest right after parsing.
    */
   readonly parsedFrom?: { readonly text: string; readonly digest: Digest };
   /**
-   * Set only in a plan (a preview of changes, as in `keelson plan`). `fields` lists the fields for which the chart
-   * generates a new value each time it is rendered, such as a random password. `digest` is the object's digest without
-   * those values.
+   * Some charts generate new values in every render, such as a random password. `fields` lists the fields with such values,
+   * and `digest` is the object's digest without them. Set only when previewing changes, as in `keelson plan`.
    */
   readonly generated?: { readonly fields: readonly string[]; readonly digest: Digest };
   /**
@@ -93,7 +92,7 @@ export interface SourceFile {
   readonly problems: readonly Problem[];
   /** The file's absolute path with symlinks resolved. Absent if the file could not be read. */
   readonly realPath?: string;
-  /** The file's content. Kept only for overrides, and for files that are named like a package descriptor. */
+  /** The file's content. Kept only for overrides, and for files named `keelson.yaml` in a subfolder. */
   readonly bytes?: Uint8Array;
 }
 
@@ -211,10 +210,11 @@ export interface ManifestSnapshot {
   /** The number of manifest files, including those that could not be read. */
   readonly files: number;
   /**
-   * Files that disappeared, shrank or lost an object, each with the time of its last change in monotonic milliseconds. Such
-   * a file may be only half written: a file that is cut off between two documents is still valid YAML. The objects that are
-   * missing from it must therefore not be pruned until the file has been unchanged for `PrunePolicy.settleMs`. Each further
-   * write resets the file's time and produces a new snapshot. Entries expire after ten minutes.
+   * Files that disappeared, shrank or lost an object. Each value is the time of the file's last change, in monotonic
+   * milliseconds. Every write resets that time and produces a new snapshot. Entries expire after ten minutes.
+   *
+   * Such a file may be half written without causing an error, because YAML that is cut off between two documents is still
+   * valid. So its missing objects must not be pruned until the file has been unchanged for `PrunePolicy.settleMs`.
    */
   readonly reduced: ReadonlyMap<string, number>;
   /** Files that exist but are empty or contain only comments. Removed files are not listed. */
@@ -222,9 +222,8 @@ export interface ManifestSnapshot {
   /** The folders that are mount points, as paths relative to the root. The root itself is "". */
   readonly mounts: ReadonlySet<string>;
   /**
-   * The most recent addition, removal or content change of a manifest. For a file that is still being written, the time is
-   * that of the last write. Ignores files that are not manifests, and files of which only the timestamp changed. Undefined
-   * before the first read.
+   * The most recent addition, removal or content change of a manifest file. Changing only a file's timestamp does not
+   * count. For a file that is still being written, this is its latest write. Undefined before the first read.
    */
   readonly lastChange: ContentChange | undefined;
   /** Files that are being written. For these files, the snapshot still has the objects from before the write began. */
@@ -254,8 +253,8 @@ export interface ManifestSnapshot {
    */
   readonly partDigests?: Readonly<Record<string, string>>;
   /**
-   * If the directory is a mounted volume: the ConfigMaps that it was built from, as `NAMESPACE/NAME`. A volume does not
-   * show these names, so Keelson records them in an extra key of each ConfigMap that it generates.
+   * The ConfigMaps that are mounted as this directory, if any, as `NAMESPACE/NAME`. A volume does not show the names of its
+   * ConfigMaps. So when Keelson generates the ConfigMaps, it records the names in an extra key of each one.
    */
   readonly configMaps?: readonly string[];
   /** Present if the source has the folder `_environments`, or if an environment is selected. */
@@ -263,9 +262,10 @@ export interface ManifestSnapshot {
   /** Present if the files come from an OCI artifact. All nodes pull the same tag, so no node's files lag behind another's. */
   readonly artifact?: Artifact;
   /**
-   * Present while the source is unavailable or fails verification. If the snapshot has files, they are this node's last
-   * good copy, which may be older than what the cluster runs. The failure's message is then also in `problems`. If the
-   * snapshot has no files, the message is in `state` instead.
+   * Present while the source is unavailable or fails verification. There are two cases:
+   * - The snapshot has this node's last good copy of the files, which may be older than what the cluster runs. The
+   *   failure's message is also in `problems`.
+   * - The snapshot has no files. The failure's message is also in `state`.
    */
   readonly failure?: SourceFailure;
 }

@@ -28,9 +28,8 @@ function fieldPatch(name: string, { from, to }: Pair<unknown>, strategy: Strateg
   if (equalJson(from, to)) return [];
   if (isJsonObject(from) && isJsonObject(to) && strategy.kind === "default")
     return [[name, mappingPatch({ from, to }, strategy.type)]];
-  // If the whole list was removed, treat it as an empty list. The patch then deletes each known item instead of the whole
-  // field. This matters if the patch is applied to a later version of the manifest: items that are new in that version
-  // stay.
+  // Treat a removed list as an empty list, so that the patch deletes its items one by one instead of the whole field. If a
+  // later version of the manifest adds items to the list, the patch then keeps those items.
   const items = to ?? [];
   if (Array.isArray(from) && Array.isArray(items)) {
     if (strategy.kind === "keyed") return keyedPatch(name, { from, to: items }, strategy);
@@ -65,8 +64,8 @@ function setPatch(name: string, { from, to }: Pair<readonly unknown[]>): Entries
 }
 
 /**
- * Returns a `$setElementOrder` directive if applying the patch would otherwise leave the list in a different order than
- * `to`. `from` and `to` contain only the items' keys. `named` has the keys of the items that appear in the patch.
+ * Returns a `$setElementOrder` directive if the patch needs one to put the list in the order of `to`. All three lists
+ * contain item keys: `from` before the patch, `to` after it, and `named` for the items in the patch.
  */
 function orderEntry(name: string, { from, to }: Pair<readonly unknown[]>, named: readonly unknown[]): Entries {
   const remaining = new Set(to.map(canonicalJson));

@@ -33,10 +33,11 @@ export function matchingItem(items: readonly unknown[], wanted: PatchItem, list:
 }
 
 /**
- * Orders a merged list as the API server does. `original` is the list before the patch, and `named` has the items in the
- * patch. The named items keep the patch's order. An item that the patch does not name comes before a named item only if it
- * also came before that item in `original`. New items therefore come as early as possible: patching `[a, b]` with `[c]`
- * gives `[c, a, b]`.
+ * Orders a merged list as the API server does. `original` is the list before the patch, and `named` has the patch's items.
+ * - The patch's items keep the order that they have in the patch.
+ * - Any other item goes before a patch item only if the two had that order in `original`.
+ *
+ * New items therefore come as early as possible: patching `[a, b]` with `[c]` gives `[c, a, b]`.
  */
 export function inPatchOrder(
   merged: readonly unknown[],

@@ -42,9 +42,9 @@ interface Field {
   /**
    * True if Keelson created the object but never applied it, so managedFields has no Apply entry for Keelson.
    *
-   * This matters because the API server drops some zero values, such as `false` or `""`. An Apply entry still lists such a
-   * field, which shows that no user removed it. Without an Apply entry, a missing zero value is assumed to have been
-   * dropped by the server.
+   * A zero value such as `false` or `""` can be missing from the live object for two reasons: a user removed it, or the API
+   * server dropped it. Keelson's Apply entry shows which, because it still lists a field that the server dropped. Without
+   * that entry, assume that the server dropped the value.
    */
   readonly isCreated: boolean;
 }
@@ -83,8 +83,8 @@ function editedValue(field: Field): unknown {
   const isAtomic = shape !== undefined && isLeaf(shape);
   if (isJsonObject(live) && !isAtomic) return editedMapping(field);
   if (Array.isArray(live) && shape !== undefined && !isAtomic) return editedList(field, live, shape);
-  // Use the live value only if we no longer own the field, because a manual change transfers ownership. If we still own it,
-  // the difference comes from the API server or a webhook, so keep the manifest's value.
+  // A manual change transfers ownership of the field, so use the live value if Keelson does not own it. If Keelson still
+  // owns it, the API server or a webhook changed the value, so keep the manifest's value.
   return ours === undefined ? live : declared;
 }
 
@@ -132,8 +132,8 @@ function editedList(field: Field, items: readonly unknown[], shape: FieldSet): r
     const step = stepsById.get(idOf(live)) ?? "";
     const edited = editedValue(below(field, { declared, live }, (fields) => subtree(fields, step)));
     if (!isJsonObject(edited)) return [];
-    // If the manifest lacks this item, copy the item's key fields (such as `name`) from the live item. `edited` has only
-    // manually changed fields, so it lacks the key fields if a controller added the item and a user then edited it.
+    // A controller may have added this item, and a user then edited it. `edited` then has only the user's fields, without
+    // key fields such as `name`. So for an item that is not in the manifest, copy the key fields from the live item.
     const key = declared === undefined ? keys.map((name) => [name, fieldOf(live, name)]) : [];
     return [{ ...Object.fromEntries(key), ...edited }];
   });
@@ -142,8 +142,8 @@ function editedList(field: Field, items: readonly unknown[], shape: FieldSet): r
 /**
  * Whether a manifest's list item and a live list item have the same value in the field `key`.
  *
- * If the manifest omits the field, the live value should be the field's default. The defaults of a custom resource are
- * unknown, so any live value is accepted. Only UDP and SCTP are not, because a port's protocol is known to default to TCP.
+ * If the manifest omits the field, assume that the live value is the default, because the defaults of custom resources are
+ * unknown here. The exceptions are UDP and SCTP: a port without a protocol uses TCP, so it matches neither.
  */
 function hasSameKey(declared: unknown, live: unknown, key: string): boolean {
   const [written, actual] = [fieldOf(declared, key), fieldOf(live, key)];

@@ -32,8 +32,8 @@ export interface PatchedField {
 }
 
 /**
- * The current position in the merge. `fields` collects the changed fields; it is undefined inside a value that the patch
- * replaces as a whole, because such a value counts as one field.
+ * The current position in the merge. `fields` collects the changed fields. If the patch replaces a whole list or mapping,
+ * that counts as one field, so `fields` is undefined at the positions inside it.
  */
 interface Place extends Omit<PatchedField, "value"> {
   readonly strategy: Strategy;

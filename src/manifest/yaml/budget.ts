@@ -29,7 +29,7 @@ export class Budget {
   #aliasedNodes = 0;
   #characters = 0;
   #depth = 0;
-  /** The greatest nesting depth reached inside the node that is being measured, that is, since its {@link mark} call. */
+  /** The greatest nesting depth reached since {@link mark} was called for the current node. */
   #deepest = 0;
 
   count(): void {

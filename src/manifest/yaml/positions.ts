@@ -1,6 +1,6 @@
 /** The positions of a document's parts, for error messages. Offsets are in UTF-16 units of the document's text. */
 export interface Positions {
-  /** The start offset of each mapping in an `items` list. */
+  /** The start offset of each mapping under an `items` key, such as the objects in a `kind: List`. */
   readonly items: Map<object, number>;
   /** For each collection, the offsets of its keys or items. Only recorded on request. */
   readonly parts: Map<object, Map<string | number, number>> | undefined;

@@ -280,13 +280,14 @@ export function scanBlock(cursor: Cursor, parentIndent: number): string {
 
 interface BlockHeader {
   readonly chomping: string;
-  /** The indentation indicator; 0 if there is none. */
+  /** The indentation indicator, such as the 2 in `|2`; 0 if there is none. */
   readonly increment: number;
 }
 
 /**
- * Reads the rest of a block scalar's header line: the chomping and indentation indicators in either order, a comment, and
- * the line break.
+ * Reads the rest of the line after a block scalar's `|` or `>`, including any comment and the line break. The line may have
+ * two indicators, in either order: `+` or `-` to keep or strip trailing line breaks ("chomping"), and a digit for the
+ * indentation.
  */
 function scanBlockHeader(cursor: Cursor): BlockHeader {
   let chomping = "";
