@@ -139,8 +139,10 @@ const SCALARS = {
 };
 
 /**
- * Encodes a type. A scalar is a letter, and a reference is `@name`. A list (`l`) or a map (`m`) is an object. So is a
- * reference (`r`) that sets its own `x-kubernetes-map-type`.
+ * Encodes a type:
+ * - A scalar becomes a single letter.
+ * - A list or map becomes an object with the key `l` or `m`.
+ * - A reference becomes `@name`. If it sets its own `x-kubernetes-map-type`, it becomes `{ r: name, a: mapType }`.
  */
 function typeOf(schema) {
   const ref = refOf(schema);

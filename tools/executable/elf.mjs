@@ -5,8 +5,8 @@
 // of the file. The segment and the note each need an entry in the program header table. The table has no room for them, so
 // it moves into the new segment too.
 //
-// Older kernels compute the table's memory address from its file offset, using the first segment's difference between
-// address and offset. So the new segment must have the same difference.
+// Older kernels assume that the table is in the first segment when they compute its memory address from its file offset. So
+// `address - offset` must be the same for the new segment as for the first one.
 
 const LOAD = 1;
 const NOTE = 4;

@@ -119,8 +119,8 @@ class Grammar {
   private operand(kind: Kind, depth: number): Text {
     return this.rule(`operand ${kind} ${depth}`, () => {
       const made = this.style.functions === "sprig" ? (MADE[kind] ?? []) : [];
-      // If the template is meant to be valid, rewrite `.field` to `$.field`, because `range` and `with` change the value of
-      // dot.
+      // In a template that should be valid, rewrite `.field` to `$.field`. Inside `range` and `with`, `.` refers to another
+      // value, but `$` still refers to the template's data.
       const rooted = RIGHT[kind].map((word) => (this.style.isSloppy ? word : word.replace(/^\.(?=\w)/, "$.")));
       const right = fc.constantFrom(...rooted, ...made);
       const wrong = fc.constantFrom(...WRONG[kind], ...Object.keys(DATA).map((name) => `.${name}`));

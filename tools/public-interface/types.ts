@@ -70,8 +70,8 @@ class Walk {
       this.#named.add(symbol);
       this.#expand(this.#checker.getDeclaredTypeOfSymbol(symbol), symbol.name);
     } else if (!this.#open.has(type)) {
-      // Only JSON types need cycle detection. A recursive library type always passes through a named type, which is listed
-      // once.
+      // Only JSON types need this cycle detection. Every cycle of library types includes a named type, and the branch above
+      // expands each named type only once.
       if (this.#section === "json") this.#open.add(type);
       this.#expand(type, path);
       this.#open.delete(type);
