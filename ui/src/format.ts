@@ -54,8 +54,8 @@ export function fullTime(at: string): string {
 const ISO_TIME = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
 
 /**
- * Adapts a daemon message for the UI. Shows times in the user's time zone, and removes ", as claimed", which the journal
- * adds to unverified user names.
+ * Adapts a daemon message for the UI. Shows times in the user's time zone, and removes the suffix ", as claimed", which
+ * marks a user name as not authenticated.
  */
 export function readable(message: string): string {
   return message.replace(ISO_TIME, fullTime).replaceAll(", as claimed", "");

@@ -15,9 +15,11 @@ const NARROW = "(max-width: 760px)";
 
 /**
  * A virtualised list that renders only the visible rows, so it can handle ten thousand objects. It uses ARIA grid roles,
- * because an HTML table cannot omit rows. It is a single tab stop with `aria-activedescendant`, because the focused row may
- * be unmounted. The arrow keys (or j and k), Page Up, Page Down, Home and End move the selection, and Enter opens the
- * selected object.
+ * because an HTML table cannot omit rows.
+ *
+ * A row that scrolls out of view is unmounted and would lose the keyboard focus. So the grid itself keeps the focus, and
+ * `aria-activedescendant` names the selected row. The arrow keys (or j and k), Page Up, Page Down, Home and End move the
+ * selection, and Enter opens the selected object.
  */
 export function ObjectGrid({ rows }: { readonly rows: readonly ObjectRowView[] }): JSX.Element {
   const scroller = useRef<HTMLDivElement>(null);

@@ -83,9 +83,9 @@ const DECLARED: readonly Part[] = [
 const HEALTHY: readonly Part[] = [["notReady", "warn", "not ready", "not-ready"]];
 
 /**
- * Shows one of the two summaries, "In sync" or "Healthy". `number` counts the objects in that state, and `isTrue` says
- * whether the add-ons as a whole are in it. The two can disagree: every object may be in sync while an add-on's new version
- * is failing or waiting.
+ * Shows one of the two summaries, "In sync" or "Healthy". `number` counts the objects in that state, and `isTrue` is the
+ * overall result. For example, every object may be in sync while an add-on's new version is failing or waiting. `isTrue` is
+ * then false.
  */
 function Fact(props: {
   readonly label: string;

@@ -44,7 +44,7 @@ export function KeptLogs({ addon }: { readonly addon: string }): JSX.Element {
 
 function AsViewer({ what, children }: { readonly what: string; readonly children: JSX.Element }): JSX.Element {
   const { api, dialog, me } = useStore();
-  // Key the content by user, so that it is fetched again if a user with other permissions signs in.
+  // Use the user name as the `key`, so that the children remount and refetch if a user with other permissions signs in.
   const user = me.value?.user;
   return (
     <div class="pod-list">
