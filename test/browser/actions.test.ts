@@ -156,9 +156,8 @@ if (chromium.kind === "missing") {
       await page.getByRole("button", { name: "Confirm prune of 1…" }).click();
       await dialog(page).getByText("default/c").waitFor();
 
-      // Edit the broken file again, so that it also blocks the prune of `d`. A broken file blocks a prune if the missing
-      // object may have moved into that file. Without this edit, the file would be older than the removal of `d`, and
-      // Keelson would rule that out.
+      // Edit the broken file again, so that it also blocks the prune of `d`. Keelson blocks a prune if the object may
+      // have moved into a broken file. It assumes that only if the file was edited together with the removal, or later.
       daemon.write("broken.yaml", "b: [\n");
       daemon.remove("old/d.yaml");
       await eventually("two are held", async () => (await daemon.get<Overview>("/overview")).held.confirmable === 2);
