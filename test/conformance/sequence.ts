@@ -108,7 +108,7 @@ function withoutNulls(value: Json): Json {
 
 type Maker = (spec: KindSpec, name: string, random: Random) => Omit<Step, "changes">;
 
-/** The request generators for which {@link Step.changes} is true: the response contains the live object. */
+/** The generators of requests whose response contains the stored object (see {@link Step.changes}). */
 const CHANGING = (): ReadonlySet<Maker> => new Set([create, reapply, update, mergePatch, jsonPatch, strategicPatch]);
 
 const create: Maker = (spec, name, random) => {
