@@ -236,9 +236,9 @@ describeWithControlPlane(
       const { start, map, values, edit } = await arrange(context);
       const env = { ADDON_MANAGER_LEADER_ELECTION: "true", HOSTNAME: "master-1" };
       const manager = start({ set: "", files: { "dns.yaml": file(map("dns")) }, env });
-      // The test must wait before it asserts that `manager` wrote nothing. It cannot use `manager.reconciled()`, which waits
-      // for a write and so hangs while `manager` is not the leader. Instead it waits for `witness`, a second daemon with its
-      // own add-ons and no leader election.
+      // `witness` is a second daemon, with its own add-ons and no leader election. Waiting for it gives `manager` time to
+      // write, before the test asserts that `manager` wrote nothing. `manager.reconciled()` cannot serve as that wait: it
+      // waits for a write, so it hangs while `manager` is not the leader.
       const witness = start({ files: { "witness.yaml": file(map("witness")) } });
       const valueAfterMarker = async (): Promise<unknown> => {
         await witness.reconciled();

@@ -124,8 +124,8 @@ describeWithControlPlane(
       await Promise.all([operator.policiesReconciled(), operator.networksReconciled()]);
 
       expect(await contentOf(cluster, refs)).toEqual(before);
-      // Check that new edits take effect without a user's confirmation. This proves that Keelson was not blocking changes.
-      // So the objects above stayed unchanged only because they were already in sync.
+      // The objects could also have stayed unchanged because Keelson was waiting for a user's confirmation. Rule that out by
+      // checking that new edits take effect without one.
       await cluster.patch("SriovNetworkNodePolicy", "fast", { spec: { numVfs: 3 } });
       await cluster.patch("SriovNetwork", "sriovnetwork", { spec: { vlan: 43 } });
       await cluster.delete("SriovNetworkPoolConfig", "offload");
