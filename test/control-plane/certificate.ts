@@ -67,7 +67,7 @@ function utcTime(ms: number): Buffer {
   return tlv(0x17, Buffer.from(`${digits}Z`));
 }
 
-// Encodes an X.509 extension whose OID is 2.5.29.`arc` (2.5.29 is id-ce).
+// Encodes a standard X.509 extension. `arc` is the last number of its OID, such as 17 for subjectAltName (2.5.29.17).
 function extension(arc: number, isCritical: boolean, value: Buffer): Buffer {
   const critical = isCritical ? [tlv(0x01, [0xff])] : [];
   return sequence(tlv(0x06, [0x55, 0x1d, arc]), ...critical, tlv(0x04, value));

@@ -8,11 +8,12 @@ import type { ControlPlaneOptions } from "./setting.ts";
 export type GetControlPlane = () => ControlPlane;
 
 /**
- * A `describe` whose tests share one control plane, started before them and stopped after them. If a test fails, the
- * logs stay in test-logs/<name>.
+ * A `describe` whose tests share one control plane, started before them and stopped after them. If a test fails, the logs
+ * stay in test-logs/<name>.
  *
- * If the control plane cannot be built (no Go), the suite is skipped with a warning, or fails with CI=true. If it just
- * has not been built yet, the suite fails and names the command that builds it.
+ * If the control plane's binaries are missing:
+ * - With Go installed, the suite fails and names the command that builds them.
+ * - Without Go, the suite is skipped with a warning. With CI=true, it fails instead.
  */
 export function describeWithControlPlane(
   name: string,
