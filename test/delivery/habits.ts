@@ -136,8 +136,8 @@ async function content(habits: Habits, { method, url }: Asked, { real, storage }
     const location = blobs === "relative" ? "?moved" : `http://${storage}${path}?sig=a%2Bb`;
     return { status: redirect, headers: { location } };
   }
-  // If the simulated registry serves the referrers API, hide the `sha256-…` fallback tag, which such a registry would not
-  // have.
+  // Clients push a `sha256-…` tag only to registries that lack the referrers API. So hide that tag if the simulated registry
+  // serves the API.
   if (String(habits.referrers).startsWith("served") && /\/sha256-\w+$/.test(path)) return { status: 404 };
   const answer = await passOn(real, path);
   if (method !== "HEAD" || head === 200) return answer;
