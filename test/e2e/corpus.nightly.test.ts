@@ -116,9 +116,9 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
   }
 
   /**
-   * Whether this is the first document seen for its object. If an object is declared twice, kube-addon-manager applies only
-   * one document: the last one in Reconcile mode or, if none has that mode, the first one. The caller sorts that document to
-   * the front, so that the others are skipped.
+   * Whether this is the first document seen for its object. The caller uses it to skip duplicates, as kube-addon-manager
+   * does. Of several documents for one object, kube-addon-manager applies the last one in Reconcile mode. If none has that
+   * mode, it applies the first one. The caller sorts the documents so that the winning one comes first.
    */
   function isFirst(text: string, seen: Set<string>): boolean {
     const kind = /^kind: (.+)$/m.exec(text)?.[1];
@@ -202,8 +202,8 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     const second = (await keelson("apply", [])) as Report;
 
     const after = await live(ours);
-    // Expect no `apply` step in the report. The report omits no-op applies, which Keelson may send to find out whether two
-    // notations of a value are equal.
+    // Expect no `apply` step in the report. Keelson may still send an apply to find out whether two notations are the same
+    // value, such as `0.1` and `100m`. Such an apply changes nothing, so the report omits it.
     expect(second.steps.filter(({ action }) => action === "apply")).toEqual([]);
     expect(moved(before, after)).toEqual([]);
     const made = (await ours.requests({ user: "keelson" })).slice(from);

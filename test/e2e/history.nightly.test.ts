@@ -101,7 +101,7 @@ describeWithControlPlane(
       expect(names.filter((name) => name.startsWith("keelson-revision"))).toEqual(
         [1, 2, 3].map((revision) => `keelson-revision-${set}.${revision}`),
       );
-      // Expect one `keelson-objects` Secret with the objects of the first revision, and one for each later change.
+      // Expect three `keelson-objects` Secrets: one for the objects of the first revision, and one for each later change.
       expect(names.filter((name) => name.startsWith("keelson-objects"))).toHaveLength(3);
       expect((await fixture.history()).map(({ revision }) => revision)).toEqual([2, 3]);
     });
