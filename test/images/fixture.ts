@@ -159,7 +159,7 @@ export async function pull(reference: string, architecture: Architecture, folder
   return unpack(folder, architecture);
 }
 
-/** Unpacks the OCI layout FOLDER.oci into the folder. */
+/** Unpacks an image into `folder`. The image must be in the OCI layout directory `<folder>.oci`. */
 export async function unpack(folder: string, architecture: Architecture): Promise<Container> {
   const layout = `${folder}.oci`;
   const blob = (digest: string) => join(layout, "blobs", digest.replace(":", "/"));
