@@ -220,9 +220,9 @@ describeWithApiServer(
 
       elector.set({ kind: "leading", holder: "us", term: "1" });
       await eventually("the leader applies the file", () => admin.get(pathOf(configMap("lead-a"))));
-      // Check that the new leader did not list or watch the managed ConfigMaps again. Ignore the requests that are expected:
-      // - The leader watches its status ConfigMap, through which other instances check that it is alive.
-      // - It lists other kinds once, to find leftover objects.
+      // Check that the new leader did not list or watch the managed ConfigMaps again. Ignore two kinds of expected requests:
+      // - The leader watches its status ConfigMap. Other instances use that ConfigMap to check that the leader is alive.
+      // - The leader lists other kinds once, to find leftover objects.
       const lists = (await requests())
         .slice(before)
         .filter(({ verb, uri }) => (verb === "list" || verb === "watch") && uri.includes("/configmaps"))

@@ -214,9 +214,9 @@ describeWithApiServer(
         await daemon.converged();
         const live = await admin.find(pathOf(configMap("y-a")));
         expect(live.metadata).toMatchObject({ uid, labels: { [MODE]: "Reconcile" } });
-        // Expect the field that was removed from the file to be gone. Server-side apply removes a field only if an Apply
-        // entry in managedFields owns it. Keelson's create request left an Update entry, so Keelson had to convert that
-        // entry first.
+        // Expect the field `old` to be gone. Server-side apply removes a field only if an Apply entry in managedFields owns
+        // it. In EnsureExists mode, Keelson used a create request, which left an Update entry. So this also checks that
+        // Keelson converted that entry to an Apply entry.
         expect(live.data).toEqual({ a: "1" });
         expect(managersOf(live)).toContain("keelson.y Apply");
 

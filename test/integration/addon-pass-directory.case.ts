@@ -23,10 +23,7 @@ export interface Directory {
   replace(...objects: readonly KubeObject[]): void;
   plan(options?: Partial<PassOptions>): Promise<PlanReport>;
   apply(options?: Partial<PassOptions>, elector?: LeaderElector): Promise<ApplyReport>;
-  /**
-   * Applies a plan with the client that `through` returns. A test can use that client to change an object just before
-   * Keelson writes it.
-   */
+  /** Applies a plan. `through` wraps the API client, so that a test can change an object just before Keelson writes it. */
   applyPlan(plan: PlanReport, through: (client: KubeClient) => KubeClient): Promise<ApplyReport>;
 }
 

@@ -91,8 +91,8 @@ describeWithApiServer(
       await admin.delete("/api/v1/namespaces/keelson-system/configmaps/keelson-status-searched");
       directory.replace(reconciled(configMap("searched")));
       const lists = async (since: number): Promise<readonly string[]> =>
-        // Ignore list requests that select one object by name. Keelson sends such a request before it watches one of its own
-        // ConfigMaps, if the server does not support WatchList.
+        // Ignore list requests that select one object by name. On a server without WatchList, Keelson starts each watch of
+        // its own ConfigMaps with such a request.
         (await requests())
           .slice(since)
           .flatMap(({ verb, resource, name }) => (verb === "list" && name === "" ? [resource] : []));

@@ -84,11 +84,14 @@ export const FOREIGN: readonly Foreign[] = [
 const withContainers = (name: string, ...containers: readonly object[]): KubeObject =>
   deployment(name, {}, { pod: { containers } });
 
-/** File changes that the API server rejects even in a forced apply, because of a server default or another manager's field. */
+/**
+ * Manifest changes that the API server rejects, even in a forced apply. The new manifest is incompatible with a field of the
+ * live object. That field is a server default, or belongs to another field manager.
+ */
 export const FILE_CHANGES: readonly {
   readonly name: string;
   readonly before: (name: string) => KubeObject;
-  /** A JSON patch that another field manager sends between the two applies, of `before` and of `after`. */
+  /** A JSON patch by another field manager. It is sent between applying `before` and applying `after`. */
   readonly edit?: unknown;
   readonly after: (name: string) => KubeObject;
   readonly part: (live: Live) => unknown;

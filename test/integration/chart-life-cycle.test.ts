@@ -78,8 +78,8 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
           SLOW,
         ),
       /**
-       * Stops the daemon, calls `edit` on the record of the rendered chart that Keelson stores in a Secret, and starts the
-       * daemon again.
+       * Restarts the daemon. While it is stopped, `edit` can change the chart's render record, which Keelson stores in a
+       * Secret.
        */
       async restart(edit: (stored: Live) => unknown, render = PROGRAMS) {
         await daemon.stop();

@@ -94,8 +94,8 @@ function objectsOf(random: Random): readonly LiveRecord[] {
 }
 
 /**
- * Prints the list of blocked prunes, and confirms a random one of the list's digests, as `keelson prune --confirm` would.
- * Checks that the deleted objects match the printed list. Adds the uids of the listed objects to `confirmed`.
+ * Simulates one `keelson prune --confirm`: prints the list of blocked prunes, picks one of its digests at random, and
+ * confirms it. Checks that the deleted objects match the printed list. Adds the listed objects' uids to `confirmed`.
  */
 function confirmOne(cluster: Removed, random: Random, confirmed: Set<string>): void {
   const whole = cluster.held;

@@ -74,8 +74,8 @@ describe.skipIf(found.kind !== "ready")("keelson.dev/ready-when", () => {
   });
 
   it.each(RULES)("judges %s as kubectl wait does", async (rule) => {
-    // For JSONPath rules, use a status whose observedGeneration is current. With a stale status the two programs would
-    // disagree: for these rules, Keelson checks observedGeneration but kubectl does not.
+    // For JSONPath rules, use a status whose observedGeneration is current. kubectl ignores observedGeneration for these
+    // rules and Keelson does not, so they would disagree about a stale status.
     const [name, status] = rule.startsWith("condition") ? ["old", STATUS] : ["current", CURRENT];
 
     const isMet = await kubectl("wait", `knob/${name}`, `--for=${rule}`, "--timeout=0");

@@ -102,8 +102,8 @@ describe("deploy", () => {
     );
 
     expect(images).toHaveLength(10);
-    // All images come from ghcr.io or quay.io, except Keelson's own, which also runs the webhook. That image is loaded from
-    // a release archive.
+    // Only Keelson's own image is not from ghcr.io or quay.io: it is loaded from a release archive. The webhook runs from
+    // that image too.
     expect(images.filter((image) => !/^(?:ghcr|quay)\.io\//.test(image))).toEqual([`localhost/keelson:v${version}`]);
   });
 

@@ -66,8 +66,8 @@ export function pruneCases(
     await daemon.engine.whenIdle();
     await daemon.converged();
 
-    // Ignore the outcome `unchanged`, which comes from a no-op apply. The engine may send one when the manifest returns, if
-    // a watch reported the object while the manifest was missing.
+    // Ignore the outcome `unchanged`, which comes from a no-op apply. A watch may have reported `a` while its manifest was
+    // missing. In that case, the engine checks `a` with an apply when the manifest returns.
     expect(daemon.outcomesOf("z-a").filter((outcome) => outcome !== "unchanged")).toEqual(["created"]);
     expect((await admin().find(pathOf(a))).metadata.uid).toBe(uid);
   });

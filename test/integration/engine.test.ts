@@ -122,8 +122,8 @@ describeWithControlPlane(
       await second.declare(...objects);
       await second.converged();
 
-      // Expect no writes after a start from the saved state. This includes the object with a resource quantity that the API
-      // server stores in a different notation than the manifest uses.
+      // Expect no writes after a start from the saved state. One object has a resource quantity that the API server stores
+      // in another notation. That difference from the manifest must not cause a write either.
       expect(await writesSince(before)).toEqual([]);
       expect(second.outcomesOf("s-a")).toEqual([]);
     });

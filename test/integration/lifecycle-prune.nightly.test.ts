@@ -344,7 +344,8 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
     expect(stored.map(({ spec }) => spec.retention)).toEqual([undefined, undefined, 30]);
   });
 
-  // This test must run last, because it creates the ConfigMap `provider`, which the daemons of all other tests would see.
+  // This test must run last. It creates the ConfigMap `provider`, and the daemon of any later test would see that object
+  // too.
   it("confirms another addon manager's objects separately, and follows --legacy-prune after a first start", async () => {
     const theirs = reconciled(configMap("provider"));
     await plane().kubectl("apply", "-f", "-", { input: JSON.stringify(theirs) });

@@ -272,9 +272,11 @@ function readWithKubectl(texts: readonly string[]): readonly Reading[] {
 const nameOf = (index: number): string => `t${String(index).padStart(5, "0")}`;
 
 /**
- * Matches the errors for texts that kubectl accepts but Keelson rejects on purpose: duplicate keys, and content after the
- * end of a document. "Cannot be represented in JSON" can also come from a duplicate key whose first value is not valid JSON.
- * kubectl accepts that text, because the key's second value overwrites the first.
+ * Matches Keelson's errors for texts that only kubectl accepts. Keelson rejects two things on purpose: duplicate keys, and
+ * content after the end of a document.
+ *
+ * A duplicate key can also cause the error "cannot be represented in JSON", if its first value has no JSON form. kubectl
+ * accepts such a text, because the second value overwrites the first.
  */
 const STRICTER = /appears twice|after the end of the document|cannot be represented in JSON/;
 

@@ -1,7 +1,8 @@
-// testdata/state-COMMIT.json is the cluster state that the Keelson release at COMMIT left after the following steps. Five
-// ConfigMaps were applied (revision 1). Two were removed from the source, but --prune-limit blocked their deletion
-// (revision 2). The ConfigMap "rolled" was changed (revision 3) and rolled back (revision 4). The ConfigMap "paused" was
-// edited while reconciliation of its manifest file was paused.
+// testdata/state-COMMIT.json is the cluster state that an older Keelson release, built at COMMIT, left after these steps:
+// - Five ConfigMaps were applied (revision 1).
+// - Two were removed from the source, but --prune-limit blocked their deletion (revision 2).
+// - The ConfigMap "rolled" was changed (revision 3) and rolled back (revision 4).
+// - The ConfigMap "paused" was edited while reconciliation of its manifest file was paused.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,8 +1,9 @@
-// A randomized test of the drain handshake between the operator and the config daemons. It checks three invariants. First,
-// a node reboots, or loses VFs that are in use, only if it was drained or disableDrain is set. Second, no more nodes are
-// disrupted at once than the pool allows. Third, every node finishes its configuration once nothing blocks it. Each test
-// case applies a sequence of random edits. KEELSON_SEED sets the random seed, and KEELSON_SRIOV_REBOOT_SEQUENCES sets the
-// number of test cases.
+// A randomized test of the drain handshake between the operator and the config daemons. It checks three invariants:
+// - Unless disableDrain is set, a node is drained before it reboots or loses VFs that are in use.
+// - No more nodes are disrupted at once than the pool allows.
+// - Every node finishes its configuration once nothing blocks it.
+// Each test case applies a sequence of random edits. KEELSON_SEED sets the random seed, and KEELSON_SRIOV_REBOOT_SEQUENCES
+// sets the number of test cases.
 import { expect, it } from "vitest";
 import { TEST_SEED } from "../seed.ts";
 import { Edits, type Intent } from "./sriov-reboots/edits.ts";

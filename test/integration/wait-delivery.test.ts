@@ -28,8 +28,8 @@ const OTHER_FILES = { code: 4, err: expect.stringContaining("are not those of") 
 
 describeWithApiServer("keelson wait after a delivery", (plane) => {
   /**
-   * SHORT is for `keelson wait` calls that must time out because the new version is not applied yet. It is long enough for a
-   * faulty `wait` to accept the old version, which fails the test.
+   * SHORT is for `keelson wait` calls that must time out because the new version is not applied yet. If `wait` wrongly
+   * accepted the old version, it would succeed within this time, and the test would catch the bug.
    */
   const [SHORT, LONG] = ["--timeout=3s", "--timeout=50s"];
   const wait = (set: string, ...args: string[]) =>

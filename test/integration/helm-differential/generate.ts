@@ -131,8 +131,9 @@ export function scenarioOf(random: Random): Scenario {
     steps.push({ ...values, step: `s${steps.length}`, fail: "" });
   }
   const chosen = random.chance(0.4) ? 1 + random.below(steps.length - 1) : 0;
-  // Do not let Keelson take over right after a failed post-install hook; let Helm run one more step first. A release in that
-  // state counts as never deployed, so the next step would be another install. Helm cannot install while the objects exist.
+  // If Helm's last step fails in a post-install hook, let Helm run one more step before Keelson takes over. After such a
+  // failure the release counts as never deployed, so the next step would be another install. Helm cannot install while the
+  // objects exist.
   const helmSteps = steps[chosen - 1]?.fail === "post-install" ? chosen + 1 : chosen;
   const upgrades = steps.flatMap(({ fail }, at) => (fail === "" ? [at] : [])).slice(1);
   return { files, steps, helmSteps, unmanagedAfter: random.pick(upgrades.filter((at) => at + 1 >= helmSteps)) };

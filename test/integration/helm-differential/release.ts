@@ -159,7 +159,7 @@ export class Release {
     );
   }
 
-  /** The writes to hook objects and to one ordinary object, in order. */
+  /** The writes to the hook objects and to the ConfigMap `marker`, in order. */
   get writes(): readonly string[] {
     return this.#writes.toSorted((a, b) => a.version - b.version).map(({ text }) => text);
   }
@@ -201,9 +201,10 @@ export class Release {
   }
 
   /**
-   * Ends a hook Job. The Job fails if it runs for the hook event named in the value `fail`, and succeeds otherwise. A Job
-   * may run both as a pre hook and as a post hook. The ConfigMap `marker` shows which is running: it gets the current step's
-   * label only after the pre hooks.
+   * Ends a hook Job. It fails if the current hook event is the one in the Helm value `fail`, and succeeds otherwise.
+   *
+   * The same Job may be both a pre hook and a post hook. To tell the two runs apart, this reads the `step` label of the
+   * ConfigMap `marker`. That label has the current step's name only after the pre hooks have finished.
    */
   async #finish(name: string): Promise<void> {
     const path = `/apis/batch/v1/namespaces/${this.#namespace}/jobs/${name}`;
@@ -220,8 +221,8 @@ export class Release {
   }
 
   /**
-   * Waits for the files to be applied. Keelson needs a confirmation before it prunes objects that it adopted, whereas Helm
-   * deletes them without asking, so this also confirms those prunes.
+   * Waits until Keelson has applied the files, and meanwhile confirms the prunes of adopted objects. Helm deletes those
+   * objects without asking, but Keelson needs a confirmation.
    */
   async #waitForFiles(): Promise<void> {
     let isWaiting = true;

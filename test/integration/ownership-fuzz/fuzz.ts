@@ -65,8 +65,8 @@ interface Baseline {
   readonly record: OwnedRecord;
   readonly leaves: EmptyLeaves | undefined;
   /**
-   * Whether Keelson would consider the unedited object in sync after a restart. Keelson then compares the object with its
-   * manifest, so this is false if the API server stores a value in another notation.
+   * Whether the unedited object matches its manifest. False if the API server stores a value in another notation, such as
+   * `100m` for `0.1`. After a restart, Keelson uses this comparison to decide whether the object is in sync.
    */
   readonly isTextEqual: boolean;
 }
@@ -168,8 +168,8 @@ function isConvergedAtRestart(live: Loose, desired: Loose): boolean {
 }
 
 /**
- * Compares Keelson's drift detection with the result of a dry-run apply, and repairs any drift. Returns the in-sync state
- * to compare the next edit with, or undefined to stop editing this object.
+ * Checks Keelson's drift detection against a dry-run apply, and repairs any drift. Returns the object's in-sync state, which
+ * is the baseline for the next edit. Returns undefined if the object must not be edited any more.
  */
 async function judge(
   { api, result }: Run,

@@ -9,14 +9,17 @@ export interface Scenario {
   readonly collection: string;
   readonly desired: (random: Random, name: string) => Loose;
   /**
-   * Maps the path of each keyed list, without indices, to the list's key fields. An empty array means that the list type is
-   * `set`. Lists without an entry are atomic.
+   * The key fields of each list, by the list's path without indices. For example, the key field of a container list is
+   * `name`. An empty array means that the list type is `set`. Lists without an entry are atomic.
    */
   readonly lists: Readonly<Record<string, readonly string[]>>;
   readonly hasScale?: boolean;
   readonly hasStatus?: boolean;
   readonly isCustom?: boolean;
-  /** Makes kind-specific edits that the generic edits would rarely produce, such as switching to another member of a union. */
+  /**
+   * Makes edits for this kind that the generic edits would rarely produce, such as replacing one of several mutually
+   * exclusive fields with another.
+   */
   readonly special?: (random: Random, object: Loose) => void;
 }
 

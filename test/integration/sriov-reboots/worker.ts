@@ -55,8 +55,8 @@ export class Worker {
   /** Whether `disableDrain` was set at any time since the node was last idle. */
   #wasDisabled = false;
   /**
-   * Describes the last drain for which the config daemon got DrainComplete: the daemon's request, and whether the node was
-   * really drained.
+   * Recorded when the config daemon last got DrainComplete: what the daemon had requested, and whether the node was really
+   * drained.
    */
   #grant = { request: "Idle", isDrained: false };
   /** The node state's generation at the time the config daemon last requested Idle. */
@@ -109,8 +109,10 @@ export class Worker {
   }
 
   /**
-   * Kills the config daemon, unless it has written only the first of its two annotations. In that case, returns false. The
-   * real daemon cannot recover from a kill between these two writes, with Keelson or with the upstream operator.
+   * Kills the config daemon, and returns whether it did.
+   *
+   * The daemon writes each request to two annotations: first on the Node, then on the node state. It is never killed between
+   * these writes, because the real daemon cannot recover from that, with Keelson or with the upstream operator.
    */
   killDaemon(): boolean {
     if (this.#isAnnotating) return false;
@@ -209,17 +211,19 @@ export class Worker {
 
   #judge(kind: Disruption, { metadata: { annotations, generation } }: Loose): void {
     const { request, isDrained } = this.#grant;
-    // Detect a known flaw in upstream's protocol. A daemon that already has a newer spec starts its next sync right after
-    // the previous one. It then mistakes the previous drain's DrainComplete for a new one. No operator can prevent this,
-    // because there is no time to reset the annotation between the two syncs.
+    // Detect a known flaw in upstream's protocol. If a newer spec is already waiting when the daemon finishes a sync, the
+    // daemon starts the next sync at once. The current-state annotation still says DrainComplete from the previous drain, so
+    // the daemon assumes that the node is drained. No operator can reset the annotation quickly enough to prevent this.
     const isReused =
       isDrained &&
       annotations[DESIRED_ANNOTATION] === "Idle" &&
       annotations[CURRENT_ANNOTATION] === "DrainComplete" &&
       generation <= this.#finishedGeneration;
-    // A victim is a Pod that should have been evicted by now: any Pod with a VF, or any Pod at all if the node reboots after
-    // the daemon requested Reboot_Required. Other reboots may hit Pods without VFs. A plain drain leaves those Pods running,
-    // and the daemon cannot change its request during a drain.
+    // Find the Pods that should have been evicted by now:
+    // - Pods with a VF, always.
+    // - All other Pods, only for a reboot that the daemon announced with Reboot_Required.
+    // A daemon that requested a plain drain cannot change its request during that drain. A plain drain leaves Pods without
+    // VFs running, so it is not an error if a reboot then hits them.
     const victims = this.#pods.filter(
       (pod) => pod.startsWith("vf-") || (kind === "reboot" && request === "Reboot_Required"),
     );
