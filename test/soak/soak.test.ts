@@ -65,8 +65,8 @@ describeWithControlPlane(
     }
 
     /**
-     * Injects a fault. Returns the time from the end of the fault until everything is in sync, and the last drift seen
-     * before then.
+     * Injects a fault, ends it, and waits until everything is in sync. Returns the recovery time of the slowest program, and
+     * the last differences from the desired state that were seen for that program.
      */
     async function suffer({ begin }: Disruption, lastsMs: number): Promise<{ seconds: number; last: string }> {
       const end = await begin({ plane: plane(), admin, subjects });
