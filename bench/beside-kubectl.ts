@@ -62,14 +62,14 @@ export async function measureBesideKubectl(load: Workload, rounds: number, setti
 
 async function costOfPass(command: Command): Promise<Cost> {
   // The control plane runs as child processes, so measure its CPU time as the total of all children. That total also counts
-  // children that have exited, so the result includes the CPU time of `command`.
+  // children that have exited, so the CPU time of `command` is subtracted.
   const serverCpu = (): number => {
     const { user, system } = process.cpuUsage();
     return cpuSecondsOf(process.pid) - (user + system) / 1e6;
   };
   const before = serverCpu();
   const cost = await runPass([command]);
-  return { ...cost, serverCpuSeconds: serverCpu() - before };
+  return { ...cost, serverCpuSeconds: serverCpu() - before - cost.cpuSeconds };
 }
 
 /** Describes the method, and how a first apply's CPU time is split between the control plane and the client. */
