@@ -51,6 +51,11 @@ export class Kubelet {
     });
   }
 
+  /** Lets a stuck rollout finish, as if its missing image had been pushed. */
+  async pushImage(deployment: Live): Promise<void> {
+    await this.#rollOut(deployment, "pushed");
+  }
+
   async #rollOut(deployment: Live, tag: string): Promise<void> {
     const { uid, generation } = deployment.metadata;
     await this.#machine.sleep(400);

@@ -111,6 +111,35 @@ async function resumeFix(simulation: Simulation, addon: Addon, how: string): Pro
   simulation.require(!isApplied, "Truth/rejected", `the resume of a fix of ${id} allowed its rejected version`);
 }
 
+/**
+ * Makes an upgrade whose image is missing, which Keelson rolls back automatically. Then runs `keelson resume`, and pushes
+ * the image if `how` is "pushed". After one more upgrade, `keelson rollback` must choose the resumed version only if that
+ * became healthy.
+ */
+async function rollBackToResumed(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { id } = addon;
+  const healthy = simulation.running(addon);
+  await upgrade(simulation, addon, "image");
+  const wanted = how === "pushed" ? stampOf(simulation.source, id) : healthy;
+  await simulation.command(["resume", "ADDON"], addon);
+  simulation.beliefs.commanded("resume", id);
+  await simulation.settle();
+  if (how === "pushed")
+    await simulation.both(({ cluster }) => cluster.kubelet.pushImage(cluster.effects.live(`Deployment/${id}`)!));
+  await simulation.settle();
+  await upgrade(simulation, addon, "version");
+  await simulation.command(["rollback", "ADDON", "--yes"], addon);
+  simulation.beliefs.commanded("rollback", id);
+  await simulation.settle();
+  const running = simulation.running(addon);
+  simulation.require(
+    running === wanted,
+    "Truth/rollback-target",
+    `rollback ${id} went to ${running}, not to ${wanted}`,
+  );
+}
+
 export const ROLLBACK_TRIPS: Readonly<Record<string, StepKind>> = {
   "refresh-under-pin": {
     weight: 1,
@@ -134,6 +163,12 @@ export const ROLLBACK_TRIPS: Readonly<Record<string, StepKind>> = {
     weight: 1,
     fits: (addon) => has(addon, "auto-rollback") && addon.after === undefined,
     play: resumeEarlierRejection,
+  },
+  "roll-back-to-resumed": {
+    weight: 1,
+    variants: ["pushed", "missing"],
+    fits: (addon) => has(addon, "auto-rollback") && addon.after === undefined,
+    play: (simulation, addon, { how }) => rollBackToResumed(simulation, addon, how!),
   },
   "resume-fix": {
     weight: 1,

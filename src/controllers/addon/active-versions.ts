@@ -14,7 +14,7 @@ import { followRejected } from "./health/renames.ts";
 import type { LagCheck } from "./revisions/lag.ts";
 import { type ActiveRevision, writeActiveRevisions } from "./state/active-revisions.ts";
 import { type Control, describeRollback } from "./state/control.ts";
-import { endAutomaticPin, retargetPin, writeAutomaticPin } from "./state/control-writes.ts";
+import { endAutomaticPin, retargetPin, writeAutomaticPin, writeRecovery } from "./state/control-writes.ts";
 import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
 import { candidateOf, packageSucceeding } from "./versions/candidate.ts";
@@ -90,6 +90,7 @@ export class ActiveVersions {
   get isDue(): boolean {
     return (
       this.decisions.some(({ action }) => action !== undefined) ||
+      this.#ports.records.recoveries.length > 0 ||
       !equalJson(this.#stored, this.#ports.records.activeRevisions)
     );
   }
@@ -185,7 +186,7 @@ export class ActiveVersions {
     this.#enforced = this.#byInput.get(input);
   }
 
-  /** Stores the active revisions in the cluster, and creates or removes automatic pins as decided. */
+  /** Stores the active revisions, creates or removes automatic pins as decided, and records recovered versions. */
   store(term: Term): Promise<void> {
     const { records, names } = this.#ports;
     return this.#writes.run(async () => {
@@ -194,6 +195,7 @@ export class ActiveVersions {
       this.#stored = active;
       if (latest !== undefined)
         for (const addon of latest.decisions.all.keys()) await this.#writePin(addon, latest, term);
+      for (const [addon, version] of records.recoveries) await writeRecovery(term, names, addon, version);
     }, term.signal);
   }
 

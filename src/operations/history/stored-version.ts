@@ -11,15 +11,19 @@ export function storedVersionOf(addon: string, members: ReadonlyMap<string, Inde
 }
 
 /**
- * Whether an add-on's version in a revision was rolled back automatically. A version is recognized by the digest of its
- * objects or, for a chart, by the digest of its files and values. The second check is needed because a chart's objects can
- * change without an upgrade, for example when its values are encrypted.
+ * Whether an add-on's version in a revision was rolled back automatically, and has not become healthy since.
+ *
+ * A version is recognized by the digest of its objects or, for a chart, by the digest of its files and values. The second
+ * check is needed because a chart's objects can change without an upgrade, for example when its values are encrypted.
  */
 export function wasRejected(
   { name, members, summary }: { readonly name: string; readonly members: Members; readonly summary: RevisionSummary },
-  { rejected, versions = [] }: Rejections,
+  { rejected, versions = [], recovered = [] }: Rejections,
 ): boolean {
-  return versions.includes(storedVersionOf(name, members)) || rejected.includes(summary.inputs?.[name] ?? "");
+  const version = storedVersionOf(name, members);
+  return (
+    !recovered.includes(version) && (versions.includes(version) || rejected.includes(summary.inputs?.[name] ?? ""))
+  );
 }
 
 /** A `catch` handler that ignores a damaged or just expired revision, so that the other revisions can still be read. */

@@ -19,6 +19,7 @@ import {
   type Pin,
   parseControl,
   pauseKey,
+  type Rejections,
   subjectOf,
 } from "./control.ts";
 import type { SetNames } from "./identity.ts";
@@ -161,12 +162,11 @@ export function writeAutomaticPin(
       },
       // Remove the failed version's digests from `barred`, so that only the pin blocks that version. A user can then allow
       // the version again just by removing the pin.
-      [addonKey("rejected", addon)]: {
-        addon,
+      ...updatingRejections(addon, all, {
         rejected,
         barred: barred.filter((each) => !inputs.includes(each)),
         versions: withNewest(versions, [version ?? []].flat()),
-      },
+      }),
     };
   });
 }
@@ -183,9 +183,9 @@ export function retargetPin(
   const { addon = "", unresumed = [] } = pin;
   return compareAndSwap(term, names, ({ pins, rejected: all }) => {
     if (!isAmong(pin, pins)) return undefined;
-    const { rejected = unresumed, versions } = all?.get(addon) ?? {};
+    const { rejected = unresumed } = all?.get(addon) ?? {};
     const barred = unresumed.filter((each) => !retried.includes(each));
-    return { [addonKey("rejected", addon)]: { addon, rejected, barred, versions } };
+    return updatingRejections(addon, all, { rejected, barred });
   });
 }
 
@@ -204,11 +204,25 @@ export function endAutomaticPin(
     isAmong(pin, pins)
       ? {
           ...removing(own, pinsOf(addon)),
-          [addonKey("rejected", addon)]: { addon, rejected, barred: rejected, versions: all?.get(addon)?.versions },
+          ...updatingRejections(addon, all, { rejected, barred: rejected }),
           [CONTROL_KEYS.resume]: { by: `${AUTOMATIC} after a new change`, at },
         }
       : undefined,
   );
+}
+
+/** Records that a rejected version of an add-on has become healthy. `version` is the digest of its objects. */
+export function writeRecovery(term: Term, names: SetNames, addon: string, version: Digest): Promise<boolean> {
+  return compareAndSwap(term, names, ({ rejected: all }) => {
+    const { rejected, recovered = [] } = all?.get(addon) ?? {};
+    if (rejected === undefined || recovered.includes(version)) return undefined;
+    return updatingRejections(addon, all, { rejected, recovered: withNewest(recovered, [version]) });
+  });
+}
+
+/** The entry of an add-on's rejections with these fields changed. */
+function updatingRejections(addon: string, all: Control["rejected"], changed: Rejections): Entries {
+  return { [addonKey("rejected", addon)]: { addon, ...all?.get(addon), ...changed } };
 }
 
 /**

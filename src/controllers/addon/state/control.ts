@@ -71,6 +71,8 @@ export interface Rejections {
   readonly barred?: readonly string[];
   /** For each rejected version, the digest of its objects. */
   readonly versions?: readonly string[];
+  /** The `versions` that were tried again and became healthy. `keelson rollback ADDON` does not skip them. */
+  readonly recovered?: readonly string[];
 }
 
 /** The kind and target of an entry in the control ConfigMap. Extracted as far as possible, even if it is invalid. */
@@ -285,6 +287,7 @@ const REJECTIONS = v.object({
   rejected: TEXTS,
   barred: v.exactOptional(TEXTS),
   versions: v.exactOptional(TEXTS),
+  recovered: v.exactOptional(TEXTS),
 });
 const REF = v.object({
   group: v.optional(v.string(), ""),

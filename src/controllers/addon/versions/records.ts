@@ -96,6 +96,18 @@ export class AddonRecords {
     return [...this.#pins.keys(), ...this.#active.keys(), ...(rejected?.keys() ?? []), ...named, ...renamed];
   }
 
+  /** The rejected versions that are healthy now, unless the control ConfigMap already says so. */
+  get recoveries(): readonly (readonly [addon: string, version: Digest])[] {
+    const { rejected } = this.#control;
+    if (rejected === undefined) return [];
+    return [...this.#ports.healthy].flatMap(([addon, { version, formerNames = [] }]) =>
+      [addon, ...formerNames].flatMap((name) => {
+        const { versions = [], recovered = [] } = rejected.get(name) ?? {};
+        return versions.includes(version) && !recovered.includes(version) ? [[name, version] as const] : [];
+      }),
+    );
+  }
+
   /**
    * Loads the revisions that the control ConfigMap refers to. Pass `stored` if the active revisions were read from the
    * cluster again. Calls must not overlap.
