@@ -52,6 +52,14 @@ describe("an upgrade of a chart", () => {
     await expect(upgrade(rest)).rejects.toThrow("chart/templates/ is missing or empty");
     await expect(upgrade({ ...rest, "chart/templates/NOTES.txt": "" })).resolves.toBeUndefined();
   });
+
+  it("is rejected if a subchart has lost its templates, but not if it was removed", async () => {
+    const without = (prefix: string): Files =>
+      Object.fromEntries(Object.entries(CHART).filter(([path]) => !path.startsWith(prefix)));
+
+    await expect(upgrade(without(`${SUB}/templates`))).rejects.toThrow(`${SUB}/templates/ is missing or empty`);
+    await expect(upgrade(without(SUB))).resolves.toBeUndefined();
+  });
 });
 
 it("rejects an upgrade of a kustomization whose resource is only a line break, but not for a generator's file", async () => {

@@ -12,8 +12,8 @@ import {
 } from "../../../source/index.ts";
 
 /**
- * Rejects an upgrade from the render `active` if a required file is empty, or if the chart has lost all of its templates.
- * Files in a chart archive are not checked, because a user could not fix them.
+ * Rejects an upgrade from the render `active` if a required file is empty, or if the chart or a subchart has lost all of
+ * its templates. Files in a chart archive are not checked, because a user could not fix them.
  *
  * @throws KeelsonError `InvalidTemplate`
  */
@@ -21,9 +21,9 @@ export function rejectEmptiedFiles(active: Render, { tree = new Map(), descripto
   const relative = (file: string): string => posix.relative(active.folder, file);
   const templates = [...new Set([...active.objects, ...active.hooks].map(({ origin }) => relative(origin.file)))];
   const wereEmpty = active.blank?.map(relative) ?? [];
-  const defaults = templates.flatMap(
-    (path) => /^(.*\/)?templates\//.exec(path)?.[0].replace(/templates\/$/, "values.yaml") ?? [],
-  );
+  // The folders of the chart and of each subchart that had objects or hooks, with a trailing slash.
+  const charts = [...new Set(templates.flatMap((path) => /^((?:.*\/)?)templates\//.exec(path)?.[1] ?? []))];
+  const defaults = charts.map((chart) => `${chart}values.yaml`);
   const needed = [
     ...templates,
     ...[...new Set([posix.join(spec.chart ?? "", "values.yaml"), ...defaults])].filter(
@@ -38,10 +38,10 @@ export function rejectEmptiedFiles(active: Render, { tree = new Map(), descripto
       "InvalidTemplate",
       `${empty} has become empty: restore it, or put a comment in it if that is intended`,
     );
-  const folder = `${posix.join(spec.chart ?? "", "templates")}/`;
-  const isInFolder = (path: string): boolean => path.startsWith(folder);
-  const isUnpacked = spec.chart !== undefined && tree.has(posix.join(spec.chart, "Chart.yaml"));
-  if (isUnpacked && templates.some(isInFolder) && ![...tree.keys()].some(isInFolder))
+  const folder = charts
+    .flatMap((chart) => (tree.has(`${chart}Chart.yaml`) ? `${chart}templates/` : []))
+    .find((each) => ![...tree.keys()].some((path) => path.startsWith(each)));
+  if (spec.chart !== undefined && folder !== undefined)
     throw new KeelsonError(
       "InvalidTemplate",
       `${folder} is missing or empty: restore it, or put a NOTES.txt in it if that is intended`,
