@@ -145,7 +145,7 @@ function readReference(
   if (text !== undefined) return { key, text, isKept: current === undefined };
   if (optional === true) return undefined;
   return object.kind === "missing"
-    ? "does not exist: create it, or set optional: true"
+    ? "does not exist: create it, or set optional: true to render the chart without its values"
     : `has no key ${valuesKey}: add it, or correct valuesKey`;
 }
 
