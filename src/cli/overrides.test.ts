@@ -1,7 +1,15 @@
-import { rmSync } from "node:fs";
+import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { chartOf, configMap, type Files, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import {
+  chartOf,
+  configMap,
+  type Files,
+  folderOf,
+  inFolder,
+  LACKS_PROGRAMS,
+  writeFiles,
+} from "../render/packages.case.ts";
 import { cluster } from "./environments.case.ts";
 
 const PLAIN = ", labels: {addonmanager.kubernetes.io/mode: Reconcile}";
@@ -42,6 +50,80 @@ describe("a new override with a syntax error", () => {
 
     expect(await data("app")).toEqual({ v: "mine" });
   });
+});
+
+describe("an --overrides directory", () => {
+  const FILES = { "a.yaml": map("other", "two"), "app.yaml": map("app", "mine") };
+  const ADDONS = { "other.yaml": map("other", "one", PLAIN), "app.yaml": map("app", "vendor", PLAIN) };
+
+  async function partlyRefilled(was = "empty") {
+    const overrides = folderOf(FILES);
+    const made = await cluster(ADDONS, { KEELSON_OVERRIDES: overrides });
+    await made.run("apply DIR");
+    for (const name of Object.keys(FILES)) rmSync(join(overrides, name));
+    if (was === "missing") rmSync(overrides, { recursive: true });
+    await made.run("apply DIR");
+    writeFiles(overrides, { "a.yaml": map("other", "three") });
+    const { out, err } = await made.run("apply DIR");
+    expect(out + err).toContain("would remove 1 override (app.yaml)");
+    expect([await made.data("app"), await made.data("other")]).toEqual([{ v: "mine" }, { v: "three" }]);
+    return { ...made, overrides, confirmation: /prune --confirm \S+/.exec(out + err)![0] };
+  }
+
+  it.each(["empty", "missing"])("that was %s keeps its overrides until all files are back", async (was) => {
+    const { run, data, overrides } = await partlyRefilled(was);
+
+    writeFiles(overrides, FILES);
+    expect((await run("apply DIR")).code).toBe(0);
+    rmSync(join(overrides, "app.yaml"));
+
+    expect((await run("apply DIR")).code).toBe(0);
+    expect(await data("app")).toEqual({ v: "vendor" });
+  });
+
+  it("that was empty loses its missing overrides after a confirmation", async () => {
+    const { run, data, confirmation } = await partlyRefilled();
+
+    await run(confirmation);
+
+    expect((await run("apply DIR")).code).toBe(0);
+    expect([await data("app"), await data("other")]).toEqual([{ v: "vendor" }, { v: "three" }]);
+  });
+
+  it.each([["org,region,site"], ["site,region"]])("that is missing keeps its overrides in %s", async (order) => {
+    const root = folderOf({
+      "org/a.yaml": map("other", "two"),
+      "region/app.yaml": map("app", "region"),
+      "site/app.yaml": map("app", "site"),
+    });
+    const { run, data } = await cluster(ADDONS);
+    const apply = (names: string) => run(`apply DIR --overrides ${names.replace(/\w+/g, (name) => join(root, name))}`);
+    await apply("region,site");
+    renameSync(join(root, "site"), join(root, "late"));
+
+    for (const _ of [1, 2]) {
+      expect((await apply(order)).code).toBe(1);
+      expect(await data("app")).toEqual({ v: "site" });
+    }
+    renameSync(join(root, "late"), join(root, "site"));
+
+    expect((await apply(order)).code).toBe(0);
+    expect(await data("app")).toEqual({ v: order.split(",").at(-1) });
+  });
+});
+
+it("an environment that was empty keeps its overrides until all files are back", async () => {
+  const prod = { "_environments/prod/app.yaml": map("app", "mine"), "_environments/prod/a.yaml": map("other", "two") };
+  const { root, run, write, data } = await inProd({ "app.yaml": map("app", "vendor", PLAIN), ...prod });
+  for (const path of [...Object.keys(prod), "_environments/prod/README.md"]) rmSync(join(root, path));
+  await run("apply DIR");
+
+  write({ "_environments/prod/a.yaml": map("other", "two") });
+  expect((await run("apply DIR")).code).toBe(1);
+  expect(await data("app")).toEqual({ v: "mine" });
+
+  write(prod);
+  expect((await run("apply DIR")).code).toBe(0);
 });
 
 it("a plan for another environment lists the deletions that follow the switch", async () => {

@@ -22,6 +22,11 @@ export interface StoredOverrides {
   /** The names of the environments that were selected, such as `staging`. */
   readonly environment?: readonly string[] | undefined;
   /**
+   * The directories that were missing or empty, and still lack some of `files`: the position of an `--overrides` directory,
+   * or the folder of an environment. A directory that is being filled again must keep the overrides that have yet to arrive.
+   */
+  readonly emptied?: readonly string[] | undefined;
+  /**
    * One digest for each version of the overrides, oldest first. Overrides of kind `Addon` are not included. The digests are
    * needed to match the current files with revisions that earlier Keelson releases stored.
    */
@@ -40,6 +45,7 @@ const CONTENT = v.pipe(
     mounts: v.array(v.string()),
     generation: v.optional(v.string()),
     environment: v.optional(v.array(v.string())),
+    emptied: v.optional(v.array(v.string())),
     /** Some Keelson builds stored `StoredOverrides.digests` here. Used only if the `DIGESTS` annotation is missing. */
     earlier: v.optional(v.array(v.string())),
   }),
@@ -96,7 +102,7 @@ export class OverrideStore {
    * forces the write. Must not be called concurrently.
    */
   async save(
-    { files, mounts, generation, environment, digests }: StoredOverrides,
+    { files, mounts, generation, environment, emptied, digests }: StoredOverrides,
     signal: AbortSignal,
     isLost = false,
   ): Promise<void> {
@@ -106,6 +112,7 @@ export class OverrideStore {
       mounts,
       generation: generation || undefined,
       environment: environment?.length ? environment : undefined,
+      emptied: emptied?.length ? emptied : undefined,
     });
     const digest = digestOfJson(text);
     if (isLost) this.#digests = "";

@@ -21,12 +21,15 @@ export interface Presence {
     /** The keys of the stored files that are dropped if the user confirms the removal. */
     readonly keys: readonly string[];
   };
+  /** See `StoredOverrides.emptied`. */
+  readonly emptied?: readonly string[];
 }
 
 /** The stored state of the overrides. */
 interface Remembered {
   readonly files: ActiveFiles["files"];
   readonly generation: string;
+  readonly emptied: readonly string[];
   /** The `--overrides` directories that were used when the set was last applied. */
   readonly paths: readonly string[];
 }
@@ -37,7 +40,14 @@ const NAMED_FILES = 10;
  * Compares the current override directories with the stored override files. If a directory is missing or empty, removing
  * its overrides needs a user's confirmation.
  */
-export function presenceOf(given: readonly Layer[], { files, generation, paths }: Remembered): Presence {
+export function presenceOf(all: readonly Layer[], remembered: Remembered): Presence {
+  const layers = withoutShifted(all, remembered.paths);
+  const emptied = layers.flatMap((layer) => (lostKeys(layer, remembered).length > 0 ? layer.id : []));
+  return { ...holdOf(layers, remembered), emptied };
+}
+
+function holdOf(given: readonly Layer[], remembered: Remembered): Presence {
+  const { files, generation, paths } = remembered;
   const keysOf = (isMeant: (id: string) => boolean): readonly string[] =>
     [...files.keys()].filter((key) => isMeant(placeOf(key).id));
   const hold = (
@@ -70,17 +80,41 @@ export function presenceOf(given: readonly Layer[], { files, generation, paths }
     const layers = [...given.filter(({ id }) => !isLocal(id)), ...unread];
     return { layers, held: hold(unread[0]?.root ?? "", keysOf(isLocal), words) };
   }
-  for (const { id, root, directory } of given) {
-    const keys = keysOf((each) => each === id);
-    if (keys.length === 0 || directory === undefined) continue;
-    if (isLocal(id) && isEmpty(directory))
-      return { layers: given, held: hold(root, keys, ["the overrides directory is empty", "restore its files"]) };
-    // Require a confirmation if an environment's folder is completely empty. Git cannot store an empty folder, so this may
-    // be an accident. A README in the folder shows that the overrides were removed on purpose.
-    if (!isLocal(id) && isEmpty(directory) && directory.ignored.length === 0)
-      return { layers: given, held: hold(root, keys, [`${root} is empty`, "restore its files, put a README in it"]) };
+  for (const layer of given) {
+    const { id, root, directory } = layer;
+    const lost = lostKeys(layer, remembered);
+    if (lost.length === 0 || directory?.state.kind !== "read") continue;
+    const subject = isLocal(id) ? "the overrides directory" : root;
+    const state = isEmpty(directory) ? "is empty" : "was missing or empty, and has not got all of its files back";
+    const remedy = isLocal(id) || !isEmpty(directory) ? "restore its files" : "restore its files, put a README in it";
+    return { layers: given, held: hold(root, lost, [`${subject} ${state}`, remedy]) };
   }
   return { layers: given };
+}
+
+/** The keys of the stored files that a directory has lacked since it was missing or empty. */
+function lostKeys({ id, directory }: Layer, { files, emptied }: Remembered): readonly string[] {
+  const isBare = directory !== undefined && isEmpty(directory);
+  // Git cannot store an empty folder, so an environment without overrides has a README. That shows that its overrides were
+  // removed on purpose.
+  if (isBare && !isLocal(id) && directory.ignored.length > 0) return [];
+  if (!isBare && directory?.state.kind !== "missing" && !emptied.includes(id)) return [];
+  return [...files.keys()].filter((key) => placeOf(key).id === id && !directory?.nested?.has(placeOf(key).path));
+}
+
+/**
+ * Stored files are matched with `--overrides` directories by position. If a directory is missing, its files may be stored at
+ * a position that another directory has now, and would be replaced. So a position whose path has changed is not read until
+ * all directories exist.
+ */
+function withoutShifted(layers: readonly Layer[], paths: readonly string[]): readonly Layer[] {
+  if (!layers.some(({ id, directory }) => isLocal(id) && directory?.state.kind === "missing")) return layers;
+  return layers.map((layer) => {
+    const root = paths[Number(layer.id) - 1] ?? layer.root;
+    return root === layer.root || layer.directory?.state.kind !== "read"
+      ? layer
+      : { ...layer, root, directory: undefined };
+  });
 }
 
 /** Returns `count` placeholders for `--overrides` directories whose files are not read. */

@@ -78,6 +78,8 @@ export class OverrideStage {
    * confirmation cannot be reused.
    */
   #generation = "";
+  /** See `StoredOverrides.emptied`. */
+  #emptied: readonly string[] = [];
   /** The environments that the last good files belong to. */
   #environment: readonly string[] = [];
   #taken:
@@ -156,7 +158,7 @@ export class OverrideStage {
     const isPartial = this.#ports.isPartial || isMissing;
     const environment = isMissing ? this.#environment : (files.environments?.selected ?? []).map(({ name }) => name);
     const presence = this.#presence(files, context);
-    const { layers, held } = presence;
+    const { layers, held, emptied = this.#emptied } = presence;
     // If the add-on directory is incomplete or has an error, the target of a bad override may be missing. Without its
     // target, the override would look valid. So keep the earlier merge errors until the override files change.
     const mayHideTargets = isPartial || files.problems.length + files.blank.size > 0;
@@ -186,7 +188,7 @@ export class OverrideStage {
       const errors = this.#errorsOfChangedFiles(layers, read, addons);
       rejected.push(...errors);
       if (errors.length > 0) continue;
-      if (!isBlocked) [this.#lastGood, this.#environment] = [read, environment];
+      if (!isBlocked) [this.#lastGood, this.#environment, this.#emptied] = [read, environment, emptied];
       return;
     }
   }
@@ -263,6 +265,7 @@ export class OverrideStage {
         mounts,
         generation: this.#generation,
         environment: this.#environment,
+        emptied: this.#emptied,
       };
       const digest = digestOfFiles(this.#lastGood, this.#environment);
       this.#storedDigest = undefined;
@@ -275,7 +278,12 @@ export class OverrideStage {
   }
 
   #presence(files: ManifestSnapshot, { paths, isRefused }: TakeContext): Presence {
-    const remembered = { files: this.#lastGood?.files ?? new Map(), generation: this.#generation, paths };
+    const remembered = {
+      files: this.#lastGood?.files ?? new Map(),
+      generation: this.#generation,
+      emptied: this.#emptied,
+      paths,
+    };
     if (files.state.kind === "read") {
       const presence = presenceOf(layersOf(files), remembered);
       const isOmitted = paths.length > 0 && !layersOf(files).some(({ id }) => isLocal(id));
@@ -340,6 +348,7 @@ export class OverrideStage {
       this.#loaded = files.flatMap(([, file]) => file.overrides);
       this.#generation = stored.generation ?? "";
       this.#environment = stored.environment ?? [];
+      this.#emptied = stored.emptied ?? [];
     } catch (error) {
       throwIfAborted(signal);
       this.#loadError = `cannot read the stored copy of the overrides: ${messageOf(error)}`;
