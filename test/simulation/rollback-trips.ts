@@ -1,8 +1,9 @@
 // Fixed sequences of operations around a rollback. As in round-trips.ts, a step starts only if every add-on is in sync.
+import { describeEffect } from "./effects.ts";
 import { isIdle, passwordOf, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, has, stampOf } from "./source.ts";
-import { change } from "./source-steps.ts";
+import { type Addon, changed, has, type Source, stampOf } from "./source.ts";
+import { change, edited } from "./source-steps.ts";
 
 /**
  * Upgrades an add-on and rolls it back. If `how` is "reverted", also reverts the files. Then runs `keelson refresh` while
@@ -140,6 +141,29 @@ async function rollBackToResumed(simulation: Simulation, addon: Addon, how: stri
   );
 }
 
+/**
+ * Makes a broken upgrade that adds an object, and fixes it with a version that lacks the object. Then reverts the files to
+ * the broken version. Keelson must refuse that version before it creates the object.
+ */
+async function returnToRejected(simulation: Simulation, addon: Addon): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { id } = addon;
+  const release = async (how: string, extra: boolean): Promise<Source> => {
+    const source = changed(simulation.source, id, { release: { ...edited(simulation, addon, how), extra } });
+    await change(simulation, source, addon);
+    await simulation.settle();
+    return source;
+  };
+  const broken = await release("image", true);
+  await release("version", false);
+  const marks = simulation.worlds.map(({ cluster }) => cluster.effects.all.length);
+  await change(simulation, broken, addon);
+  await simulation.settle();
+  const effects = simulation.worlds.flatMap(({ cluster }, at) => cluster.effects.all.slice(marks[at]));
+  const own = effects.filter((each) => each.addon === id).map(describeEffect);
+  simulation.require(own.length === 0, "Truth/rejected", `the rejected version of ${id} had effects: ${own}`);
+}
+
 export const ROLLBACK_TRIPS: Readonly<Record<string, StepKind>> = {
   "refresh-under-pin": {
     weight: 1,
@@ -169,6 +193,11 @@ export const ROLLBACK_TRIPS: Readonly<Record<string, StepKind>> = {
     variants: ["pushed", "missing"],
     fits: (addon) => has(addon, "auto-rollback") && addon.after === undefined,
     play: (simulation, addon, { how }) => rollBackToResumed(simulation, addon, how!),
+  },
+  "return-to-rejected": {
+    weight: 1,
+    fits: (addon) => has(addon, "auto-rollback") && addon.after === undefined,
+    play: returnToRejected,
   },
   "resume-fix": {
     weight: 1,

@@ -1,5 +1,5 @@
 import { type Clock, Limiter } from "../../async/index.ts";
-import { type DesiredInput, type Engine, isEmptySource } from "../../engine/index.ts";
+import { type Declared, type DesiredInput, type Engine, isEmptySource } from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import { addonOf } from "../../manifest/index.ts";
@@ -19,7 +19,7 @@ import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
 import { candidateOf, packageSucceeding } from "./versions/candidate.ts";
 import { type Moves, movesOf, type Objects } from "./versions/coverage.ts";
-import { type Candidate, Decisions, decide, overrule, type RevisionVersion } from "./versions/decide.ts";
+import { type Candidate, Decisions, decide, isAwaitingPin, overrule, type RevisionVersion } from "./versions/decide.ts";
 import { type Decided, desiredInput, type RemovalGuards } from "./versions/desired.ts";
 import { digestsOf } from "./versions/digests.ts";
 import type { AddonRecords } from "./versions/records.ts";
@@ -335,6 +335,9 @@ function isSame(a: Decisions, b: Decisions): boolean {
  * - This node's files are outdated.
  * - A rolled-back add-on has an invalid file. The object may have moved into that file.
  * - The object's package has no active render, for example while its record is verified after a restore from a backup.
+ *
+ * A rejected version that has returned is in `declared` until its pin is stored, but is never applied. Its add-on therefore
+ * keeps the objects that ran before.
  */
 function runningAfter(
   declared: Objects["running"],
@@ -346,6 +349,8 @@ function runningAfter(
     decisions.of().stage === "lagging" ||
     isEmptySource(directory.addons.input) ||
     [...decisions.all].some(([addon, { version }]) => version.kind === "revision" && hasInvalidFiles(addon, directory));
-  const still = isIgnored ? running : running.filter(({ manifest }) => unknown.has(addonOf(manifest)));
-  return still.length === 0 ? declared : [...new Set([...still, ...declared])];
+  const isRefused = ({ manifest }: Declared): boolean => isAwaitingPin(decisions.of(addonOf(manifest)));
+  const still = isIgnored ? running : running.filter((each) => unknown.has(addonOf(each.manifest)) || isRefused(each));
+  const applied = decisions.some(isAwaitingPin) ? declared.filter((each) => !isRefused(each)) : declared;
+  return still.length === 0 ? applied : [...new Set([...still, ...applied])];
 }

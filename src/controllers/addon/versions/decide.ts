@@ -238,6 +238,11 @@ function isRejectedIn({ pin, rejected, resumed = [], healthy }: AddonRecord, { d
   return rejected.some(isIt) && !resumed.includes(digests.key ?? "");
 }
 
+/** Whether a rejected version has returned, and the pin that replaces it is not stored yet. Nothing is written meanwhile. */
+export function isAwaitingPin({ stage, version }: Decision): boolean {
+  return stage === "rolled-back" && version.kind === "unknown";
+}
+
 /** Whether a new version is being prepared or is waiting, and has not failed. */
 export function isUnderWay({ stage }: Pick<Decision, "stage">): boolean {
   return ["taking-over", "waiting", "paused", "rendering", "hooks", "orphaning"].includes(stage);

@@ -15,7 +15,7 @@ import type { PackageView } from "../candidates/package-view.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { addonNamed } from "../state/addon.ts";
 import { declaredOf, type Moves, type Objects, pinnedNames } from "./coverage.ts";
-import type { Decision, Decisions, RevisionVersion, Stage } from "./decide.ts";
+import { type Decision, type Decisions, isAwaitingPin, type RevisionVersion, type Stage } from "./decide.ts";
 
 /** The parts of a `RemovalPolicy` that can change while the desired objects stay the same. */
 export interface RemovalGuards {
@@ -152,8 +152,8 @@ function policiesOf(
  * Whether all prunes of an add-on are blocked. One case is a rejected version whose pin is not stored yet. The add-on then
  * has no desired objects, but its running objects must not count as removed.
  */
-function keepsAll({ stage, version }: Decision): boolean {
-  return stage === "control-error" || (stage === "rolled-back" && version.kind === "unknown");
+function keepsAll(decision: Decision): boolean {
+  return decision.stage === "control-error" || isAwaitingPin(decision);
 }
 
 function policyOfRevision({ revision, isAutomatic, covers }: RevisionVersion, stage: Stage): RemovalPolicy {
