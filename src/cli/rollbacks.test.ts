@@ -1,3 +1,5 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { cluster } from "./environments.case.ts";
 
@@ -61,6 +63,22 @@ describe("a rollback of plain manifests", () => {
 
     expect((await run("apply DIR")).code).toBe(0);
     expect(await data("app")).toEqual({ v: "one" });
+  });
+
+  it("follows a rename that keeps only the workload's name, and withholds the new objects", async () => {
+    const dropped = deployment("1").replace("name: app", "name: dropped");
+    const release = (tag: string) =>
+      deployment(tag) + ["a", "b"].map((name) => map("x").replace("name: app", `name: ${name}-${tag}`)).join("");
+    const { root, run, write, data } = await applied(release("1") + dropped, release("2") + dropped);
+    await run("rollback db.yaml --yes");
+    await run("apply DIR");
+
+    rmSync(join(root, "db.yaml"));
+    write({ "pg.yaml": release("3") });
+    await run("apply DIR");
+
+    expect([await data("a-1"), await data("a-3")]).toEqual([{ v: "x" }, undefined]);
+    expect((await run("resume pg.yaml")).out).toContain("no longer pinned");
   });
 
   it("does not choose a version that cannot be applied, because it is EnsureExists", async () => {

@@ -1,7 +1,7 @@
 // Computes which objects a rollback applies to. Files and objects can move in the source while an add-on is rolled back, so
 // a rollback tracks objects by their identity, not by their file path. Pure.
 import { basename } from "node:path";
-import type { Declared } from "../../../engine/index.ts";
+import { type Declared, isLongRunning } from "../../../engine/index.ts";
 import type { Revision } from "../../../history/index.ts";
 import { addonOf, namespaceOf } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";
@@ -77,7 +77,8 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
 
 /**
  * Finds the new names of a renamed add-on. Only add-ons that are not in the revision are considered. Such an add-on
- * qualifies if it received most of the old add-on's objects, or if most of its own objects came from the old add-on.
+ * qualifies if it received most of the old add-on's objects or all of its remaining workloads, or if most of its own objects
+ * came from the old add-on. Workloads count because other objects may have the version in their names.
  *
  * `left` are the objects that moved out of the old add-on. `size` is the number of objects that it has in the revision.
  */
@@ -89,7 +90,10 @@ function successors(
   const count = (all: readonly Declared[], addon: string): number =>
     all.filter(({ manifest }) => addonOf(manifest) === addon).length;
   const added = [...new Set(left.map(({ manifest }) => addonOf(manifest)))].filter((addon) => !known.has(addon));
-  return new Set(added.filter((addon) => 2 * count(left, addon) > Math.min(size, count(source, addon))));
+  const workloads = left.filter(({ manifest }) => isLongRunning(groupVersionKindOf(manifest)));
+  const hasMost = (addon: string): boolean => 2 * count(left, addon) > Math.min(size, count(source, addon));
+  const hasWorkloads = (addon: string): boolean => workloads.length > 0 && count(workloads, addon) === workloads.length;
+  return new Set(added.filter((addon) => hasMost(addon) || hasWorkloads(addon)));
 }
 
 /**
