@@ -152,11 +152,6 @@ export class AddonRecords {
     const controlError = this.#invalidFor(addon) ?? (loaded?.error && describeUnreadable(loaded.pin, loaded.error));
     const fallback = controlError === undefined || isPackage ? SOURCE : (this.#newest ?? UNKNOWN);
     const isAutomatic = loaded?.pin.rejected !== undefined;
-    const { rejected = [], barred = [] } = this.#control.rejected?.get(addon) ?? {};
-    const resumed = rejected.filter((each) => !barred.includes(each));
-    const inherited = this.#ports.healthy
-      .get(addon)
-      ?.formerNames?.flatMap((name) => this.#control.rejected?.get(name)?.barred ?? []);
     return {
       addon,
       active: this.#activeOf(addon)?.version ?? fallback,
@@ -166,8 +161,7 @@ export class AddonRecords {
       },
       controlError,
       healthy: this.#ports.healthy.get(addon)?.version,
-      rejected: [...barred, ...(inherited ?? []).filter((each) => !resumed.includes(each))],
-      resumed,
+      ...rejectionsOf([addon, ...(this.#ports.healthy.get(addon)?.formerNames ?? [])], this.#control),
     };
   }
 
@@ -238,6 +232,18 @@ export class AddonRecords {
     const newest = keepsRevisions ? (await read("the revisions", list)).at(-1) : undefined;
     return newest === undefined || newest.isImported ? UNKNOWN : versionOf(await this.#load(newest.revision), false);
   }
+}
+
+/**
+ * The rejected versions of an add-on, split into those that are blocked and those that a user has resumed. `names` has the
+ * add-on's name and then its former names, newest first. The first name that lists a version decides.
+ */
+function rejectionsOf(names: readonly string[], control: Control): Pick<AddonRecord, "rejected" | "resumed"> {
+  const isBarred = new Map<Digest, boolean>();
+  for (const { rejected, barred = [] } of names.flatMap((name) => control.rejected?.get(name) ?? []))
+    for (const each of [...rejected, ...barred]) if (!isBarred.has(each)) isBarred.set(each, barred.includes(each));
+  const all = [...isBarred.keys()];
+  return { rejected: all.filter((each) => isBarred.get(each)), resumed: all.filter((each) => !isBarred.get(each)) };
 }
 
 function concernsVersions({ kind }: InvalidEntry): boolean {
