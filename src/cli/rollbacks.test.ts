@@ -1,7 +1,11 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { setTimeout } from "node:timers/promises";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { RevisionStore } from "../history/index.ts";
 import { cluster } from "./environments.case.ts";
+import * as operations from "./operations.ts";
+import { runCli } from "./test-host.case.ts";
 
 const metadata = (name: string, mode = "Reconcile", annotations = "") =>
   `metadata: {name: ${name}, namespace: default, labels: {addonmanager.kubernetes.io/mode: ${mode}}, annotations: {${annotations}}}`;
@@ -103,4 +107,43 @@ it("a plan warns that a rejected version which has returned will be pinned", { t
   expect(JSON.parse((await run("plan DIR -o json")).out).warnings).toEqual([
     { addon: "db.yaml", message: expect.stringMatching(/rolled back before.* pinned to revision \d+$/) },
   ]);
+});
+
+it.each([
+  { outcome: "is rolled back keeps", added: deployment("unready"), expected: { v: "x" } },
+  { outcome: "becomes healthy prunes", added: "", expected: undefined },
+])("an upgrade that renames its add-on and $outcome what it removed", { timeout: 60_000 }, async (row) => {
+  const { root, run, write, client, data, environment } = await cluster({}, { KEELSON_ROLLBACK_AFTER: "1s" });
+  const node = { metadata: { name: "a" }, status: { conditions: [{ type: "Ready", status: "True" }] } };
+  await client.raw("POST", "/api/v1/nodes", { body: JSON.stringify({ apiVersion: "v1", kind: "Node", ...node }) });
+  const named = (name: string): string => map("x").replace("name: app", `name: ${name}`);
+  write({ "db.yaml": map("one") + named("kept") + named("old") });
+  await run("apply DIR --wait --timeout 15s");
+  const old = () => client.raw("GET", "/api/v1/namespaces/default/configmaps/old").then(({ body }) => body, String);
+  const before = await old();
+  // The daemon waits for this ServiceAccount at its start.
+  const body = JSON.stringify({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } });
+  await client.raw("POST", "/api/v1/namespaces/kube-system/serviceaccounts", { body });
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  const args = ["run", "--leader-elect=false", "--http-address=127.0.0.1:0"];
+  const daemon = runCli(args, { operations, environment, signal: stop.signal });
+  await vi.waitFor(async () => expect((await run("status")).out).not.toContain("single apply"), 30_000);
+  // Slow down the read that detects the rename, so that a prune could overtake it.
+  const { members } = RevisionStore.prototype;
+  const spy = vi.spyOn(RevisionStore.prototype, "members").mockImplementation(async function (this: never, ...args) {
+    await setTimeout(500);
+    return members.apply(this, args);
+  });
+  onTestFinished(() => spy.mockRestore());
+
+  rmSync(join(root, "db.yaml"));
+  write({ "pg.yaml": map("two") + named("kept") + row.added });
+
+  await vi.waitFor(async () => expect((await run("status")).out).toMatch(/rolled back;|pg.yaml .* ready/), 30_000);
+  await vi.waitFor(async () => expect(await data("old")).toEqual(row.expected), 15_000);
+  stop.abort();
+  await daemon;
+
+  expect((await old()) === before).toBe(row.expected !== undefined);
 });

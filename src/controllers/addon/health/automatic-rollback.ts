@@ -152,7 +152,8 @@ export class AutomaticRollback {
 
   /**
    * Why the prune of an add-on's removed objects must wait; undefined if it need not wait. Objects that an upgrade removed
-   * are pruned only once the saved state lists the upgrade as healthy.
+   * are pruned only once the saved state lists the upgrade as healthy. Prunes also wait while it is unknown whether the add-on
+   * was renamed and upgraded in one change.
    *
    * @param of the objects' add-on. If undefined, all add-ons except packages are checked.
    */
@@ -162,7 +163,8 @@ export class AutomaticRollback {
     const suspects = [...healthy].flatMap(([name, { storedAs }]) =>
       (of === undefined ? isPlain(name) : [name, storedAs].includes(of)) ? name : [],
     );
-    const addon = suspects.find((name) => this.facts.isUpgraded(name) || this.#isUnstored(name));
+    const addon =
+      suspects.find((name) => this.facts.isUpgraded(name) || this.#isUnstored(name)) ?? this.renames.uncheckedFor(of);
     if (addon === undefined) return undefined;
     const report = this.#reports.find((each) => each.addon === addon);
     return {

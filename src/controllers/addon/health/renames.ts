@@ -40,6 +40,17 @@ export class Renames {
   }
 
   /**
+   * Finds an add-on that has just left the desired set, and that `addon` may be the former or the new name of. Undefined
+   * once {@link followUpgraded} has checked that set.
+   */
+  uncheckedFor(addon: string | undefined): string | undefined {
+    const { engine, healthy } = this.#ports;
+    if (this.#read === engine.desired) return undefined;
+    const names = addon !== undefined && healthy.has(addon) ? [addon] : [...healthy.keys()];
+    return names.find((name) => this.#versionOf(name) === undefined);
+  }
+
+  /**
    * Handles an add-on that was renamed but not changed: copies its healthy version to the new name, as soon as a stored
    * revision contains that name.
    */
