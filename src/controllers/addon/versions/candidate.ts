@@ -47,10 +47,10 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
     directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
   if (!isDeclared && 2 * moved.length <= pinned.length) return progress;
   const digests = digestsOf(addon, directory, moves);
-  // Also compute the input digest as if no object had moved between add-ons (`declared`). Merely setting a pin can make an
-  // object count as moved, which changes the `input` digest. Without `declared`, that change would look like a new version
-  // and end the rollback.
-  const declared = pin === undefined || moves.size === 0 ? undefined : digestsOf(addon, directory)?.input;
+  // Also compute the input digest as if no object had moved between add-ons (`declared`). Merely setting a pin, also of
+  // another add-on, can make an object count as moved, which changes the `input` digest. Without `declared`, a rejected
+  // version would then look like a new one.
+  const declared = moves.size === 0 ? undefined : digestsOf(addon, directory)?.input;
   return { ...progress, digests: digests && { ...digests, declared } };
 }
 
