@@ -27,7 +27,8 @@ export function deploymentReadiness(object: KubeObject): Readiness {
     firstOf(
       total < wanted && inProgress(`replicas: ${total}/${wanted}`),
       updated < wanted && inProgress(`updated: ${updated}/${wanted}`),
-      // Report unavailable new Pods before pending termination, because the old Pods stay until the new ones are available.
+      // Check for unavailable new Pods first. The old Pods stay until the new ones are available, so the message "pending
+      // termination" would hide the cause.
       total > wanted && unavailable > 0 && inProgress(`new Pods are not available: ${unavailable}`),
       total > wanted && inProgress(`pending termination: ${total - wanted}`),
       available < updated && inProgress(`available: ${available}/${updated}`),

@@ -89,7 +89,8 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
   itNightly("is not downgraded by apply or plan on a node with older files", async () => {
     const node = (name: string, more = {}) =>
       startDaemon(plane(), { ...OPTIONS, set: "lag", node: name, instance: name, files: release("lag", "1"), ...more });
-    // Give the second node this machine's host name, because kube-controller-manager holds its Lease under that name.
+    // Name the second node after this machine, so that `apply` leads below. Keelson leads on the host that holds the
+    // kube-controller-manager Lease, which here is this machine.
     const [first, second] = [await node("cp-2"), await node(hostname(), { elector: new HandElector() })];
     await revision(first, 1);
     writeFiles(first.path, { ...release("lag", "2"), "new.yaml": plain(valued("lag-new", "2")) });
