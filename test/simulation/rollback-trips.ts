@@ -114,19 +114,25 @@ async function resumeFix(simulation: Simulation, addon: Addon, how: string): Pro
 
 /**
  * Makes an upgrade whose image is missing, which Keelson rolls back automatically. Then runs `keelson resume`, and pushes
- * the image if `how` is "pushed". After one more upgrade, `keelson rollback` must choose the resumed version only if that
- * became healthy.
+ * the image unless `how` is "missing". After one more upgrade, `keelson rollback` must choose the resumed version only if
+ * that became healthy. If `how` is "returned", a fix is made and reverted before the resume.
  */
 async function rollBackToResumed(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   if (!isIdle(simulation)) return;
   const { id } = addon;
   const healthy = simulation.running(addon);
   await upgrade(simulation, addon, "image");
-  const wanted = how === "pushed" ? stampOf(simulation.source, id) : healthy;
+  const broken = simulation.source;
+  const wanted = how === "missing" ? healthy : stampOf(broken, id);
+  if (how === "returned") {
+    await upgrade(simulation, addon, "version");
+    await change(simulation, broken, addon);
+    await simulation.settle();
+  }
   await simulation.command(["resume", "ADDON"], addon);
   simulation.beliefs.commanded("resume", id);
   await simulation.settle();
-  if (how === "pushed")
+  if (how !== "missing")
     await simulation.both(({ cluster }) => cluster.kubelet.pushImage(cluster.effects.live(`Deployment/${id}`)!));
   await simulation.settle();
   await upgrade(simulation, addon, "version");
@@ -190,7 +196,7 @@ export const ROLLBACK_TRIPS: Readonly<Record<string, StepKind>> = {
   },
   "roll-back-to-resumed": {
     weight: 1,
-    variants: ["pushed", "missing"],
+    variants: ["pushed", "missing", "returned"],
     fits: (addon) => has(addon, "auto-rollback") && addon.after === undefined,
     play: (simulation, addon, { how }) => rollBackToResumed(simulation, addon, how!),
   },

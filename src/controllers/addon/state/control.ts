@@ -71,7 +71,7 @@ export interface Rejections {
   readonly barred?: readonly string[];
   /** For each rejected version, the digest of its objects. */
   readonly versions?: readonly string[];
-  /** The `versions` that were tried again and became healthy. `keelson rollback ADDON` does not skip them. */
+  /** The object digests of rejected versions that became healthy later. `keelson rollback ADDON` does not skip them. */
   readonly recovered?: readonly string[];
 }
 

@@ -100,10 +100,12 @@ export class AddonRecords {
   get recoveries(): readonly (readonly [addon: string, version: Digest])[] {
     const { rejected } = this.#control;
     if (rejected === undefined) return [];
-    return [...this.#ports.healthy].flatMap(([addon, { version, formerNames = [] }]) =>
+    return [...this.#ports.healthy].flatMap(([addon, { version, key = "", formerNames = [] }]) =>
       [addon, ...formerNames].flatMap((name) => {
-        const { versions = [], recovered = [] } = rejected.get(name) ?? {};
-        return versions.includes(version) && !recovered.includes(version) ? [[name, version] as const] : [];
+        const { rejected: inputs = [], versions = [], recovered = [] } = rejected.get(name) ?? {};
+        // Compare the input too: if a chart's rejected files return after a fix, they are rendered with new generated values.
+        const wasRejected = versions.includes(version) || inputs.includes(key);
+        return wasRejected && !recovered.includes(version) ? [[name, version] as const] : [];
       }),
     );
   }
