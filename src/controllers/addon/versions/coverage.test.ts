@@ -96,3 +96,9 @@ describe("the pin of an add-on", () => {
     expect(digestOf("base/k=1 20-db/a=2 20-db/new=2 20-db/fix=1")).not.toBe(rejected);
   });
 });
+
+it("merging a pinned folder with another one changes neither the objects nor its version", () => {
+  const [before, merged] = ["base/k=1 db/a=2 db/new=2", "all/k=1 all/a=2 all/new=2"];
+
+  expect(pinned({ ...UPGRADED, source: merged })).toEqual(pinned({ ...UPGRADED, source: before }));
+});

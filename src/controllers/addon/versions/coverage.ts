@@ -25,6 +25,8 @@ export interface Move {
   readonly isKept: boolean;
   /** True if the rolled-back add-on was renamed, and the object is declared under the new name. */
   readonly isRenamed?: true;
+  /** True if the object came to the renamed add-on from another one. It is then no part of the add-on's version. */
+  readonly isMerged?: boolean;
 }
 
 /** The source's objects that a rollback assigns to a different add-on than the one that declares them. */
@@ -55,18 +57,20 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
       if (listed !== undefined) return keys.some((key) => listed.has(key));
       return ran === undefined ? stored.has(keys[0]) : isOwn(ran);
     };
+    const hasMovedIn = (each: Declared): boolean => {
+      const [key] = keysOf(each, objects);
+      return !isCovered(each) && !stored.has(key) && running.has(key);
+    };
     // Find the objects that the rollback applies to and that have moved out of the add-on. An object that the add-on still
     // declares has not moved, even if another add-on declares it too.
     const left = objects.source.filter((each) => isCovered(each) && !declared.has(keysOf(each, objects)[0]));
     const renamed = own.length === 0 ? successors(left, { ...objects, revision, size: stored.size }) : new Set();
     for (const each of left) moves.set(each, { addon, isKept: true });
     for (const each of objects.source)
-      if (renamed.has(addonOf(each.manifest))) moves.set(each, { addon, isKept: !isCovered(each), isRenamed: true });
-    for (const each of own) {
-      const [key] = keysOf(each, objects);
-      if (!isCovered(each) && !stored.has(key) && !moves.has(each) && running.has(key))
-        moves.set(each, { addon: undefined, isKept: true });
-    }
+      if (renamed.has(addonOf(each.manifest)))
+        moves.set(each, { addon, isKept: !isCovered(each), isRenamed: true, isMerged: hasMovedIn(each) });
+    for (const each of own)
+      if (hasMovedIn(each) && !moves.has(each)) moves.set(each, { addon: undefined, isKept: true });
   }
   // Ignore a move if the object's new add-on is rolled back too, and that rollback lists the object. Example: `a` was
   // renamed to `b`, and an old revision of `a` is still active. A rollback of `b` then wins.

@@ -77,7 +77,8 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   // object gets a new digest when it moves into or out of a package.
   const ownerOf = (each: Declared): string | undefined => {
     const move = view === undefined && each.manifest.package === undefined ? moves?.get(each) : undefined;
-    return move === undefined ? addonOf(each.manifest) : move.addon;
+    if (move === undefined) return addonOf(each.manifest);
+    return move.isMerged === true ? undefined : move.addon;
   };
   const own = addons.input.declared.filter((each) => ownerOf(each) === addon);
   if (own.length === 0) return undefined;
@@ -88,7 +89,7 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   const overridden = own.filter(({ manifest }) => manifest.overridden).map(({ manifest }) => manifest.digest);
   const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);
   const away = [...(moves ?? [])].flatMap(([each, move]) =>
-    move.addon === addon && ownerOf(each) !== addon ? each : [],
+    move.addon === addon && move.isMerged !== true && ownerOf(each) !== addon ? each : [],
   );
   const members = upgradedIn(own.map(memberOf)).map((digest) => digest.slice(-SHORT_DIGEST));
   const objects = view?.chart === undefined ? { members, moved: upgradedIn(away.map(memberOf)).length } : undefined;
