@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { confirmedDigest, EMPTY_CONTROL, parseControl, staleConfirmation } from "./control.ts";
+import { addonKey, confirmedDigest, EMPTY_CONTROL, parseControl, staleConfirmation } from "./control.ts";
 import { parseOwn } from "./own-config-map.ts";
 
 const own = (data: Record<string, string>, writers: Record<string, string> = {}) => ({
@@ -61,6 +61,16 @@ describe("parseControl, for pins and pauses", () => {
       at: time,
       reason: "broken",
     });
+  });
+
+  it("treats all versions that an earlier release's automatic pin has rejected as not resumed", () => {
+    const unresumedOf = (more: object) =>
+      parseControl(own({ [addonKey("pin", "db")]: JSON.stringify({ revision: 1, addon: "db", ...more }) })).pins![0]!
+        .unresumed;
+
+    expect(unresumedOf({ rejected: ["a", "b"] })).toEqual(["a", "b"]);
+    expect(unresumedOf({ rejected: ["a", "b"], unresumed: ["b"] })).toEqual(["b"]);
+    expect(unresumedOf({})).toBeUndefined();
   });
 
   it("uses the field manager as the author if the entry names none", () => {

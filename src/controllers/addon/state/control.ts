@@ -172,7 +172,10 @@ export function parseControl(own: Pick<OwnConfigMap, "data" | "writers"> | undef
     Object.keys(own.data)
       .filter((key) => key.startsWith(prefix))
       .flatMap((key) => read(key, schema) ?? []);
-  const pins = readAll(CONTROL_KEYS.pin, ADDON_PIN);
+  // Earlier Keelson releases store no `unresumed`. Keep all versions that such a pin has rejected blocked.
+  const pins = readAll(CONTROL_KEYS.pin, ADDON_PIN).map((pin) =>
+    pin.rejected === undefined ? pin : { unresumed: pin.rejected, ...pin },
+  );
   const rejected = readAll(CONTROL_KEYS.rejected, REJECTIONS);
   const packages = new Map<string, PackageRequests>();
   for (const { addon, at } of readAll("refresh.", v.object({ addon: v.string() })))
