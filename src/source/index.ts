@@ -49,6 +49,7 @@ export { kustomizationFiles, pathsAt } from "./packages/kustomization-files.ts";
 export { namesObject } from "./packages/named-objects.ts";
 export { kustomizationIn, pathInPackage, unreadFiles } from "./packages/named-paths.ts";
 export { type ShownValue, shownValues } from "./packages/shown-values.ts";
+export { fileOfTemplate } from "./packages/subchart-paths.ts";
 export { describeValueSources, valueLeaves } from "./packages/value-sources.ts";
 export type { PackageContent } from "./packages/with-packages.ts";
 export { isFromCrds, renderManifests, withPackages } from "./packages/with-packages.ts";

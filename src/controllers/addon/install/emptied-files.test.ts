@@ -53,6 +53,18 @@ describe("an upgrade of a chart", () => {
     await expect(upgrade({ ...rest, "chart/templates/NOTES.txt": "" })).resolves.toBeUndefined();
   });
 
+  it("is rejected if an aliased subchart, whose folder has yet another name, has lost its templates", async () => {
+    const { [`${SUB}/templates/b.yaml`]: _, ...rest } = CHART;
+    const top = `${CHART["chart/Chart.yaml"]}\ndependencies: [{name: postgresql, alias: db}]\n`;
+    const files = { ...rest, "chart/Chart.yaml": top, [`${SUB}/Chart.yaml`]: "name: postgresql\n" };
+    const from = (more: Files) =>
+      check({ chart: "chart" }, { ...files, ...more }, ["chart/charts/db/templates/b.yaml"]);
+
+    await expect(from({})).rejects.toThrow(`${SUB}/templates/ is missing or empty`);
+    await expect(from({ [`${SUB}/templates/b.yaml`]: "" })).rejects.toThrow("b.yaml has become empty");
+    await expect(from({ [`${SUB}/templates/b.yaml`]: configMap("b") })).resolves.toBeUndefined();
+  });
+
   it("is rejected if a subchart has lost its templates, but not if it was removed", async () => {
     const without = (prefix: string): Files =>
       Object.fromEntries(Object.entries(CHART).filter(([path]) => !path.startsWith(prefix)));

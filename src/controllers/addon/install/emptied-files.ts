@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
 import {
+  fileOfTemplate,
   isBlankFile,
   kustomizationFiles,
   kustomizationIn,
@@ -19,7 +20,9 @@ import {
  */
 export function rejectEmptiedFiles(active: Render, { tree = new Map(), descriptor: { spec } }: ValidPackage): void {
   const relative = (file: string): string => posix.relative(active.folder, file);
-  const templates = [...new Set([...active.objects, ...active.hooks].map(({ origin }) => relative(origin.file)))];
+  const origins = new Set([...active.objects, ...active.hooks].map(({ origin }) => relative(origin.file)));
+  const top = posix.join(spec.chart ?? "", "Chart.yaml").replace(/Chart\.yaml$/, "");
+  const templates = [...origins].map((path) => fileOfTemplate(tree, top, path));
   const wereEmpty = active.blank?.map(relative) ?? [];
   // The folders of the chart and of each subchart that had objects or hooks, with a trailing slash.
   const charts = [...new Set(templates.flatMap((path) => /^((?:.*\/)?)templates\//.exec(path)?.[1] ?? []))];
