@@ -85,6 +85,20 @@ describe("a rollback of plain manifests", () => {
     expect((await run("resume pg.yaml")).out).toContain("no longer pinned");
   });
 
+  it("does not cover a running add-on that its workload moves into", async () => {
+    const maps = (prefix: string, v: string) =>
+      ["a", "b"].map((name) => map(v).replace("name: app", `name: ${prefix}-${name}`)).join("");
+    const { root, run, write, data } = await applied(...["1", "2"].map((tag) => deployment(tag) + maps("db", "x")));
+    write({ "web.yaml": maps("web", "one") });
+    for (const line of ["apply DIR", "rollback db.yaml --yes", "apply DIR"]) await run(line);
+
+    rmSync(join(root, "db.yaml"));
+    write({ "web.yaml": deployment("2") + maps("web", "two") });
+    await run("apply DIR");
+
+    expect(await data("web-a")).toEqual({ v: "two" });
+  });
+
   it("does not choose a version that cannot be applied, because it is EnsureExists", async () => {
     const { run } = await applied(map("one", "EnsureExists"), map("two"));
 

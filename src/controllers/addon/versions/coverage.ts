@@ -88,7 +88,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
  */
 function successors(
   left: readonly Declared[],
-  { source, revision, size }: Objects & { readonly revision: Revision; readonly size: number },
+  { source, running, revision, size }: Objects & { readonly revision: Revision; readonly size: number },
 ): ReadonlySet<string> {
   const known = new Set(revision.contents.map(({ manifest }) => addonOf(manifest)));
   const count = (all: readonly Declared[], addon: string): number =>
@@ -96,7 +96,9 @@ function successors(
   const added = [...new Set(left.map(({ manifest }) => addonOf(manifest)))].filter((addon) => !known.has(addon));
   const workloads = left.filter(({ manifest }) => isLongRunning(groupVersionKindOf(manifest)));
   const hasMost = (addon: string): boolean => 2 * count(left, addon) > Math.min(size, count(source, addon));
-  const hasWorkloads = (addon: string): boolean => workloads.length > 0 && count(workloads, addon) === workloads.length;
+  // Workloads alone do not make a rename if they have moved into an add-on that already runs.
+  const hasWorkloads = (addon: string): boolean =>
+    workloads.length > 0 && count(workloads, addon) === workloads.length && count(running, addon) === 0;
   return new Set(added.filter((addon) => hasMost(addon) || hasWorkloads(addon)));
 }
 
