@@ -90,6 +90,38 @@ describe("an --overrides directory", () => {
     expect([await data("app"), await data("other")]).toEqual([{ v: "vendor" }, { v: "three" }]);
   });
 
+  it("that was empty gets a file back under another name", async () => {
+    const { run, overrides } = await partlyRefilled();
+
+    writeFiles(overrides, { "renamed.yaml": FILES["app.yaml"] });
+
+    expect((await run("apply DIR")).code).toBe(0);
+  });
+
+  it("that lacks a package's override since it was missing delays the package's upgrade", async () => {
+    const overrides = folderOf(FILES);
+    const spec = "spec: {manifests: [a.yaml]}";
+    const { run, write, data } = await cluster(
+      {
+        "other.yaml": ADDONS["other.yaml"],
+        "db/keelson.yaml": `{apiVersion: keelson.dev/v1alpha1, kind: Addon, metadata: {name: db, namespace: default}, ${spec}}\n`,
+        "db/a.yaml": `${map("app", "one")}---\n${map("db", "one")}`,
+      },
+      { KEELSON_OVERRIDES: overrides },
+    );
+    await run("apply DIR");
+    await run(`apply DIR --overrides ${overrides}-typo`);
+    rmSync(join(overrides, "app.yaml"));
+    write({ "db/a.yaml": `${map("app", "two")}---\n${map("db", "two")}` });
+
+    const { out } = await run("apply DIR");
+    expect([await data("app"), await data("db")]).toEqual([{ v: "mine" }, { v: "one" }]);
+
+    await run(/prune --confirm \S+/.exec(out)![0]);
+    expect((await run("apply DIR")).code).toBe(0);
+    expect([await data("app"), await data("db")]).toEqual([{ v: "two" }, { v: "two" }]);
+  });
+
   it.each([["org,region,site"], ["site,region"]])("that is missing keeps its overrides in %s", async (order) => {
     const root = folderOf({
       "org/a.yaml": map("other", "two"),
@@ -124,6 +156,20 @@ it("an environment that was empty keeps its overrides until all files are back",
 
   write(prod);
   expect((await run("apply DIR")).code).toBe(0);
+});
+
+it("an environment that was empty and has got all files back can lose one again", async () => {
+  const prod = { "_environments/prod/app.yaml": map("app", "mine"), "_environments/prod/a.yaml": map("other", "two") };
+  const { root, run, write, data } = await inProd({ "app.yaml": map("app", "vendor", PLAIN), ...prod });
+  for (const path of [...Object.keys(prod), "_environments/prod/README.md"]) rmSync(join(root, path));
+  await run("apply DIR");
+  write(prod);
+  await run("apply DIR");
+
+  rmSync(join(root, "_environments/prod/app.yaml"));
+
+  expect((await run("apply DIR")).code).toBe(0);
+  expect(await data("app")).toEqual({ v: "vendor" });
 });
 
 it("a plan for another environment lists the deletions that follow the switch", async () => {

@@ -204,8 +204,8 @@ export class Pipeline {
   }
 
   /**
-   * Finds an invalid override file that newly targets this package or one of its objects. A target is new if the file's last
-   * good version did not have it. See `ReadOverrides.doubted`.
+   * Finds an override file or directory that must be fixed before this package is upgraded. That is an invalid file that
+   * newly targets the package or one of its objects, or a directory that has not got such a file back.
    */
   invalidOverrideOf(addon: string): string | undefined {
     return this.#overrides?.invalidFileFor(() => [

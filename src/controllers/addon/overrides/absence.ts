@@ -5,6 +5,7 @@ import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { type Digest, digestOf } from "../../../object/index.ts";
 import type { ActiveFiles } from "./last-good.ts";
 import { isLocal, type Layer, placeOf } from "./layers.ts";
+import { kindAndName } from "./override.ts";
 
 /** A held removal: all overrides of one directory would be removed, but a user must confirm that first. */
 export interface HeldOverrides {
@@ -20,6 +21,11 @@ export interface Presence {
     readonly root: string;
     /** The keys of the stored files that are dropped if the user confirms the removal. */
     readonly keys: readonly string[];
+    /**
+     * If the directory has got only some of its files back: the targets of the other files, as `KIND NAME`. Those files may
+     * have been removed on purpose, together with an upgrade of these targets.
+     */
+    readonly doubted?: ReadonlySet<string>;
   };
   /** See `StoredOverrides.emptied`. */
   readonly emptied?: readonly string[];
@@ -87,7 +93,8 @@ function holdOf(given: readonly Layer[], remembered: Remembered): Presence {
     const subject = isLocal(id) ? "the overrides directory" : root;
     const state = isEmpty(directory) ? "is empty" : "was missing or empty, and has not got all of its files back";
     const remedy = isLocal(id) || !isEmpty(directory) ? "restore its files" : "restore its files, put a README in it";
-    return { layers: given, held: hold(root, lost, [`${subject} ${state}`, remedy]) };
+    const targets = isEmpty(directory) ? [] : lost.flatMap((key) => files.get(key)?.overrides ?? []).map(kindAndName);
+    return { layers: given, held: { ...hold(root, lost, [`${subject} ${state}`, remedy]), doubted: new Set(targets) } };
   }
   return { layers: given };
 }
@@ -99,7 +106,13 @@ function lostKeys({ id, directory }: Layer, { files, emptied }: Remembered): rea
   // removed on purpose.
   if (isBare && !isLocal(id) && directory.ignored.length > 0) return [];
   if (!isBare && directory?.state.kind !== "missing" && !emptied.includes(id)) return [];
-  return [...files.keys()].filter((key) => placeOf(key).id === id && !directory?.nested?.has(placeOf(key).path));
+  const present = [...(directory?.nested ?? [])];
+  // A file that has returned under another name counts as returned.
+  const isBack = (key: string, bytes: Buffer): boolean =>
+    present.some(
+      ([path, file]) => path === placeOf(key).path || (file.bytes !== undefined && bytes.equals(file.bytes)),
+    );
+  return [...files].flatMap(([key, { bytes }]) => (placeOf(key).id === id && !isBack(key, bytes) ? key : []));
 }
 
 /**

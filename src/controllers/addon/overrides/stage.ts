@@ -121,10 +121,11 @@ export class OverrideStage {
     return this.#taken?.read.overrides.filter((each) => isForAddon(each) && each.name === addon) ?? [];
   }
 
-  /** Finds an invalid override file to which one of these targets was just added. See `ReadOverrides.doubted`. */
+  /** The file or directory that delays an upgrade of these targets. See `doubted` in `ReadOverrides` and `Presence`. */
   invalidFileFor(targets: () => readonly Pick<Override, "kind" | "name">[]): string | undefined {
-    const doubted = this.#taken?.read.doubted;
-    return doubted?.size ? targets().flatMap((target) => doubted.get(kindAndName(target)) ?? [])[0] : undefined;
+    const { read, held } = this.#taken ?? {};
+    const names = read?.doubted.size || held?.doubted?.size ? targets().map(kindAndName) : [];
+    return names.flatMap((name) => read?.doubted.get(name) ?? (held?.doubted?.has(name) ? held.root : []))[0];
   }
 
   /**
@@ -267,7 +268,8 @@ export class OverrideStage {
         environment: this.#environment,
         emptied: this.#emptied,
       };
-      const digest = digestOfFiles(this.#lastGood, this.#environment);
+      // Publish no digest while files are awaited, so that the next `apply` reads the stored copy and updates it.
+      const digest = this.#emptied.length > 0 ? undefined : digestOfFiles(this.#lastGood, this.#environment);
       this.#storedDigest = undefined;
       await this.#ports.store.save(stored, withTimeout(signal, STORE_WITHIN_MS), isLost);
       [this.#saveError, this.#storedDigest, this.#patchDigests] = [undefined, digest, stored.digests];
