@@ -272,13 +272,16 @@ export async function renderedRecord(
   if (found.tree === undefined)
     return withRender(record, { ...detailsOf(found), objects: renderManifests(found), hooks: [] }, "");
   const accepted = acceptedRelease(ports.situation());
+  // If an installation was interrupted in its pre hooks, the package's existing objects are leftovers of an uninstall. Once
+  // `keelson adopt` has accepted that their generated values may change, install the package instead of taking them over.
+  const isReinstalled = context.isReinstalled || (accepted !== undefined && before.next !== undefined && !wasInstalled);
   const change = async (from: PackageRecord): Promise<PackageRecord> =>
     (await programs()).change(from, found, {
       ...term,
       accepted,
       isPlan,
       overridden,
-      isReinstalled: context.isReinstalled,
+      isReinstalled,
       isRolledBack: situation.running !== undefined,
     });
   const isMoved = active !== undefined && active.namespace !== namespace;
