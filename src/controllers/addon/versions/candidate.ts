@@ -50,8 +50,14 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
   // Also compute the input digest as if no object had moved between add-ons (`declared`). Merely setting a pin, also of
   // another add-on, can make an object count as moved, which changes the `input` digest. Without `declared`, a rejected
   // version would then look like a new one.
-  const declared = moves.size === 0 ? undefined : digestsOf(addon, directory)?.input;
+  const declared = moves.size === 0 ? undefined : digestsOf(addon, directory, renameOf(addon, moves))?.input;
   return { ...progress, digests: digests && { ...digests, declared } };
+}
+
+/** The moves that assign all objects under a renamed add-on's new name to that add-on. Empty if it was not renamed. */
+function renameOf(addon: string, moves: Moves): Moves {
+  const own = [...moves].filter(([, move]) => move.addon === addon && move.isRenamed);
+  return new Map(own.map(([each, move]) => [each, { ...move, isMerged: false }]));
 }
 
 /**
