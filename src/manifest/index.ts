@@ -41,5 +41,5 @@ export type {
 } from "./snapshot.ts";
 export type { Document } from "./yaml/document.ts";
 export { lineAt } from "./yaml/document.ts";
-export { readDocuments } from "./yaml/documents.ts";
+export { documentsOf, readDocuments } from "./yaml/documents.ts";
 export { describeMergeConflict, mergeConflictsIn } from "./yaml/index.ts";

@@ -1,8 +1,8 @@
 import { posix } from "node:path";
-import type { ManifestObject } from "../manifest/index.ts";
+import { documentsOf, type ManifestObject } from "../manifest/index.ts";
 import { kustomizationFiles, kustomizationIn, type PackageFiles, pathsAt } from "../source/index.ts";
 import { rejectMergeConflict } from "./leftovers.ts";
-import { documentsOf, parseOutput } from "./output.ts";
+import { parseOutput } from "./output.ts";
 import type { SecretValues } from "./secret-values.ts";
 import type { Workspace } from "./workspace.ts";
 

@@ -2,10 +2,9 @@
 // archives of old subchart versions.
 import { posix } from "node:path";
 import { KeelsonError } from "../errors/index.ts";
-import { describeMergeConflict, mergeConflictsIn } from "../manifest/index.ts";
+import { describeMergeConflict, documentsOf, mergeConflictsIn } from "../manifest/index.ts";
 import { fieldOf } from "../object/index.ts";
 import { isStrayFile } from "../source/index.ts";
-import { documentsOf } from "./output.ts";
 
 type Files = ReadonlyMap<string, Uint8Array>;
 

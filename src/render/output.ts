@@ -58,11 +58,6 @@ export function isRunEvent(event: string): boolean {
   return /^(?:pre|post)-(?:install|upgrade|delete)$/.test(event);
 }
 
-/** The values of the documents that parse. Syntax errors are left for Helm or kustomize to report. */
-export function documentsOf(source: string | Uint8Array): readonly unknown[] {
-  return [...readDocuments(source)].flatMap((document) => (document.kind === "value" ? [document.value] : []));
-}
-
 /** The content of a package's file. */
 export function contentOf(files: PackageFiles, path: string): Uint8Array {
   const file = files.get(pathInPackage(path) ?? path);

@@ -20,6 +20,11 @@ export interface ReadOptions {
   readonly lastKeyWins?: boolean;
 }
 
+/** The values of the documents that parse. Use it for files whose syntax errors Helm or kustomize reports. */
+export function documentsOf(source: string | Uint8Array): readonly unknown[] {
+  return [...readDocuments(source)].flatMap((document) => (document.kind === "value" ? [document.value] : []));
+}
+
 /**
  * Splits and parses a file like kubectl. If the file starts with `{`, it is first read as a stream of JSON values. The rest
  * is read as YAML documents separated by `---` lines. Skips empty and `null` documents. A broken document yields one {@link

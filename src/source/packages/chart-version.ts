@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { readDocuments } from "../../manifest/index.ts";
+import { documentsOf } from "../../manifest/index.ts";
 import { fieldOf } from "../../object/index.ts";
 import { FileError } from "../directory/file-system.ts";
 import { readChartArchive } from "./chart-archive.ts";
@@ -15,7 +15,7 @@ export interface ChartVersion {
 
 /** Reads a Chart.yaml. The name and version are validated, because they are used in file paths. */
 export function chartVersionOf(chartYaml: Uint8Array | undefined): ChartVersion {
-  const [metadata] = [...readDocuments(chartYaml ?? "")].flatMap((each) => (each.kind === "value" ? [each.value] : []));
+  const [metadata] = documentsOf(chartYaml ?? "");
   const [name = "", version = "", appVersion] = ["name", "version", "appVersion"].map((key) =>
     String(fieldOf(metadata, key) ?? ""),
   );

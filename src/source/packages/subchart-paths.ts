@@ -1,5 +1,5 @@
 // Helm names a subchart's templates by the subchart's name or alias, which need not be the name of its folder. Pure.
-import { readDocuments } from "../../manifest/index.ts";
+import { documentsOf } from "../../manifest/index.ts";
 import { fieldOf } from "../../object/index.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 
@@ -10,13 +10,10 @@ import type { PackageFiles } from "../directory/package-tree.ts";
 export function fileOfTemplate(tree: PackageFiles, chart: string, path: string): string {
   const [, alias, rest] = /^charts\/([^/]+)\/(.*)/.exec(path.startsWith(chart) ? path.slice(chart.length) : "") ?? [];
   if (alias === undefined) return path;
-  const field = (file: string, name: string): unknown => fieldOf(tree.get(file)?.derive(firstDocument), name);
+  const field = (file: string, name: string): unknown => fieldOf(tree.get(file)?.derive(documentsOf)[0], name);
   const dependencies = ["Chart.yaml", "requirements.yaml"].flatMap((file) => field(chart + file, "dependencies") ?? []);
-  const name =
-    fieldOf(
-      dependencies.find((each) => fieldOf(each, "alias") === alias),
-      "name",
-    ) ?? alias;
+  const aliased = dependencies.find((each) => fieldOf(each, "alias") === alias);
+  const name = fieldOf(aliased, "name") ?? alias;
   const subcharts = `${chart}charts/`;
   const metadata = [...tree.keys()].find(
     (file) =>
@@ -26,8 +23,4 @@ export function fileOfTemplate(tree: PackageFiles, chart: string, path: string):
   );
   const folder = metadata?.replace(/Chart\.yaml$/, "");
   return folder === undefined ? path : fileOfTemplate(tree, folder, folder + rest);
-}
-
-function firstDocument(bytes: Uint8Array): unknown {
-  return [...readDocuments(bytes)].flatMap((each) => (each.kind === "value" ? [each.value] : []))[0];
 }
