@@ -26,6 +26,14 @@ async function applied(...versions: string[]) {
   return made;
 }
 
+/** A cluster that rolls back after one second. It has a ready node, without which the timer does not run. */
+async function withAutomaticRollback() {
+  const made = await cluster({}, { KEELSON_ROLLBACK_AFTER: "1s" });
+  const node = { metadata: { name: "a" }, status: { conditions: [{ type: "Ready", status: "True" }] } };
+  await made.client.raw("POST", "/api/v1/nodes", { body: JSON.stringify({ apiVersion: "v1", kind: "Node", ...node }) });
+  return made;
+}
+
 describe("a rollback of plain manifests", () => {
   it.each([
     { how: "EnsureExists", protectedClaim: claim("EnsureExists") },
@@ -107,9 +115,7 @@ describe("a rollback of plain manifests", () => {
 });
 
 it("a plan warns that a rejected version which has returned will be pinned", { timeout: 60_000 }, async () => {
-  const { run, write, client } = await cluster({}, { KEELSON_ROLLBACK_AFTER: "1s" });
-  const node = { metadata: { name: "a" }, status: { conditions: [{ type: "Ready", status: "True" }] } };
-  await client.raw("POST", "/api/v1/nodes", { body: JSON.stringify({ apiVersion: "v1", kind: "Node", ...node }) });
+  const { run, write } = await withAutomaticRollback();
   const invalid = map("bad").replace("{v:", '{"no key!": a, v:');
   for (const text of [map("one"), invalid, map("two")]) {
     write({ "db.yaml": text });
@@ -127,9 +133,7 @@ it.each([
   { outcome: "is rolled back keeps", added: deployment("unready"), expected: { v: "x" } },
   { outcome: "becomes healthy prunes", added: "", expected: undefined },
 ])("an upgrade that renames its add-on and $outcome what it removed", { timeout: 60_000 }, async (row) => {
-  const { root, run, write, client, data, environment } = await cluster({}, { KEELSON_ROLLBACK_AFTER: "1s" });
-  const node = { metadata: { name: "a" }, status: { conditions: [{ type: "Ready", status: "True" }] } };
-  await client.raw("POST", "/api/v1/nodes", { body: JSON.stringify({ apiVersion: "v1", kind: "Node", ...node }) });
+  const { root, run, write, client, data, environment } = await withAutomaticRollback();
   const named = (name: string): string => map("x").replace("name: app", `name: ${name}`);
   write({ "db.yaml": map("one") + named("kept") + named("old") });
   await run("apply DIR --wait --timeout 15s");
