@@ -230,9 +230,12 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     return async () => {
       const before = world.checkout.files;
       await world.storeValues(world.commit(addons, simulation.source));
-      // Simulate a copy that overwrites files without deleting any. It stalls for a moment, while some chart templates are
-      // not written yet.
-      const isLate = (path: string): boolean => path.includes("/templates/") && (path.length + n) % 2 === 0;
+      // Simulate a copy that overwrites files without deleting any. It stalls for a moment, while some files are not written
+      // yet: some chart templates, the manifests of `valuesFrom` ConfigMaps, or all files except those manifests.
+      const isLate = (path: string): boolean =>
+        n < 4
+          ? path.includes("/templates/") && (path.length + n) % 2 === 0
+          : path.includes("/values-of-") === (n === 4);
       const arrived = Object.entries(world.checkout.files).filter(([path]) => !isLate(path));
       world.deliver({ ...before, ...Object.fromEntries(arrived) });
       await machine.sleep(1_200);

@@ -153,10 +153,11 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   else if (layout.values === "override")
     files[`overrides/${id}-values.yaml`] =
       `${descriptorHead(id)}spec:\n${inline.padEnd(80)}\n${layout.mistake === "moved-values" ? "typo: [\n" : ""}`;
-  else if (layout.values === "valuesFrom" || layout.values === "declared") {
+  else if (layout.values === "valuesFrom" || layout.values === "declared" || layout.values === "edited") {
     // Put a hash of the chart into the name of the values ConfigMap. If the chart and its values change together, the new
     // values then go into a new ConfigMap, which the old chart does not read. So Keelson applies one change instead of two.
-    const name = `${id}-${createHash("sha256").update(JSON.stringify(chart)).digest("hex").slice(0, 8)}`;
+    const hash = createHash("sha256").update(JSON.stringify(chart)).digest("hex").slice(0, 8);
+    const name = `${id}-${layout.values === "edited" ? "values" : hash}`;
     if (layout.values === "valuesFrom") configMaps[name] = values;
     else files[`addons/values-of-${id}.yaml`] = declaredValues(name, values);
     spec += `  valuesFrom: [{kind: ConfigMap, name: ${name}}]\n`;

@@ -91,11 +91,11 @@ export async function checkPlan(
   ]);
   if (flaws.some((flaw) => flaw !== undefined && flaw !== "slow-hook")) return;
   // Keep only the objects whose changes the simulation records. It does not record the `valuesFrom` ConfigMaps, because they
-  // are in another namespace. They are recognized by the hash at the end of their names.
+  // are in another namespace. They are recognized by the end of their names.
   const isObserved = (line: string): boolean =>
     new RegExp(
       `^(ConfigMap|Secret|Deployment|Job|PersistentVolumeClaim)/(claim|settings|${addons.map(({ id }) => id).join("|")})\\b`,
-    ).test(line) && !/-[0-9a-f]{8} /.test(line);
+    ).test(line) && !/-([0-9a-f]{8}|values) /.test(line);
   const linesOf = (isOf: (addon: string) => boolean): readonly string[] =>
     [
       ...steps

@@ -75,10 +75,19 @@ export interface Source {
 }
 
 /**
- * The places where a chart's values can be stored. `descriptor` means inline in keelson.yaml. `valuesFrom` and `declared`
- * both use a ConfigMap. With `declared`, that ConfigMap is itself an add-on in the source.
+ * The places where a chart's values can be stored. `descriptor` means inline in keelson.yaml. `valuesFrom`, `declared` and
+ * `edited` use a ConfigMap. With the last two, that ConfigMap is itself an add-on in the source. With `edited`, it keeps its
+ * name when the chart changes.
  */
-export const VALUE_PLACES = ["descriptor", "file", "encrypted", "valuesFrom", "declared", "override"] as const;
+export const VALUE_PLACES = [
+  "descriptor",
+  "file",
+  "encrypted",
+  "valuesFrom",
+  "declared",
+  "edited",
+  "override",
+] as const;
 
 /** How an add-on is arranged in files. This must not affect the cluster (the invariant "Layout" in docs/reference/laws.md). */
 export interface Layout {

@@ -1,11 +1,14 @@
 import type { Clock } from "../../../async/index.ts";
 import type { RenderDetails } from "../../../history/index.ts";
-import { type FoundPackage, isInFolder } from "../../../source/index.ts";
+import { type ManifestObject, type ManifestSnapshot, namespaceOf } from "../../../manifest/index.ts";
+import { type FoundPackage, isInFolder, referencesOf } from "../../../source/index.ts";
+import { SYSTEM_NAMESPACE } from "../state/identity.ts";
 
 interface Seen {
-  /** A digest that changes when any of the package's files changes. */
+  /** Changes when any of the package's files changes, or the source's manifest of one of its `valuesFrom` objects. */
   readonly content: string;
-  readonly files: number;
+  /** The number of files that Helm or kustomize reads. Undefined for release manifests, and if the files are invalid. */
+  readonly files: number | undefined;
   /** The monotonic time at which the package will have been unchanged for `settleMs`. */
   readonly settlesAt: number;
   /** The package has not changed since the process started. */
@@ -35,10 +38,12 @@ export class ChangingPackages {
     return times.length === 0 ? undefined : Math.min(...times);
   }
 
-  /** Records the directory's current packages, and the paths of the files that are being written. */
-  take(packages: readonly FoundPackage[], unsettled: Iterable<string>): void {
+  /** Records the directory's current packages. `snapshot` has the directory's other files. */
+  take(packages: readonly FoundPackage[], { unsettled, objects }: ManifestSnapshot): void {
     this.#unsettled = [...unsettled];
-    this.#seen = new Map(packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, this.#next(each)]])));
+    this.#seen = new Map(
+      packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, this.#next(each, objects)]])),
+    );
   }
 
   /** Whether a package has just been added to the directory, or has returned to it, and its files are still being written. */
@@ -48,21 +53,23 @@ export class ChangingPackages {
 
   /**
    * Whether a package's files may still be incomplete. Files normally count as complete once they have been unchanged for
-   * `settleMs`. Files that match the last `render` need no such wait.
+   * `settleMs`. Files that match the last `render` need no such wait. A `valuesFrom` object that is missing meanwhile is no
+   * error yet, because its manifest may still arrive.
    */
   isBeingWritten(found: FoundPackage, render: RenderDetails | undefined): boolean {
     if (this.#hasUnsettledFiles(found)) return true;
     const seen = this.#seen?.get(found.name ?? "");
-    if (seen === undefined || found.kind === "invalid" || found.tree === undefined) return false;
+    if (seen?.files === undefined) return false;
     if (render?.input === found.input || this.#clock.monotonic() >= seen.settlesAt) return false;
     // At startup, it is unknown when the files last changed. Wait only if the package has fewer files than at its last
     // render, which suggests an unfinished copy.
     return !seen.isInitial || seen.files < (render?.files ?? 0);
   }
 
-  #next(found: FoundPackage): Seen {
+  #next(found: FoundPackage, objects: readonly ManifestObject[]): Seen {
     const before = this.#seen?.get(found.name ?? "");
-    const [content, files] = found.kind === "valid" ? [found.legacyInput, found.tree?.size ?? 0] : [found.input, 0];
+    const [own, files] = found.kind === "valid" ? [found.legacyInput, found.tree?.size] : [found.input, undefined];
+    const content = [own, ...valuesManifestsOf(found, objects).map(({ digest }) => digest)].join();
     const isInitial = this.#seen === undefined;
     const isArriving = (before?.isArriving ?? !isInitial) && this.#hasUnsettledFiles(found);
     if (before?.content === content) return { ...before, isArriving };
@@ -72,4 +79,11 @@ export class ChangingPackages {
   #hasUnsettledFiles({ folder }: FoundPackage): boolean {
     return this.#unsettled.some((path) => isInFolder(path, folder));
   }
+}
+
+/** The manifests among `objects` that declare one of the package's `valuesFrom` objects. */
+function valuesManifestsOf(found: FoundPackage, objects: readonly ManifestObject[]): readonly ManifestObject[] {
+  return referencesOf(found).flatMap(({ kind, name }) =>
+    objects.filter((each) => each.name === name && each.kind === kind && namespaceOf(each) === SYSTEM_NAMESPACE),
+  );
 }

@@ -109,7 +109,7 @@ export class Packages {
     const packages = found ?? findPackages(snapshot, this.known);
     await this.#values.add(packages, signal);
     this.#found = packages;
-    this.#changing.take(packages, snapshot.unsettled);
+    this.#changing.take(packages, snapshot);
     this.#values.keepOnly(packages);
     // On a follower, reload the package records if a render is missing or was stored by an earlier Keelson release. The
     // leader may since have stored aliases for input digests (see `withAlias`). The follower needs these aliases to record
