@@ -173,19 +173,23 @@ export function writeAutomaticPin(
 
 /**
  * Blocks all rejected versions of a pinned add-on, except the version that is being tried again. `retried` has that
- * version's digests, and is empty if there is none.
+ * version's digests, and is empty if there is none. If `members` is set, it replaces the pin's list.
  */
 export function retargetPin(
   term: Term,
   names: SetNames,
-  { pin, retried }: { readonly pin: Pin; readonly retried: readonly Digest[] },
+  { pin, retried, members }: { readonly pin: Pin; readonly retried: readonly Digest[] } & Pick<Pin, "members">,
 ): Promise<boolean> {
   const { addon = "", unresumed = [] } = pin;
+  const amended = { ...pin, by: AUTOMATIC, at: new Date(pin.at).toISOString(), members: ifStorable(members) };
   return compareAndSwap(term, names, ({ pins, rejected: all }) => {
     if (!isAmong(pin, pins)) return undefined;
     const { rejected = unresumed } = all?.get(addon) ?? {};
     const barred = unresumed.filter((each) => !retried.includes(each));
-    return updatingRejections(addon, all, { rejected, barred });
+    return {
+      ...(members && { [addonKey("pin", addon)]: amended }),
+      ...updatingRejections(addon, all, { rejected, barred }),
+    };
   });
 }
 

@@ -124,7 +124,7 @@ export interface Pin extends Authored {
    * add-on. Earlier Keelson releases omit this field.
    */
   readonly objects?: readonly string[];
-  /** For an automatic rollback: the shortened digests of the rejected version's objects. */
+  /** For an automatic rollback: the shortened digests of the objects of the rejected version that was last in the source. */
   readonly members?: readonly string[] | undefined;
   /**
    * The digests in `rejected` that no user had allowed again when the automatic rollback began. A user's pin that replaces

@@ -132,6 +132,8 @@ export interface Decision {
   readonly action?: "pin" | "unpin" | "retarget" | undefined;
   /** For `retarget`: if the source contains a rejected version, its digests. `keelson resume` will retry that version. */
   readonly retried?: readonly Digest[];
+  /** For `retarget`: the objects of that version, if the pin lists those of another one. See `Pin.members`. */
+  readonly members?: Pin["members"];
 }
 
 /** The source's version. */
@@ -208,17 +210,23 @@ function adviceFor({ addon }: Pin, { isReady, isRefused = false, reason }: Candi
 }
 
 /**
- * Returns the action `retarget` if the add-on's list of blocked versions is outdated. `keelson resume` only removes the pin,
- * so afterwards only that list keeps a rejected version from being applied. The list must therefore contain every rejected
- * version except the one in the source, which the user may want to retry.
+ * Returns the action `retarget` if the control ConfigMap does not match the version in the source. Two things must match:
+ * - The list of blocked versions. `keelson resume` only removes the pin, so afterwards only that list keeps a rejected
+ *   version from being applied. It must contain every rejected version except the one in the source, which the user may want
+ *   to retry.
+ * - The pin's `members`. After a revert to an earlier rejected version, {@link hasOnlyMoved} must compare with that version.
  */
-function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick<Decision, "action" | "retried"> {
-  const { isReady, digests, filesKey } = candidate;
+function retargeting(
+  { pin, rejected }: AddonRecord,
+  { isReady, digests, filesKey }: Candidate,
+): Pick<Decision, "action" | "retried" | "members"> {
   const own = isReady ? [digests?.input, digests?.declared, digests?.render, digests?.key] : [filesKey];
   if (own.every((each) => each === undefined)) return {};
   const all = pin?.unresumed ?? [];
-  const isOutdated = all.some((each) => own.includes(each) === rejected.includes(each));
-  return isOutdated ? { action: "retarget", retried: all.filter((each) => own.includes(each)) } : {};
+  const members = isReady && pin?.rejected?.includes(digests?.input ?? "") ? digests?.objects?.members : undefined;
+  const isOtherVersion = members && pin?.members && members.toSorted().join() !== pin.members.toSorted().join();
+  if (!isOtherVersion && all.every((each) => own.includes(each) !== rejected.includes(each))) return {};
+  return { action: "retarget", retried: all.filter((each) => own.includes(each)), ...(isOtherVersion && { members }) };
 }
 
 /** Whether the only change since an automatic rollback is that objects have moved to other add-ons. */

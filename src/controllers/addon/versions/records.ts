@@ -126,7 +126,7 @@ export class AddonRecords {
       const known = this.#pins.get(pin.addon ?? "");
       pins.set(
         pin.addon ?? "",
-        known !== undefined && isSamePin(known.pin, pin) ? known : loadedPin(pin, await load(pin.revision)),
+        known !== undefined && isSamePin(known.pin, pin) ? { ...known, pin } : loadedPin(pin, await load(pin.revision)),
       );
     }
     const active = new Map<string, Active>();
