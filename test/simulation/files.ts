@@ -74,6 +74,9 @@ function manifestsOf(addon: Addon, source: Source): string {
     metadata: {labels: {app: ${id}}}
     spec: {${podSpec(`${id}:${flaw === "image" ? "missing" : version}`)}}\n`,
     extra && `${head(addon, "v1 ConfigMap", `${id}-extra`, marks.slice(0, 1))}data: {a: b}\n`,
+    ...(has(addon, "versioned") ? ["a", "b", "c"] : []).map(
+      (name) => `${head(addon, "v1 ConfigMap", `${id}-${name}${version}-extra`, marks.slice(0, 1))}data: {a: b}\n`,
+    ),
     owned.includes("settings") && `${head(addon, "v1 ConfigMap", "settings")}data: {a: b}\n`,
     owned.includes("claim") &&
       `${head(addon, "v1 PersistentVolumeClaim", "claim")}spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}\n`,

@@ -1,5 +1,5 @@
 import { Random } from "../random.ts";
-import { type Addon, canHave, type Flaw, isPackage, KINDS, TRAITS } from "./source.ts";
+import { type Addon, COMMON_TRAITS, canHave, type Flaw, isPackage, KINDS, TRAITS } from "./source.ts";
 
 /**
  * One action of the simulation. A {@link History} is a random sequence of such steps. A step is skipped if its
@@ -106,7 +106,7 @@ function generateAddons(random: Random): Addon[] {
   const addons: Addon[] = [];
   for (const id of ["db", "dns", "web", "cni", "csi", "log"].slice(0, random.pick([3, 3, 3, 4, 4, 5, 6]))) {
     const kind = id === "db" ? "chart" : random.pick(KINDS);
-    const traits = random.some(kind === "chart" ? TRAITS : (["auto-rollback"] as const), 0.65);
+    const traits = random.some(kind === "chart" ? TRAITS : COMMON_TRAITS, 0.65);
     const packages = addons.filter(isPackage);
     const addon = { id, kind, traits };
     addons.push(

@@ -27,8 +27,10 @@ async function upgradeAnd(
   // In a `revert` race, do not remove an object from an add-on of plain manifests. The revert could restore the object
   // within --prune-settle. Keelson would then treat the removal as a stalled file copy, and would store no version for the
   // later rollback to return to.
-  const removes = n % 2 === 1 && (how !== "revert" || isPackage(addon));
-  const next = changed(source, addon.id, { release: edited(simulation, addon, removes ? "objects" : "version") });
+  const mayRemove = how !== "revert" || isPackage(addon);
+  const keeping = !mayRemove && has(addon, "versioned") ? "values" : "version";
+  const release = edited(simulation, addon, mayRemove && n % 2 === 1 ? "objects" : keeping);
+  const next = changed(source, addon.id, { release });
   simulation.sources.push(next);
   simulation.touch(addon.id);
   await simulation.both(async (world) => {

@@ -2,6 +2,8 @@
 
 export const KINDS = ["file", "folder", "manifests", "kustomize", "chart"] as const;
 export const TRAITS = [
+  "auto-rollback",
+  "versioned",
   "generated",
   "lookup",
   "pre-hooks",
@@ -9,15 +11,16 @@ export const TRAITS = [
   "delete-hook",
   "crds",
   "capabilities",
-  "auto-rollback",
   "hook-secret",
   "job",
 ] as const;
 export type Trait = (typeof TRAITS)[number];
+/** The traits that any kind of add-on can have. With `versioned`, most of its objects have the version in their names. */
+export const COMMON_TRAITS: readonly Trait[] = ["auto-rollback", "versioned"];
 
 /**
- * The properties of an add-on that never change. `traits` are optional features, such as hooks. `auto-rollback` works for
- * any kind of add-on, and the other traits only for charts.
+ * The properties of an add-on that never change. `traits` are optional features, such as hooks. Only charts have those that
+ * are not in `COMMON_TRAITS`.
  */
 export interface Addon {
   readonly id: string;
@@ -117,7 +120,7 @@ export const FIRST: AddonSource = { release: { version: 1, note: "n0", extra: tr
 export const isPackage = ({ kind }: Addon): boolean => kind !== "file" && kind !== "folder";
 
 export const has = (addon: Addon, trait: Trait): boolean =>
-  addon.traits.includes(trait) && (addon.kind === "chart" || trait === "auto-rollback");
+  addon.traits.includes(trait) && (addon.kind === "chart" || COMMON_TRAITS.includes(trait));
 
 /** Whether this defect is possible for the add-on. For example, only a chart with hooks can have a failing hook. */
 export function canHave(addon: Addon, flaw: Flaw | undefined): boolean {

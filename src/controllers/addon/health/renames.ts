@@ -1,5 +1,4 @@
-// Keeps an add-on's healthy version when the add-on is renamed, even during an upgrade. An add-on of plain files is named
-// after its path, so moving the files, or making them a package, renames it.
+// Keeps an add-on's healthy version when the add-on is renamed, even during an upgrade.
 import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { addonOfEntry, type Members, type RevisionStore } from "../../../history/index.ts";
@@ -9,7 +8,8 @@ import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { Control } from "../state/control.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { digestsOf } from "../versions/digests.ts";
-import { type DesiredRow, rowsByAddon } from "./addon-rows.ts";
+import { successorsOf } from "../versions/successors.ts";
+import { rowsByAddon } from "./addon-rows.ts";
 
 /** The dependencies of {@link Renames}. */
 export interface RenamesPorts {
@@ -65,8 +65,8 @@ export class Renames {
   }
 
   /**
-   * Treats a new add-on as the upgrade of a removed add-on if it has most of the removed add-on's objects. Reads revisions
-   * only if add-ons were both added and removed.
+   * Treats a new add-on as the upgrade of a removed add-on if it is that add-on's successor (see `successorsOf`). Reads
+   * revisions only if add-ons were both added and removed.
    */
   async followUpgraded(signal: AbortSignal): Promise<void> {
     const { engine, store, healthy } = this.#ports;
@@ -76,11 +76,11 @@ export class Renames {
     for (const [name, version] of [...healthy].filter(([addon]) => !rows.has(addon))) {
       // The add-on `name` is gone. Find the add-ons that could be `name` after a rename. Include add-ons that have an older
       // healthy version of their own: the same rename may have happened before and been undone by a rollback.
-      const added = [...rows].filter(([addon]) => (healthy.get(addon)?.revision ?? 0) < version.revision);
+      const added = [...rows.keys()].filter((addon) => (healthy.get(addon)?.revision ?? 0) < version.revision);
       if (added.length === 0) continue;
       const members = await store.members(version.revision, signal).catch(ifMissing);
       const storedAs = version.storedAs ?? name;
-      const [addon] = added.find(([each, own]) => succeeds(each, own, members, storedAs)) ?? [];
+      const addon = successorsIn(desired, members, storedAs).find((each) => added.includes(each));
       if (addon !== undefined) healthy.set(addon, { ...renamed(name, version), storedAs });
     }
     this.#read = desired;
@@ -112,19 +112,14 @@ function renamed(name: string, version: HealthyVersion): HealthyVersion {
   return { ...version, previous: undefined, formerNames };
 }
 
-/**
- * Whether `addon` is the add-on `former` after a rename. `members` are the objects of a revision that contains `former`.
- * Both conditions must be met:
- * - `addon` has more than half of the objects that `former` had in the revision.
- * - The name `addon` is not used in the revision, or it equals `former`. They can be equal because a rollback restores the
- *   former name.
- */
-function succeeds(addon: string, rows: readonly DesiredRow[], members: Members, former: string): boolean {
-  const owners = [...members.values()].map(addonOfEntry);
-  const taken = rows.flatMap(({ key }) => members.get(key) ?? []).filter((entry) => addonOfEntry(entry) === former);
-  return (
-    (addon === former || !owners.includes(addon)) && 2 * taken.length > owners.filter((each) => each === former).length
-  );
+/** The add-ons in `desired` that may be `former` after a rename. `members` are the objects of a revision with `former`. */
+function successorsIn({ objects }: DesiredSet, members: Members, former: string): readonly string[] {
+  const owners = new Map([...members].map(([key, entry]) => [key, addonOfEntry(entry)]));
+  const [source, names] = [[...objects.values()], [...owners.values()]];
+  const moved = source.filter(({ key }) => owners.get(key) === former);
+  // `former` itself may be the new name, because a rollback restores it.
+  const others = names.filter((name) => name !== former);
+  return successorsOf({ size: names.length - others.length, moved, others: new Set(others) }, { source });
 }
 
 function ifMissing(error: unknown): Members {

@@ -1,11 +1,12 @@
 // Computes which objects a rollback applies to. Files and objects can move in the source while an add-on is rolled back, so
 // a rollback tracks objects by their identity, not by their file path. Pure.
 import { basename } from "node:path";
-import { type Declared, isLongRunning } from "../../../engine/index.ts";
+import type { Declared } from "../../../engine/index.ts";
 import type { Revision } from "../../../history/index.ts";
 import { addonOf, namespaceOf } from "../../../manifest/index.ts";
 import { groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { Decisions, RevisionVersion } from "./decide.ts";
+import { successorsOf } from "./successors.ts";
 
 /** The objects that the source declares, and the objects that are currently applied (`running`). */
 export interface Objects {
@@ -64,10 +65,11 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     // Find the objects that the rollback applies to and that have moved out of the add-on. An object that the add-on still
     // declares has not moved, even if another add-on declares it too.
     const left = objects.source.filter((each) => isCovered(each) && !declared.has(keysOf(each, objects)[0]));
-    const renamed = own.length === 0 ? successors(left, { ...objects, revision, size: stored.size }) : new Set();
+    const others = new Set(revision.contents.map(({ manifest }) => addonOf(manifest)));
+    const renamed = own.length === 0 ? successorsOf({ size: stored.size, moved: left, others }, objects) : [];
     for (const each of left) moves.set(each, { addon, isKept: true });
     for (const each of objects.source)
-      if (renamed.has(addonOf(each.manifest)))
+      if (renamed.includes(addonOf(each.manifest)))
         moves.set(each, { addon, isKept: !isCovered(each), isRenamed: true, isMerged: hasMovedIn(each) });
     for (const each of own)
       if (hasMovedIn(each) && !moves.has(each)) moves.set(each, { addon: undefined, isKept: true });
@@ -77,29 +79,6 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   const isListedByOwn = (each: Declared): boolean =>
     keysOf(each, objects).some((key) => versions.get(addonOf(each.manifest))?.covers?.includes(key));
   return new Map([...moves].filter(([each]) => !isListedByOwn(each)));
-}
-
-/**
- * Finds the new names of a renamed add-on. Only add-ons that are not in the revision are considered. Such an add-on
- * qualifies if it received most of the old add-on's objects or all of its remaining workloads, or if most of its own objects
- * came from the old add-on. Workloads count because other objects may have the version in their names.
- *
- * `left` are the objects that moved out of the old add-on. `size` is the number of objects that it has in the revision.
- */
-function successors(
-  left: readonly Declared[],
-  { source, running, revision, size }: Objects & { readonly revision: Revision; readonly size: number },
-): ReadonlySet<string> {
-  const known = new Set(revision.contents.map(({ manifest }) => addonOf(manifest)));
-  const count = (all: readonly Declared[], addon: string): number =>
-    all.filter(({ manifest }) => addonOf(manifest) === addon).length;
-  const added = [...new Set(left.map(({ manifest }) => addonOf(manifest)))].filter((addon) => !known.has(addon));
-  const workloads = left.filter(({ manifest }) => isLongRunning(groupVersionKindOf(manifest)));
-  const hasMost = (addon: string): boolean => 2 * count(left, addon) > Math.min(size, count(source, addon));
-  // Workloads alone do not make a rename if they have moved into an add-on that already runs.
-  const hasWorkloads = (addon: string): boolean =>
-    workloads.length > 0 && count(workloads, addon) === workloads.length && count(running, addon) === 0;
-  return new Set(added.filter((addon) => hasMost(addon) || hasWorkloads(addon)));
 }
 
 /**
