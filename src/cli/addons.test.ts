@@ -242,6 +242,7 @@ describe("one add-on", () => {
     expect(await json("status cni")).toMatchObject({ phase: "converged", summary: { desired: 1 }, problems: [] });
     expect(await json("status dns.yaml")).toMatchObject({ phase: "degraded" });
     expect((await run("wait cni --timeout 20s")).code).toBe(0);
+    expect((await run("wait cni --timeout 0")).code).toBe(0);
     expect((await run("wait absent --timeout 200ms")).code).toBe(4);
     expect((await run("wait dns")).err).toContain("ambiguous: use dns.yaml or dns/");
     expect((await run("status typo")).err).toContain("it has UP.YAML, cni, dns.yaml, dns/");

@@ -16,6 +16,8 @@ import { countOf, formatPlace } from "../terminal/table.ts";
 const STEADY_MS = 2_000;
 /** How often to check again while the daemon has not yet read the latest manifests, or while Pods are not ready. */
 const COMPARE_AGAIN_MS = 5_000;
+/** The shortest timeout. It leaves time to read the status, so that `--timeout 0` checks once, as with `kubectl wait`. */
+const MIN_TIMEOUT_MS = 1_000;
 
 /** Waits until add-ons are in sync or ready, for scripts. */
 export const waitCommand: Command = {
@@ -70,7 +72,7 @@ export const waitCommand: Command = {
     // Read the expected manifests once before waiting. If the user lacks permission to read their ConfigMaps, the command
     // then fails now instead of after the wait.
     await wait.delivered.lack(await warnIfNoDaemon(invocation));
-    const end = withTimeout(io.signal, timeoutMs);
+    const end = withTimeout(io.signal, Math.max(timeoutMs, MIN_TIMEOUT_MS));
     while (!end.aborted) {
       const report = await wait.attempt(end);
       if (report === undefined) continue;
