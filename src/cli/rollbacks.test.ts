@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { RevisionStore } from "../history/index.ts";
-import { cluster } from "./environments.case.ts";
+import { type Cluster, cluster } from "./environments.case.ts";
 import * as operations from "./operations.ts";
 import { runCli } from "./test-host.case.ts";
 
@@ -164,4 +164,73 @@ it.each([
   await daemon;
 
   expect((await old()) === before).toBe(row.expected !== undefined);
+});
+
+describe("an add-on whose file is replaced", { timeout: 60_000 }, () => {
+  const named = (name: string, text: string) => text.replace("name: app", `name: ${name}`);
+  const maps = (v: string, ...names: string[]) => names.map((name) => named(name, map(v))).join("");
+  const broken = deployment("2", -1);
+  const WAIT = "apply DIR --wait --timeout 5s";
+
+  async function replaced(made: Cluster, old: string[], files: Record<string, string>, line = WAIT) {
+    for (const file of old) rmSync(join(made.root, file));
+    made.write(files);
+    await made.run(line);
+    return JSON.parse((await made.run("status -o json")).out);
+  }
+
+  it("is not rolled back over a running add-on that its objects move into", async () => {
+    const made = await withAutomaticRollback();
+    const [db, web] = [maps("x", "db-a", "db-b"), maps("x", "web") + named("web", deployment("1"))];
+    await replaced(made, [], { "db.yaml": db });
+    // Neither add-on becomes healthy, because no controller runs the Deployments.
+    await replaced(made, [], { "db.yaml": db + deployment("1"), "web.yaml": web }, "apply DIR");
+
+    const { pins } = await replaced(made, ["db.yaml"], { "web.yaml": db + broken + web });
+
+    expect([pins, await made.data("web")]).toEqual([undefined, { v: "x" }]);
+  });
+
+  it("is rolled back if it gave the most objects to a merged add-on", async () => {
+    const made = await withAutomaticRollback();
+    await replaced(made, [], { "agent.yaml": maps("x", "agent"), "db.yaml": maps("x", "db") + map("one") });
+
+    const merged = maps("x", "agent", "db") + map("two") + broken;
+    const { pins } = await replaced(made, ["agent.yaml", "db.yaml"], { "pg.yaml": merged });
+
+    expect([pins[0].addon, await made.data("app")]).toEqual(["db.yaml", { v: "one" }]);
+  });
+
+  it("is uninstalled if a broken new add-on keeps only one of its objects", async () => {
+    const made = await withAutomaticRollback();
+    await replaced(made, [], { "db.yaml": maps("x", "a", "b") + map("one") });
+
+    const { pins } = await replaced(made, ["db.yaml"], { "kept.yaml": map("x").replace("{v:", '{"no key!":') });
+
+    expect(pins).toBeUndefined();
+  });
+
+  it("stays paused in each of its parts", async () => {
+    const made = await applied(deployment("1") + maps("x", "conf-1", "shared"));
+    await made.run("pause db.yaml");
+
+    const files = {
+      "pg.yaml": deployment("2") + named("new", deployment("2")) + maps("x", "conf-2"),
+      "shared.yaml": maps("y", "shared"),
+    };
+    await replaced(made, ["db.yaml"], files, "apply DIR");
+
+    expect([await made.data("conf-2"), await made.data("shared")]).toEqual([undefined, { v: "x" }]);
+    expect((await made.run("unpause pg.yaml")).code).toBe(0);
+  });
+
+  it("does not pause a running add-on that its workload moves into", async () => {
+    const made = await applied(deployment("1") + maps("x", "db-a", "db-b"));
+    await replaced(made, [], { "web.yaml": maps("one", "web") }, "apply DIR");
+    await made.run("pause db.yaml");
+
+    await replaced(made, ["db.yaml"], { "web.yaml": deployment("1") + maps("two", "web") }, "apply DIR");
+
+    expect(await made.data("web")).toEqual({ v: "two" });
+  });
 });

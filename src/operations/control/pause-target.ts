@@ -1,4 +1,4 @@
-import { objectsOfTarget, type PauseTarget } from "../../controllers/addon/index.ts";
+import { identityOfTarget, type Pause, type PauseTarget } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { parseObjectPattern, type Revision } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
@@ -102,16 +102,19 @@ async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRe
 }
 
 /**
- * The keys of the objects that a paused add-on or file has in the newest revision. If the add-on was renamed and then
- * rolled back, the revision may use its former name, so that name is tried too.
+ * Reads what identifies a paused add-on or file from the newest revision. If the add-on was renamed and then rolled
+ * back, the revision may use its former name, so that name is tried too.
  */
-export async function objectsToPause(ports: HistoryPorts, target: PauseTarget): Promise<readonly string[] | undefined> {
-  if (target.kind === "object") return undefined;
+export async function readIdentity(
+  ports: HistoryPorts,
+  target: PauseTarget,
+): Promise<Pick<Pause, "objects" | "others">> {
+  if (target.kind === "object") return {};
   const [declared, text] = [await declaredIfReadable(ports), target.kind === "file" ? target.file : target.addon];
   const isListed = declared.some(({ manifest }) => [addonOf(manifest), manifest.origin.file].includes(text));
-  if (isListed || declared.length === 0) return objectsOfTarget(target, declared);
+  if (isListed || declared.length === 0) return identityOfTarget(target, declared);
   const lineage = await readLineage(ports, await storeOf(ports).list(ports.signal), { text }).catch(ifUnreadable);
-  return lineage && objectsOfTarget(addonTarget(lineage.addon), declared);
+  return lineage === undefined ? {} : identityOfTarget(addonTarget(lineage.addon), declared);
 }
 
 /** The objects of the newest revision, or an empty list if it cannot be read. Pausing does not require access to revisions. */

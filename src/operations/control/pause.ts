@@ -8,7 +8,7 @@ import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts, Request } from "../history/history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-ports.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
-import { objectsToPause, pauseTarget } from "./pause-target.ts";
+import { pauseTarget, readIdentity } from "./pause-target.ts";
 
 /** Pauses an add-on, a file or an object. `lasting` is the duration given with `--for`. */
 export function pause(
@@ -39,8 +39,8 @@ async function requestPause(
   const { pauses } = await controlOf(ports);
   const over = pauses.filter((pause) => pause.until <= now).map((pause) => pause.target);
   if (over.length > 0) await removePauses(client, namesOf(set), { targets: over, signal });
-  const objects = await objectsToPause(ports, target);
-  await writePause(client, namesOf(set), { target, until, by, at: isoOf(now), reason, objects, signal });
+  const identity = await readIdentity(ports, target);
+  await writePause(client, namesOf(set), { target, until, by, at: isoOf(now), reason, ...identity, signal });
   return pauseReport({ target, until, by, at: now, reason });
 }
 

@@ -1,7 +1,7 @@
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import type { PauseTarget } from "../../controllers/addon/index.ts";
-import { currentTarget, namesOf, pauseReport, removePauses, targetId } from "../../controllers/addon/index.ts";
+import { currentTargets, namesOf, pauseReport, removePauses, targetId } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { ObjectPattern } from "../../history/index.ts";
 import { matchesPattern, parseObjectPattern } from "../../history/index.ts";
@@ -34,8 +34,8 @@ async function requestUnpause(
   const broken = invalid.filter(({ kind }) => kind === "pause");
   const all = [...pauses, ...broken].flatMap(({ target }) => target ?? []);
   const declared = pauses.some(({ objects }) => objects !== undefined) ? await declaredIfReadable(ports) : [];
-  const renamed = new Map(pauses.map((pause) => [pause.target, currentTarget(pause, declared)]));
-  const namesOfTarget = (target: PauseTarget): readonly PauseTarget[] => [target, renamed.get(target) ?? target];
+  const renamed = new Map(pauses.map((pause) => [pause.target, currentTargets(pause, declared)]));
+  const namesOfTarget = (target: PauseTarget): readonly PauseTarget[] => [target, ...(renamed.get(target) ?? [])];
   const paused = all.flatMap(namesOfTarget).flatMap((target) => (target.kind === "object" ? [] : [targetId(target)]));
   const name = what === undefined ? undefined : await findPaused(ports, await fileOf(ports, what), paused);
   const named = what === undefined || name !== undefined ? undefined : parseObjectPattern(what);

@@ -9,4 +9,4 @@
  */
 
 export { pausedUntil } from "./pauses.ts";
-export { currentTarget, objectsOfTarget } from "./renamed-pauses.ts";
+export { currentTargets, identityOfTarget } from "./renamed-pauses.ts";

@@ -4,7 +4,7 @@ import type { Logger } from "../../../log/index.ts";
 import { describeRef, refKey } from "../../../object/index.ts";
 import type { Pause, PauseTarget } from "../state/control.ts";
 import { targetId } from "../state/control.ts";
-import { currentTarget } from "./renamed-pauses.ts";
+import { currentTargets } from "./renamed-pauses.ts";
 
 /** The dependencies of {@link Pauses}. Pause times are wall-clock times. */
 export interface PausesPorts {
@@ -38,11 +38,13 @@ export class Pauses {
     this.#ports = ports;
   }
 
-  /** The active pauses. If a paused file or folder was renamed, the pause has the new name. */
+  /** The active pauses. If a paused file or folder was renamed, the pause is listed under each new name. */
   get current(): readonly Pause[] {
     const { engine } = this.#ports;
-    return [...this.#pauses.values()].map((pause) =>
-      pause.objects === undefined ? pause : { ...pause, target: currentTarget(pause, engine.desired.objects.values()) },
+    return [...this.#pauses.values()].flatMap((pause) =>
+      pause.objects === undefined
+        ? pause
+        : currentTargets(pause, engine.desired.objects.values()).map((target) => ({ ...pause, target })),
     );
   }
 

@@ -1,23 +1,31 @@
 // Keeps an add-on's healthy version when the add-on is renamed, even during an upgrade.
 import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
-import { addonOfEntry, type Members, type RevisionStore } from "../../../history/index.ts";
+import { addonOfEntry, type RevisionStore } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { Control } from "../state/control.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { digestsOf } from "../versions/digests.ts";
-import { successorsOf } from "../versions/successors.ts";
+import { type Former, successorsOf } from "../versions/successors.ts";
 import { rowsByAddon } from "./addon-rows.ts";
 
 /** The dependencies of {@link Renames}. */
 export interface RenamesPorts {
   readonly engine: Pick<Engine, "objects" | "desired">;
-  readonly store: Pick<RevisionStore, "members">;
+  readonly store: Pick<RevisionStore, "list" | "members">;
   readonly healthy: Map<string, HealthyVersion>;
   /** The number of the revision that records a desired set; undefined until that revision is stored. */
   readonly revisionOf: (desired: DesiredSet) => number | undefined;
+}
+
+/** A removed add-on `name`, its healthy version, and the number of its objects that its successor `addon` has. */
+interface Rename {
+  readonly name: string;
+  readonly version: HealthyVersion;
+  readonly addon: string;
+  readonly objects: number;
 }
 
 const MAX_FORMER_NAMES = 5;
@@ -69,21 +77,55 @@ export class Renames {
    * revisions only if add-ons were both added and removed.
    */
   async followUpgraded(signal: AbortSignal): Promise<void> {
-    const { engine, store, healthy } = this.#ports;
+    const { engine, healthy } = this.#ports;
     const { desired } = engine;
     if (this.#read === desired) return;
     const rows = rowsByAddon(engine);
+    // An add-on with an older healthy version of its own can still be a new name: the same rename may have happened before
+    // and been undone by a rollback.
+    const mayInherit = (addon: string, { revision }: HealthyVersion): boolean =>
+      (healthy.get(addon)?.revision ?? 0) < revision;
+    const found: Rename[] = [];
     for (const [name, version] of [...healthy].filter(([addon]) => !rows.has(addon))) {
-      // The add-on `name` is gone. Find the add-ons that could be `name` after a rename. Include add-ons that have an older
-      // healthy version of their own: the same rename may have happened before and been undone by a rollback.
-      const added = [...rows.keys()].filter((addon) => (healthy.get(addon)?.revision ?? 0) < version.revision);
-      if (added.length === 0) continue;
-      const members = await store.members(version.revision, signal).catch(ifMissing);
-      const storedAs = version.storedAs ?? name;
-      const addon = successorsIn(desired, members, storedAs).find((each) => added.includes(each));
-      if (addon !== undefined) healthy.set(addon, { ...renamed(name, version), storedAs });
+      if (![...rows.keys()].some((addon) => mayInherit(addon, version))) continue;
+      const former = await this.#formerOf(name, version, { desired, signal });
+      const addon = successorsOf(former).find((each) => mayInherit(each, version));
+      const objects = former.moved.filter((each) => addonOf(each) === addon).length;
+      if (addon !== undefined) found.push({ name, addon, version, objects });
     }
+    // If several add-ons were merged, the new one is the upgrade of the one that gave it the most objects.
+    for (const { name, addon, version } of found.sort((a, b) => a.objects - b.objects))
+      healthy.set(addon, { ...renamed(name, version), storedAs: version.storedAs ?? name });
     this.#read = desired;
+  }
+
+  /** Compares the healthy version of the removed add-on `name` with the desired set. */
+  async #formerOf(
+    name: string,
+    { revision, storedAs = name }: HealthyVersion,
+    { desired, signal }: { readonly desired: DesiredSet; readonly signal: AbortSignal },
+  ): Promise<Former> {
+    const { store } = this.#ports;
+    const ownersIn = async (number: number): Promise<ReadonlyMap<string, string>> => {
+      const members = (await store.members(number, signal).catch(ifMissing)) ?? [];
+      return new Map([...members].map(([key, entry]) => [key, addonOfEntry(entry)]));
+    };
+    const owners = await ownersIn(revision);
+    const moved = [...desired.objects.values()].filter(({ key }) => owners.get(key) === storedAs);
+    // Also exclude the add-ons in the last revision before the objects moved. They already ran, and a rollback under the
+    // former name would delete their own objects.
+    const others = new Set(owners.values());
+    const revisions = (moved.length === 0 ? undefined : await store.list(signal).catch(ifMissing)) ?? [];
+    for (const { revision: later } of revisions.filter((each) => each.revision > revision).toReversed()) {
+      const last = await ownersIn(later);
+      if (!moved.some(({ key }) => last.get(key) === name)) continue;
+      for (const addon of last.values()) others.add(addon);
+      break;
+    }
+    // The name in the revision may be the new name, because a rollback restores it.
+    others.delete(storedAs);
+    const size = [...owners.values()].filter((addon) => addon === storedAs).length;
+    return { size, moved: moved.map(({ manifest }) => manifest), others };
   }
 }
 
@@ -112,17 +154,6 @@ function renamed(name: string, version: HealthyVersion): HealthyVersion {
   return { ...version, previous: undefined, formerNames };
 }
 
-/** The add-ons in `desired` that may be `former` after a rename. `members` are the objects of a revision with `former`. */
-function successorsIn({ objects }: DesiredSet, members: Members, former: string): readonly string[] {
-  const owners = new Map([...members].map(([key, entry]) => [key, addonOfEntry(entry)]));
-  const [source, names] = [[...objects.values()], [...owners.values()]];
-  const moved = source.filter(({ key }) => owners.get(key) === former);
-  // `former` itself may be the new name, because a rollback restores it.
-  const others = names.filter((name) => name !== former);
-  return successorsOf({ size: names.length - others.length, moved, others: new Set(others) }, { source });
-}
-
-function ifMissing(error: unknown): Members {
+function ifMissing(error: unknown): undefined {
   if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
-  return new Map();
 }

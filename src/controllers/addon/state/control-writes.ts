@@ -108,10 +108,10 @@ export function writePackageRequest(
 export async function writePause(
   client: KubeClient,
   names: SetNames,
-  { target, until, by, at, reason, objects, signal }: Statement & Pick<Pause, "target" | "until" | "objects">,
+  { target, until, by, at, reason, objects, others, signal }: Statement & Omit<Pause, keyof Statement>,
 ): Promise<void> {
   const ended = removing(await readOwn(client, names.controlConfigMap, signal), pausesOf([target]));
-  const pause = { ...namedTarget(target), until: new Date(until).toISOString(), by, at, reason, objects };
+  const pause = { ...namedTarget(target), until: new Date(until).toISOString(), by, at, reason, objects, others };
   await request({ client, signal }, names, { ...ended, [pauseKey(target)]: pause });
 }
 

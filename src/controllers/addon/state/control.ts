@@ -147,6 +147,8 @@ export interface Pause extends Authored {
   readonly reason: string | undefined;
   /** The keys of the objects that the folder or file declared when it was paused. Used to find the target after a rename. */
   readonly objects?: readonly string[] | undefined;
+  /** The other add-ons or files at that time. They cannot be the target's new name. */
+  readonly others?: readonly string[] | undefined;
 }
 
 /** Reads the control ConfigMap. Pure. */
@@ -300,13 +302,14 @@ const REF = v.object({
 });
 const TARGET = v.union([v.object({ object: REF }), v.object({ file: v.string() }), v.object({ addon: v.string() })]);
 const NAMED_TARGET = v.pipe(JSON_TEXT, TARGET);
+const PAUSED = v.object({ objects: v.exactOptional(TEXTS), others: v.exactOptional(TEXTS) });
 const PAUSE = v.pipe(
-  v.intersect([TARGET, v.object({ until: TIME, reason: REMARK, objects: v.exactOptional(TEXTS) })]),
-  v.transform(({ until, reason, objects, ...named }) => ({
+  v.intersect([TARGET, v.object({ until: TIME, reason: REMARK }), PAUSED]),
+  v.transform(({ until, reason, objects, others, ...named }) => ({
     target: targetOf(named),
     until,
     reason,
-    ...(objects && { objects }),
+    ...(objects && { objects, others }),
   })),
 );
 

@@ -65,8 +65,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     // Find the objects that the rollback applies to and that have moved out of the add-on. An object that the add-on still
     // declares has not moved, even if another add-on declares it too.
     const left = objects.source.filter((each) => isCovered(each) && !declared.has(keysOf(each, objects)[0]));
-    const others = new Set(revision.contents.map(({ manifest }) => addonOf(manifest)));
-    const renamed = own.length === 0 ? successorsOf({ size: stored.size, moved: left, others }, objects) : [];
+    const renamed = own.length === 0 ? newNamesOf(left, { ...objects, revision, size: stored.size }) : [];
     for (const each of left) moves.set(each, { addon, isKept: true });
     for (const each of objects.source)
       if (renamed.includes(addonOf(each.manifest)))
@@ -79,6 +78,26 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   const isListedByOwn = (each: Declared): boolean =>
     keysOf(each, objects).some((key) => versions.get(addonOf(each.manifest))?.covers?.includes(key));
   return new Map([...moves].filter(([each]) => !isListedByOwn(each)));
+}
+
+/**
+ * Finds the new names of a rolled-back add-on that is no longer declared. These are its successors, and every add-on that is
+ * not in the revision and either received most of its objects, or consists mostly of them.
+ *
+ * `left` are the objects that moved out of the add-on. `size` is the number of objects that it has in the revision.
+ */
+function newNamesOf(
+  left: readonly Declared[],
+  { source, running, revision, size }: Objects & { readonly revision: Revision; readonly size: number },
+): readonly string[] {
+  const namesOf = (all: readonly Declared[]): readonly string[] => all.map(({ manifest }) => addonOf(manifest));
+  const count = (all: readonly Declared[], addon: string): number =>
+    namesOf(all).filter((each) => each === addon).length;
+  const known = new Set(namesOf(revision.contents));
+  const hasMost = (addon: string): boolean => 2 * count(left, addon) > Math.min(size, count(source, addon));
+  const [moved, others] = [left.map(({ manifest }) => manifest), new Set([...known, ...namesOf(running)])];
+  const parts = [...new Set(namesOf(left))].filter((addon) => !known.has(addon) && hasMost(addon));
+  return [...successorsOf({ size, moved, others }), ...parts];
 }
 
 /**
