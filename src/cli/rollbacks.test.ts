@@ -234,3 +234,19 @@ describe("an add-on whose file is replaced", { timeout: 60_000 }, () => {
     expect(await made.data("web")).toEqual({ v: "two" });
   });
 });
+
+it("applies no earlier rejected version that returns with an object in a package", { timeout: 60_000 }, async () => {
+  const { run, write, data } = await withAutomaticRollback();
+  const extra = map("x").replace("name: app", "name: extra");
+  for (const text of [map("one"), map("two") + deployment("2", -1), map("three") + deployment("3", -1)]) {
+    write({ "db.yaml": text + extra });
+    await run("apply DIR --wait --timeout 15s");
+  }
+
+  const descriptor =
+    "{apiVersion: keelson.dev/v1alpha1, kind: Addon, metadata: {name: p, namespace: default}, spec: {manifests: [m.yaml]}}";
+  write({ "db.yaml": map("two") + deployment("2", -1), "p/m.yaml": extra, "p/keelson.yaml": descriptor });
+  await run("apply DIR");
+
+  expect(await data("app")).toEqual({ v: "one" });
+});

@@ -201,13 +201,13 @@ export class ActiveVersions {
 
   async #writePin(addon: string, { directory, decisions }: Decided, term: Term): Promise<void> {
     const { records, names, healthy, clock, engine } = this.#ports;
-    const { action, reason, retried = [], members } = decisions.of(addon);
+    const { action, reason, retried = [] } = decisions.of(addon);
     if (action === undefined) return;
     const [at, pin] = [new Date(clock.now()).toISOString(), records.pins.get(addon)?.pin];
     const view = directory.packages.find(({ name }) => name === addon);
     if (action === "unpin" && pin !== undefined)
       await endAutomaticPin(term, names, { pin, at, tried: view?.keys?.rendered });
-    if (action === "retarget" && pin !== undefined) await retargetPin(term, names, { pin, retried, members });
+    if (action === "retarget" && pin !== undefined) await retargetPin(term, names, { pin, retried });
     const { revision, storedAs = addon, formerNames = [] } = healthy.get(addon) ?? {};
     if (action !== "pin" || revision === undefined) return;
     const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory);

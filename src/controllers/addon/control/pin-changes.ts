@@ -1,6 +1,6 @@
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { Logger } from "../../../log/index.ts";
-import { type Authored, describeRollback, isSamePin, type Pin } from "../state/control.ts";
+import { type Authored, describeRollback, type Pin } from "../state/control.ts";
 import type { LoadedPin } from "../versions/records.ts";
 
 /** The beginning or end of a pin. */
@@ -16,7 +16,7 @@ export function pinChanges(
   resumed: Authored | undefined,
 ): readonly PinChange[] {
   const ended = [...before].filter(([addon]) => !after.has(addon));
-  const begun = [...after].filter(([addon, { pin }]) => !isSamePin(before.get(addon)?.pin, pin));
+  const begun = [...after].filter(([addon, pin]) => before.get(addon) !== pin);
   return [
     ...ended.map(([, { pin }]): PinChange => ({ kind: "resumed", pin, resumed })),
     ...begun.map(

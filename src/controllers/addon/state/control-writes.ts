@@ -36,9 +36,12 @@ export interface Statement {
 /** Changes to the ConfigMap, by key. A `null` value removes the entry. */
 type Entries = Readonly<Record<string, object | null>>;
 
+type MemberLists = NonNullable<Rejections["members"]>;
+
 const AUTOMATIC = "Keelson";
-/** The number of digests kept for each add-on: up to three for each of 20 rejected versions. */
-const REMEMBERED = 60;
+const REMEMBERED_VERSIONS = 20;
+/** The number of digests kept for each add-on: up to three for each rejected version. */
+const REMEMBERED = 3 * REMEMBERED_VERSIONS;
 const MAX_COVERED = 1_000;
 
 /** Writes a user's confirmation. `digest` identifies the blocked prunes or the blocked change to allow. */
@@ -129,11 +132,13 @@ export async function removePauses(
  * An automatic rollback. The digests `inputs` and `version` identify the add-on version that failed. `version` is undefined
  * if that version was never rendered.
  */
-export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin, "objects" | "members"> {
+export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin, "objects"> {
   readonly addon: string;
   readonly revision: number;
   readonly inputs: readonly Digest[];
   readonly version: Digest | undefined;
+  /** See `Rejections.members`. */
+  readonly members?: readonly string[] | undefined;
 }
 
 /**
@@ -143,11 +148,11 @@ export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin
 export function writeAutomaticPin(
   term: Term,
   names: SetNames,
-  { inputs, version, ...pin }: AutomaticPin,
+  { inputs, version, members, ...pin }: AutomaticPin,
 ): Promise<boolean> {
   const { addon } = pin;
   return compareAndSwap(term, names, ({ setPin, pins = [], rejected: all }) => {
-    const { rejected: before = [], barred = [], versions = [] } = all?.get(addon) ?? {};
+    const { rejected: before = [], barred = [], versions = [], members: lists = [] } = all?.get(addon) ?? {};
     if (setPin !== undefined || pins.some((each) => each.addon === addon)) return undefined;
     if (inputs.some((input) => before.includes(input) && !barred.includes(input))) return undefined;
     const rejected = withNewest(before, inputs);
@@ -155,7 +160,6 @@ export function writeAutomaticPin(
       [addonKey("pin", addon)]: {
         ...pin,
         objects: ifStorable(pin.objects),
-        members: ifStorable(pin.members),
         by: AUTOMATIC,
         rejected,
         unresumed: rejected.filter((each) => barred.includes(each) || inputs.includes(each)),
@@ -166,6 +170,7 @@ export function writeAutomaticPin(
         rejected,
         barred: barred.filter((each) => !inputs.includes(each)),
         versions: withNewest(versions, [version ?? []].flat()),
+        members: withMembers(lists, ifStorable(members)),
       }),
     };
   });
@@ -173,23 +178,19 @@ export function writeAutomaticPin(
 
 /**
  * Blocks all rejected versions of a pinned add-on, except the version that is being tried again. `retried` has that
- * version's digests, and is empty if there is none. If `members` is set, it replaces the pin's list.
+ * version's digests, and is empty if there is none.
  */
 export function retargetPin(
   term: Term,
   names: SetNames,
-  { pin, retried, members }: { readonly pin: Pin; readonly retried: readonly Digest[] } & Pick<Pin, "members">,
+  { pin, retried }: { readonly pin: Pin; readonly retried: readonly Digest[] },
 ): Promise<boolean> {
   const { addon = "", unresumed = [] } = pin;
-  const amended = { ...pin, by: AUTOMATIC, at: new Date(pin.at).toISOString(), members: ifStorable(members) };
   return compareAndSwap(term, names, ({ pins, rejected: all }) => {
     if (!isAmong(pin, pins)) return undefined;
     const { rejected = unresumed } = all?.get(addon) ?? {};
     const barred = unresumed.filter((each) => !retried.includes(each));
-    return {
-      ...(members && { [addonKey("pin", addon)]: amended }),
-      ...updatingRejections(addon, all, { rejected, barred }),
-    };
+    return updatingRejections(addon, all, { rejected, barred });
   });
 }
 
@@ -243,6 +244,13 @@ function isAmong(pin: Pin, pins: readonly Pin[] = []): boolean {
 
 function withNewest(list: readonly string[], newest: readonly string[]): readonly string[] {
   return [...list.filter((each) => !newest.includes(each)), ...newest].slice(-REMEMBERED);
+}
+
+/** Adds the objects of a rejected version, and drops the oldest lists once all have more than `MAX_COVERED` entries. */
+function withMembers(lists: MemberLists, newest: readonly string[] | undefined): MemberLists {
+  if (newest === undefined) return lists;
+  const all = [...lists.filter((each) => each.join() !== newest.join()), newest];
+  return all.filter((_, at) => all.slice(at).flat().length <= MAX_COVERED).slice(-REMEMBERED_VERSIONS);
 }
 
 function isOfAddon(entry: EntrySubject, addon: string | undefined): boolean {

@@ -73,6 +73,8 @@ export interface Rejections {
   readonly versions?: readonly string[];
   /** The object digests of rejected versions that became healthy later. `keelson rollback ADDON` does not skip them. */
   readonly recovered?: readonly string[];
+  /** For the last few rejected versions of add-ons other than charts: the shortened digest of each object. */
+  readonly members?: readonly (readonly string[])[];
 }
 
 /** The kind and target of an entry in the control ConfigMap. Extracted as far as possible, even if it is invalid. */
@@ -124,8 +126,6 @@ export interface Pin extends Authored {
    * add-on. Earlier Keelson releases omit this field.
    */
   readonly objects?: readonly string[];
-  /** For an automatic rollback: the shortened digests of the objects of the rejected version that was last in the source. */
-  readonly members?: readonly string[] | undefined;
   /**
    * The digests in `rejected` that no user had allowed again when the automatic rollback began. A user's pin that replaces
    * an automatic pin keeps this list.
@@ -283,7 +283,6 @@ const ADDON_PIN = v.object({
   ...SET_PIN.entries,
   addon: v.string(),
   rejected: v.exactOptional(TEXTS),
-  members: v.exactOptional(TEXTS),
   unresumed: v.exactOptional(TEXTS),
   objects: v.exactOptional(TEXTS),
 });
@@ -293,6 +292,7 @@ const REJECTIONS = v.object({
   barred: v.exactOptional(TEXTS),
   versions: v.exactOptional(TEXTS),
   recovered: v.exactOptional(TEXTS),
+  members: v.exactOptional(v.array(TEXTS)),
 });
 const REF = v.object({
   group: v.optional(v.string(), ""),

@@ -2,7 +2,7 @@
 // Pure.
 import type { Revision } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
-import { describeRollback, type Pin } from "../state/control.ts";
+import { describeRollback, type Pin, type Rejections } from "../state/control.ts";
 
 /** A version of an add-on: where the objects that the engine reconciles come from. */
 export type Version =
@@ -36,6 +36,8 @@ export interface AddonRecord {
   readonly rejected: readonly Digest[];
   /** The digests of versions that were rolled back automatically, but that a user has allowed again with `keelson resume`. */
   readonly resumed?: readonly Digest[];
+  /** See `Rejections.members`. */
+  readonly members?: Rejections["members"];
 }
 
 /** The source's version of one add-on. */
@@ -132,8 +134,6 @@ export interface Decision {
   readonly action?: "pin" | "unpin" | "retarget" | undefined;
   /** For `retarget`: if the source contains a rejected version, its digests. `keelson resume` will retry that version. */
   readonly retried?: readonly Digest[];
-  /** For `retarget`: the objects of that version, if the pin lists those of another one. See `Pin.members`. */
-  readonly members?: Pin["members"];
 }
 
 /** The source's version. */
@@ -210,39 +210,35 @@ function adviceFor({ addon }: Pin, { isReady, isRefused = false, reason }: Candi
 }
 
 /**
- * Returns the action `retarget` if the control ConfigMap does not match the version in the source. Two things must match:
- * - The list of blocked versions. `keelson resume` only removes the pin, so afterwards only that list keeps a rejected
- *   version from being applied. It must contain every rejected version except the one in the source, which the user may want
- *   to retry.
- * - The pin's `members`. After a revert to an earlier rejected version, {@link hasOnlyMoved} must compare with that version.
+ * Returns the action `retarget` if the add-on's list of blocked versions is outdated. `keelson resume` only removes the pin,
+ * so afterwards only that list keeps a rejected version from being applied. The list must therefore contain every rejected
+ * version except the one in the source, which the user may want to retry.
  */
-function retargeting(
-  { pin, rejected }: AddonRecord,
-  { isReady, digests, filesKey }: Candidate,
-): Pick<Decision, "action" | "retried" | "members"> {
+function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick<Decision, "action" | "retried"> {
+  const { isReady, digests, filesKey } = candidate;
   const own = isReady ? [digests?.input, digests?.declared, digests?.render, digests?.key] : [filesKey];
   if (own.every((each) => each === undefined)) return {};
   const all = pin?.unresumed ?? [];
-  const members = isReady && pin?.rejected?.includes(digests?.input ?? "") ? digests?.objects?.members : undefined;
-  const isOtherVersion = members && pin?.members && members.toSorted().join() !== pin.members.toSorted().join();
-  if (!isOtherVersion && all.every((each) => own.includes(each) !== rejected.includes(each))) return {};
-  return { action: "retarget", retried: all.filter((each) => own.includes(each)), ...(isOtherVersion && { members }) };
+  const isOutdated = all.some((each) => own.includes(each) === rejected.includes(each));
+  return isOutdated ? { action: "retarget", retried: all.filter((each) => own.includes(each)) } : {};
 }
 
-/** Whether the only change since an automatic rollback is that objects have moved to other add-ons. */
-function hasOnlyMoved({ members: before = [] }: Pin, { objects }: CandidateDigests): boolean {
+/** Whether the source differs from one of the rejected versions only in that objects have moved to other add-ons. */
+function hasOnlyMoved(rejected: Rejections["members"] = [], { objects }: CandidateDigests): boolean {
   const { members = [], moved = 0 } = objects ?? {};
-  return moved > 0 && members.length + moved === before.length && members.every((each) => before.includes(each));
+  const isSame = (before: readonly string[]): boolean =>
+    members.length + moved === before.length && members.every((each) => before.includes(each));
+  return moved > 0 && rejected.some(isSame);
 }
 
 /**
  * Whether the source's version is one that was rolled back automatically. False if a user retried that version with
  * `keelson resume` and it then became healthy.
  */
-function isRejectedIn({ pin, rejected, resumed = [], healthy }: AddonRecord, { digests }: Candidate): boolean {
+function isRejectedIn({ pin, rejected, resumed = [], healthy, members }: AddonRecord, { digests }: Candidate): boolean {
   if (digests === undefined || digests.version === healthy) return false;
   const isIt = (each: Digest): boolean => [digests.input, digests.declared, digests.render].includes(each);
-  if (pin?.rejected !== undefined) return pin.rejected.some(isIt) || hasOnlyMoved(pin, digests);
+  if (pin?.rejected !== undefined) return pin.rejected.some(isIt) || hasOnlyMoved(members, digests);
   return rejected.some(isIt) && !resumed.includes(digests.key ?? "");
 }
 

@@ -126,7 +126,7 @@ export class AddonRecords {
       const known = this.#pins.get(pin.addon ?? "");
       pins.set(
         pin.addon ?? "",
-        known !== undefined && isSamePin(known.pin, pin) ? { ...known, pin } : loadedPin(pin, await load(pin.revision)),
+        known !== undefined && isSamePin(known.pin, pin) ? known : loadedPin(pin, await load(pin.revision)),
       );
     }
     const active = new Map<string, Active>();
@@ -163,6 +163,7 @@ export class AddonRecords {
       },
       controlError,
       healthy: this.#ports.healthy.get(addon)?.version,
+      members: this.#control.rejected?.get(addon)?.members,
       ...rejectionsOf([addon, ...(this.#ports.healthy.get(addon)?.formerNames ?? [])], this.#control),
     };
   }
