@@ -107,6 +107,8 @@ export class EarlierOverrides {
     if (rendered === undefined) return undefined;
     if (before !== undefined)
       return before.rendered === rendered && before.renderId === renderId ? this.#applied.objects : undefined;
+    // If the newest revision lacks the package, it has just returned. The stored overrides do not apply to it then.
+    if (newest?.contents.some(({ manifest }) => manifest.package?.name === name) === false) return undefined;
     // Prefer the newest revision to the stored overrides, which may have been edited during the upgrade.
     const isRecorded =
       newest !== undefined &&
