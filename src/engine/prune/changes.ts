@@ -97,7 +97,7 @@ export class Changes {
   }
 
   /**
-   * Call this when the source's errors may have changed. If an object may be missing only because of an error, its prune
+   * Call this when an error in the source may have ended. If an object may be missing only because of an error, its prune
    * then also waits until the current change is applied.
    *
    * For example, an unreadable file makes its objects look removed. A later edit fixes the file and really removes one of

@@ -33,10 +33,8 @@ export class PruneMemory {
   readonly #situation: Situation;
   /** See `RemovalEvidence.changeBegan`; undefined before the first desired set. */
   #changeBegan: number | undefined;
-  /**
-   * The keys of the source's errors in the last desired set, one per line. Undefined until the first desired set arrives.
-   */
-  #errors: string | undefined;
+  /** The keys of the source's errors in the last desired set. Undefined until the first desired set arrives. */
+  #errors: readonly string[] | undefined;
   /** The keys of the objects that may be missing by accident, for example because their file is empty. */
   readonly #doubted: Set<string> = new Set();
   /** The manifests that were not applied yet when Keelson began to ignore the source. See {@link isIgnored}. */
@@ -61,13 +59,15 @@ export class PruneMemory {
     if (this.#beginsChange(desired)) changes.begin(changes.state(removed, this.#unapplied()));
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired);
-    const errors = [...desired.broken].sort().join("\n");
+    // A new error reveals no removal: only the end of an error does. The key of an error changes when its file is edited.
+    const errors = new Set(desired.broken);
+    const hasErrorEnded = this.#errors?.some((each) => !errors.has(each)) ?? true;
     // An empty file is not an error, but it also makes objects look removed. `unhidden` lists the objects that seemed to be
     // missing by accident until this desired set, for example because their file was empty and has content again.
     const unhidden = [...this.#doubted].filter((key) => !this.#isDoubted(key));
     for (const key of unhidden) this.#doubted.delete(key);
-    if (errors !== this.#errors || unhidden.length > 0) changes.includeHidden(removed);
-    this.#errors = errors;
+    if (hasErrorEnded || unhidden.length > 0) changes.includeHidden(removed);
+    this.#errors = [...errors];
     this.#suspended = isIgnored(desired) ? this.#unapplied() : [];
     // If there is a `source`, do not pass its errors to the inventory. The source itself tracks which objects may be missing
     // because of each error. It does so more precisely than the inventory, and with less state.
