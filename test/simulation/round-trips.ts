@@ -38,6 +38,28 @@ async function emptyFile(simulation: Simulation, addon: Addon, how: string): Pro
   disturbed.deliver();
 }
 
+/**
+ * Upgrades a chart and changes its values in one change. In the disturbed run, the values are in a ConfigMap whose file is
+ * at first unreadable, empty or missing. The new chart must not be rendered with the old values.
+ */
+async function upgradeWithoutValues(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { disturbed, machine, source, addons } = simulation;
+  disturbed.layouts.set(addon.id, { ...disturbed.layoutOf(addon), values: "edited" });
+  await simulation.publish(disturbed);
+  await simulation.settle();
+  simulation.delivery = async () => {
+    await disturbed.storeValues(disturbed.commit(addons, simulation.source));
+    const path = `addons/values-of-${addon.id}.yaml`;
+    const { [path]: _, ...files } = disturbed.checkout.files;
+    disturbed.deliver(how === "missing" ? files : { ...files, [path]: how === "empty" ? "" : "typo: [\n" });
+    await machine.sleep(9_000);
+    disturbed.deliver();
+  };
+  const release = { ...edited(simulation, addon, "version"), note: edited(simulation, addon, "values").note };
+  await change(simulation, changed(source, addon.id, { release }), addon);
+}
+
 /** Uninstalls a chart, and restores its folder while its post-delete hook runs. */
 async function returnDuringUninstall(simulation: Simulation, addon: Addon): Promise<void> {
   const { id } = addon;
@@ -209,6 +231,13 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
     weight: 2,
     variants: ["manifests", "values"],
     play: (simulation, addon, { how }) => emptyFile(simulation, addon, how!),
+  },
+  "upgrade-without-values": {
+    law: "Undo",
+    weight: 1,
+    variants: ["unreadable", "empty", "missing"],
+    fits: ({ kind }) => kind === "chart",
+    play: (simulation, addon, { how }) => upgradeWithoutValues(simulation, addon, how!),
   },
   "revert-partial-upgrade": {
     weight: 2,

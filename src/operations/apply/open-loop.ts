@@ -43,7 +43,7 @@ import {
   type OperationIo,
   setOptions,
 } from "../../setup/index.ts";
-import type { Source } from "../../source/index.ts";
+import { referencesOf, type Source } from "../../source/index.ts";
 import type { PredictedDaemon } from "../reports.ts";
 import { leadingDaemon } from "./leading-daemon.ts";
 
@@ -243,13 +243,23 @@ export async function openLoop(
   };
   for (const { file, line, message } of overridesReport(opened.directory).overrides?.warnings ?? [])
     log.warn("{file}: {problem}", { file: `${file}:${line}`, problem: message });
-  if (isPreview) await parts.packages.preview({ client, signal }, () => parts.pipeline.update());
+  if (isPreview) await parts.packages.preview({ client, signal }, () => declareForPreview(parts, signal));
   await parts.pipeline.update();
   await parts.engine.sync(signal);
   await untilSettled(parts, clock, signal);
   parts.confirmations.follow();
   if (isPreview && parts.packages.previewUninstalls()) await parts.engine.sync(signal);
   return opened;
+}
+
+/**
+ * Passes the stored renders to the engine. If a chart uses `valuesFrom`, also reads the cluster: its values depend on
+ * whether those objects are paused or removed.
+ */
+async function declareForPreview({ pipeline, packages, engine }: SetParts, signal: AbortSignal): Promise<void> {
+  await pipeline.update();
+  if (packages.states.some(({ situation: { found } }) => found !== undefined && referencesOf(found).length > 0))
+    await engine.sync(signal);
 }
 
 /**

@@ -9,7 +9,9 @@ import { type Target, valueIn, withTarget } from "./target-path.ts";
 /** The result of reading a ConfigMap or Secret. */
 export type ValuesObject =
   | { readonly kind: "found"; readonly data: ReadonlyMap<string, string> }
-  | { readonly kind: "missing" }
+  /** `isRemoved`: it still exists, but the source has stopped declaring it, so its data may be outdated. */
+  | { readonly kind: "missing"; readonly isRemoved?: boolean }
+  | { readonly kind: "rejected" }
   | { readonly kind: "unreadable"; readonly message: string };
 
 /**
@@ -84,7 +86,7 @@ export function withClusterValues(
   const { folder, name } = found;
   if (errors.length > 0) {
     const problems = errors.map((message) => packageProblem(folder, { message }));
-    return { kind: "invalid", name, folder, input: digestOf(errors), problems };
+    return { kind: "invalid", name, folder, input: digestOf([found.input, errors]), problems };
   }
   return {
     ...found,
@@ -139,14 +141,16 @@ function readReference(
   last: OptionalValues,
 ): { readonly key: string; readonly text: string; readonly isKept: boolean } | string | undefined {
   if (object.kind === "unreadable") return `cannot be read: ${object.message}`;
+  if (object.kind === "rejected") return "could not be applied: see keelson status";
   const key = `${kind}/${name}/${valuesKey}`;
   const current = object.kind === "found" ? object.data.get(valuesKey) : undefined;
   const text = current ?? (optional === true ? last[key] : undefined);
   if (text !== undefined) return { key, text, isKept: current === undefined };
   if (optional === true) return undefined;
-  return object.kind === "missing"
-    ? "does not exist: create it, or set optional: true to render the chart without its values"
-    : `has no key ${valuesKey}: add it, or correct valuesKey`;
+  if (object.kind === "found") return `has no key ${valuesKey}: add it, or correct valuesKey`;
+  return object.isRemoved === true
+    ? "is no longer declared: fix or restore its file"
+    : "does not exist: create it, or set optional: true to render the chart without its values";
 }
 
 /** Parses the text of one `valuesFrom` reference into chart values. Returns an error message if the text cannot be used. */

@@ -14,7 +14,7 @@ export interface ClusterValuesPorts {
   readonly clock: Clock;
   /** Whether Keelson reconciles once and exits. If so, each object is read once, which needs no permission to watch. */
   readonly isSinglePass: boolean;
-  readonly live: Pick<LiveObjects, "desired">;
+  readonly live: Pick<LiveObjects, "desired" | "faultOf">;
   readonly onChange: () => void;
   /** Ends all watches. */
   readonly signal: AbortSignal;
@@ -22,6 +22,8 @@ export interface ClusterValuesPorts {
 
 interface Followed {
   object: ValuesObject;
+  /** The result of the last {@link ClusterValues.checkFaults}. */
+  fault?: ReturnType<LiveObjects["faultOf"]>;
   readonly stop: () => void;
 }
 
@@ -73,6 +75,20 @@ export class ClusterValues {
       await waitFor(Promise.all(reads), withTimeout(signal, READ_WITHIN_MS)).catch(() => throwIfAborted(signal));
   }
 
+  /**
+   * Asks the engine which objects are removed or rejected, and reports any change. {@link resolve} must not do that itself,
+   * because the prune rules call it, and the engine's answer runs those rules.
+   */
+  checkFaults(): void {
+    for (const [key, followed] of this.#followed) {
+      const fault = this.#ports.live.faultOf(key);
+      if (fault === followed.fault) continue;
+      followed.fault = fault;
+      this.#resolved = new WeakMap();
+      this.#ports.onChange();
+    }
+  }
+
   /** Stops watching the objects that these packages do not refer to. */
   keepOnly(packages: readonly FoundPackage[]): void {
     const wanted = new Set(packages.flatMap(referencesOf).map(keyOf));
@@ -82,11 +98,13 @@ export class ClusterValues {
   /**
    * Returns the data of a `valuesFrom` object. If this add-on set has a manifest for the object, the manifest's data takes
    * precedence. The live object is less reliable: it may have drifted, or may still have the values from a rollback that has
-   * ended.
+   * ended. If that manifest is rejected or gone, neither is used: the chart would be upgraded with values that are not meant
+   * for it.
    */
   #objectOf(reference: ValuesReference): ValuesObject {
-    const live = this.#followed.get(keyOf(reference))?.object ?? NOT_READ;
+    const { object: live = NOT_READ, fault } = this.#followed.get(keyOf(reference)) ?? {};
     const declared = this.#declared(reference);
+    if (fault !== undefined) return fault === "rejected" ? { kind: fault } : { kind: "missing", isRemoved: true };
     if (declared === undefined || live.kind === "unreadable") return live;
     if (declared.mode !== "Reconcile" && (declared.mode !== "EnsureExists" || live.kind === "found")) return live;
     const { initial, body } = declared.manifest;
@@ -94,8 +112,8 @@ export class ClusterValues {
     return { kind: "found", data: new Map([...(live.kind === "found" ? live.data : []), ...own]) };
   }
 
-  #declared({ kind, name }: ValuesReference): ReturnType<LiveObjects["desired"]> {
-    return this.#ports.live.desired(refKey({ group: "", kind, namespace: SYSTEM_NAMESPACE, name }));
+  #declared(reference: ValuesReference): ReturnType<LiveObjects["desired"]> {
+    return this.#ports.live.desired(keyOf(reference));
   }
 
   #start(reference: ValuesReference): Promise<void> {
@@ -140,7 +158,7 @@ export class ClusterValues {
 }
 
 function keyOf({ kind, name }: ValuesReference): string {
-  return `${kind}/${name}`;
+  return refKey({ group: "", kind, namespace: SYSTEM_NAMESPACE, name });
 }
 
 function resourceOf({ kind }: ValuesReference): ApiResource {

@@ -21,7 +21,8 @@ export function packageSteps(
   let checkAt = 0;
   let retryAt = 0;
   return (term, followsApis) => {
-    if (clock.monotonic() >= checkAt && !packages.isEmpty) {
+    const isChecked = clock.monotonic() >= checkAt;
+    if (isChecked && !packages.isEmpty) {
       checkAt = clock.monotonic() + CHECK_MS;
       // Ignore errors here: the engine already reports an API server that does not respond.
       pipeline.update(term.signal).catch(() => {});
@@ -42,7 +43,8 @@ export function packageSteps(
     }
     if (packages.isEmpty) return undefined;
     // Check for pending steps last, because a package's files may have stopped changing since `advance` ran.
-    if (packages.isLoaded && packages.states.every(isIdle) && packages.steps.length === 0) return IDLE_MS;
+    // Become idle only after a check, which publishes the errors of such a package.
+    if (isChecked && packages.isLoaded && packages.states.every(isIdle) && packages.steps.length === 0) return IDLE_MS;
     return Math.max(1, Math.min(checkAt - clock.monotonic(), packages.settlesInMs ?? CHECK_MS));
   };
 }

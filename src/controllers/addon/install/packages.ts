@@ -226,6 +226,7 @@ export class Packages {
   async preview(term: Term, declare: () => Promise<void>): Promise<void> {
     await Promise.all(this.#active.map((installer) => installer.previewVerification(term)));
     await declare();
+    this.#values.checkFaults();
     await Promise.all(this.#active.map((installer) => installer.preview(term)));
     this.#isPreview = true;
   }
@@ -245,6 +246,7 @@ export class Packages {
     this.#term = term.signal;
     // Remove the listener limit, because each running step listens to this signal.
     setMaxListeners(0, term.signal);
+    this.#values.checkFaults();
     const chosen = this.#active.filter(({ step }) => step !== undefined && (kinds?.includes(step.kind) ?? true));
     return chosen.map((installer) => installer.advance(term));
   }
