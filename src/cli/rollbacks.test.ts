@@ -201,6 +201,20 @@ describe("an add-on whose file is replaced", { timeout: 60_000 }, () => {
     expect([pins[0].addon, await made.data("app")]).toEqual(["db.yaml", { v: "one" }]);
   });
 
+  it.each([
+    { after: "rollback db.yaml --yes", withheld: "a pin" },
+    { after: "pause db.yaml", withheld: "a pause" },
+  ])("creates no new object of either half during $withheld", async ({ after }) => {
+    const half = (name: string, tag: string) =>
+      named(name, deployment(tag)) + maps("x", `${name}-a${tag}`, `${name}-b${tag}`);
+    const made = await applied(...["1", "2"].map((tag) => half("web", tag) + half("api", tag)));
+    for (const line of [after, "apply DIR"]) await made.run(line);
+
+    await replaced(made, ["db.yaml"], { "web.yaml": half("web", "3"), "api.yaml": half("api", "3") }, "apply DIR");
+
+    expect([await made.data("web-a3"), await made.data("api-a3")]).toEqual([undefined, undefined]);
+  });
+
   it("is uninstalled if a broken new add-on keeps only one of its objects", async () => {
     const made = await withAutomaticRollback();
     await replaced(made, [], { "db.yaml": maps("x", "a", "b") + map("one") });

@@ -8,7 +8,7 @@ import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { Control } from "../state/control.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { digestsOf } from "../versions/digests.ts";
-import { type Former, successorsOf } from "../versions/successors.ts";
+import { runsPods, successorsOf } from "../versions/successors.ts";
 import { rowsByAddon } from "./addon-rows.ts";
 
 /** The dependencies of {@link Renames}. */
@@ -88,10 +88,9 @@ export class Renames {
     const found: Rename[] = [];
     for (const [name, version] of [...healthy].filter(([addon]) => !rows.has(addon))) {
       if (![...rows.keys()].some((addon) => mayInherit(addon, version))) continue;
-      const former = await this.#formerOf(name, version, { desired, signal });
-      const addon = successorsOf(former).find((each) => mayInherit(each, version));
-      const objects = former.moved.filter((each) => addonOf(each) === addon).length;
-      if (addon !== undefined) found.push({ name, addon, version, objects });
+      const successors = await this.#successorsOf(name, version, { desired, signal });
+      const successor = successors.find(({ addon }) => mayInherit(addon, version));
+      if (successor !== undefined) found.push({ name, version, ...successor });
     }
     // If several add-ons were merged, the new one is the upgrade of the one that gave it the most objects.
     for (const { name, addon, version } of found.sort((a, b) => a.objects - b.objects))
@@ -99,12 +98,12 @@ export class Renames {
     this.#read = desired;
   }
 
-  /** Compares the healthy version of the removed add-on `name` with the desired set. */
-  async #formerOf(
+  /** Finds the add-ons in the desired set that may be upgrades of the removed add-on `name`. */
+  async #successorsOf(
     name: string,
     { revision, storedAs = name }: HealthyVersion,
     { desired, signal }: { readonly desired: DesiredSet; readonly signal: AbortSignal },
-  ): Promise<Former> {
+  ): Promise<readonly Pick<Rename, "addon" | "objects">[]> {
     const { store } = this.#ports;
     const ownersIn = async (number: number): Promise<ReadonlyMap<string, string>> => {
       const members = (await store.members(number, signal).catch(ifMissing)) ?? [];
@@ -125,7 +124,16 @@ export class Renames {
     // The name in the revision may be the new name, because a rollback restores it.
     others.delete(storedAs);
     const size = [...owners.values()].filter((addon) => addon === storedAs).length;
-    return { size, moved: moved.map(({ manifest }) => manifest), others };
+    // Workloads alone count only if the add-on was neither split nor merged. A rollback would otherwise restore some
+    // workloads, and delete the new objects of the others.
+    const workloads = [...desired.objects.values()].filter(
+      ({ key, manifest }) => owners.has(key) && runsPods(manifest),
+    );
+    const hasSameWorkloads = (addon: string): boolean =>
+      workloads.every(({ key, manifest }) => (owners.get(key) === storedAs) === (addonOf(manifest) === addon));
+    return successorsOf({ size, moved: moved.map(({ manifest }) => manifest), others })
+      .map((addon) => ({ addon, objects: moved.filter(({ manifest }) => addonOf(manifest) === addon).length }))
+      .filter(({ addon, objects }) => 2 * objects > size || hasSameWorkloads(addon));
   }
 }
 

@@ -15,8 +15,8 @@ export interface Former {
 }
 
 /**
- * Finds the new names of an add-on: the new add-on that received most of its objects, and the one that received all of its
- * remaining workloads. Workloads count because other objects may have the version in their names.
+ * Finds the new names of an add-on: the new add-on that received most of its objects, and then every new add-on that
+ * received one of its workloads. Workloads count because other objects may have the version in their names.
  */
 export function successorsOf(
   { size, moved, others }: Former,
@@ -24,8 +24,11 @@ export function successorsOf(
 ): readonly string[] {
   const names = moved.map(nameOf);
   const withMost = [...new Set(names)].filter((name) => 2 * names.filter((each) => each === name).length > size);
-  const withWorkloads = new Set(moved.filter((each) => isLongRunning(groupVersionKindOf(each))).map(nameOf));
-  return [...new Set([...withMost, ...(withWorkloads.size === 1 ? withWorkloads : [])])].filter(
-    (name) => !others.has(name),
-  );
+  const withWorkloads = moved.filter(runsPods).map(nameOf);
+  return [...new Set([...withMost, ...withWorkloads])].filter((name) => !others.has(name));
+}
+
+/** Whether an object is a workload other than a Job. */
+export function runsPods(manifest: ManifestObject): boolean {
+  return isLongRunning(groupVersionKindOf(manifest));
 }
