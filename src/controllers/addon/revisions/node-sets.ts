@@ -99,9 +99,15 @@ export class NodeSets {
     ]);
     const revisions = stored.map((each) => ({ ...each, digest: (each.source ?? each).digest }));
     this.#known = appended(knownIn(own), [...revisions.map(({ digest }) => digest), ...this.#known]);
-    // Leave out the nodes that have the same directory as this one: they cannot be ahead of it.
-    const same = this.#ports.digests.ofFiles(snapshot, desired, this.#ports.evidence.mounts);
-    const noted = new Map(Object.entries(own?.data ?? {}).filter(([name, digest]) => name !== node && digest !== same));
+    // Leave out the nodes that have the same directory as this one: they cannot be ahead of it. Compare the files too,
+    // because a follower may not know the alias of a package's input digest yet (see `withAlias`).
+    const [same, files] = [
+      this.#ports.digests.ofFiles(snapshot, desired, this.#ports.evidence.mounts),
+      filesOf(snapshot.snapshot),
+    ];
+    const isOther = ([name, digest]: readonly [string, string]): boolean =>
+      name !== node && digest !== same && (files === undefined || notedFiles(own, name) !== files);
+    const noted = new Map(Object.entries(own?.data ?? {}).filter(isOther));
     const lagWith = async (directory: Digest): Promise<Lag | undefined> => {
       const unrecorded = this.#ports.unrecorded();
       const lag = lagOf({ node, directory, revisions, noted, expired: knownIn(own), unrecorded });
@@ -112,7 +118,7 @@ export class NodeSets {
     // Changing the environment, the default namespace or a decryption key gives the same files a new digest, so outdated
     // files would look new. If the files themselves are unchanged, first check for a lag with this node's recorded digest
     // (`entry`). If the node lags, it keeps that digest until its files change.
-    const [entry = NOTHING, files] = [own?.data[node], filesOf(snapshot.snapshot)];
+    const entry = own?.data[node] ?? NOTHING;
     const isEntryValid = entry !== NOTHING && entry !== same && isSameFiles(notedFiles(own, node), files);
     const former = isEntryValid ? await lagWith(entry) : undefined;
     const compared = noted.size === 0 ? [] : revisions;
