@@ -207,6 +207,19 @@ async function savePlan(world: World, machine: Machine): Promise<{ path: string;
   return code <= 1 ? { path, plan: JSON.parse(out) } : undefined;
 }
 
+function isRevert({ sources, published, source }: Simulation): boolean {
+  const earlier = [...sources.slice(0, -1), ...[...published].filter((each) => each !== source)];
+  return earlier.some((each) => isSameSource(each, source));
+}
+
+/**
+ * Whether the change is a revert while a node is down. Only a daemon that is already leading recognizes such a revert. To
+ * any other process the reverted files look outdated, because the node that is down still has the newer files.
+ */
+function needsRunningLeader(simulation: Simulation): boolean {
+  return isRevert(simulation) && simulation.disturbed.nodes.some(({ isDown }) => isDown);
+}
+
 /**
  * Returns a function that delivers the next source change to the disturbed run in an unusual way, for example with a
  * renamed folder. `how` selects the way.
@@ -219,6 +232,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
   if (how === "skipped-release") return () => afterSkippedRelease(simulation);
   if (how === "kill")
     return async () => {
+      if (needsRunningLeader(simulation)) return simulation.publish(world);
       let left = 1 + n * 2 + (Math.floor(machine.now()) % 2);
       const until = machine.now() + 3_000;
       world.onWrite = (node) => {
@@ -258,13 +272,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     };
   return async () => {
     const up = world.nodes.filter(({ isDown }) => !isDown);
-    // If the change is a revert and a node is down, deliver it to running daemons instead of using `keelson apply`. Keelson
-    // recognizes a revert only if a daemon sees it happen. Otherwise the reverted files look outdated, because the node that
-    // is down still has the newer files.
-    const { sources, published, source } = simulation;
-    const earlier = [...sources.slice(0, -1), ...[...published].filter((each) => each !== source)];
-    const isRevert = earlier.some((each) => isSameSource(each, source));
-    if (isRevert && up.length < world.nodes.length) return simulation.publish(world);
+    if (needsRunningLeader(simulation)) return simulation.publish(world);
     await Promise.all(up.map((node) => world.stop(node)));
     await simulation.publish(world);
     const saved = how === "saved-plan" ? await savePlan(world, machine) : undefined;
@@ -279,7 +287,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     // `keelson apply` may reject the reverted files as outdated, because the ConfigMap `keelson-nodes` still lists the newer
     // files for the stopped daemons. If so, wait for the restarted leader to apply the revert instead. The leader first
     // checks twice that no node has the newer files.
-    if (isRevert && err.includes("upgrade this node")) await machine.sleep(LAG_ENDS_MS);
+    if (isRevert(simulation) && err.includes("upgrade this node")) await machine.sleep(LAG_ENDS_MS);
   };
 }
 
