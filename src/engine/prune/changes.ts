@@ -13,9 +13,10 @@ export interface ChangesState {
   readonly unapplied: readonly (readonly [key: string, digest: Digest, change: number])[];
   /**
    * For each entry of `unapplied`, in the same order: its add-on, and the ids of the source changes whose prunes wait for
-   * that entry. The ids include every change to the add-on since it was last fully applied.
+   * that entry. The ids include every change to the add-on since it was last fully applied. If they include other
+   * changes too, `edits` has only the add-on's own.
    */
-  readonly joined?: readonly (readonly [addon: string, changes: readonly number[]])[];
+  readonly joined?: readonly (readonly [addon: string, changes: readonly number[], edits?: readonly number[]])[];
 }
 
 /** A version of an object or package that is not applied yet. */
@@ -30,7 +31,10 @@ type Inputs = Pick<DesiredSet, "policies" | "objects" | "delayed">;
 /** A version that an earlier source change introduced and that is still not applied. */
 interface Earlier extends Omit<Version, "key"> {
   readonly change: number;
+  /** The changes whose prunes wait for it. */
   readonly joined: readonly number[];
+  /** The changes that edited its add-on since that was last fully applied. */
+  readonly edits: readonly number[];
 }
 
 /**
@@ -54,7 +58,7 @@ export class Changes {
   #current = 0;
   #begun: ChangesState | undefined;
   #earlier: ReadonlyMap<string, Earlier> = new Map();
-  #byAddon: ReadonlyMap<string | undefined, readonly number[]> = new Map();
+  #byAddon: ReadonlyMap<string | undefined, Pick<Earlier, "joined" | "edits">> = new Map();
   /**
    * For each removed object that a rollback restored: the ids of the source changes that had removed it. When the rollback
    * ends, the object counts as removed by those changes again.
@@ -81,16 +85,28 @@ export class Changes {
     this.#inventory.setChanges(byKey);
     this.#restored = byKey;
     const removing = removed.map(([change]) => change);
-    const [earlier, byAddon] = [new Map<string, Earlier>(), new Map<string | undefined, readonly number[]>()];
+    const [earlier, byAddon] = [
+      new Map<string, Earlier>(),
+      new Map<string | undefined, Pick<Earlier, "joined" | "edits">>(),
+    ];
     for (const [at, [key, digest, change]] of unapplied.entries()) {
       // Earlier Keelson releases did not store `joined`. Fall back to their behaviour: an unapplied version delays the
       // removals of its own change and of all earlier changes.
-      const [addon, changes] = joined?.[at] ?? ["", [change, ...removing.filter((each) => each < change)]];
-      earlier.set(key, { digest, change, addon: addon || undefined, joined: changes });
-      if (addon !== "") byAddon.set(addon, union(byAddon.get(addon) ?? [], changes));
+      const [addon, changes, edits = changes] = joined?.[at] ?? [
+        "",
+        [change, ...removing.filter((each) => each < change)],
+      ];
+      earlier.set(key, { digest, change, addon: addon || undefined, joined: changes, edits });
+      const own = byAddon.get(addon);
+      if (addon !== "")
+        byAddon.set(addon, { joined: union(own?.joined ?? [], changes), edits: union(own?.edits ?? [], edits) });
     }
     [this.#begun, this.#earlier, this.#byAddon] = [state, earlier, byAddon];
-    const numbers = [...removing, ...unapplied.map(([, , change]) => change), ...[...byAddon.values()].flat()];
+    const numbers = [
+      ...removing,
+      ...unapplied.map(([, , change]) => change),
+      ...[...byAddon.values()].flatMap((each) => each.joined),
+    ];
     this.#current = numbers.reduce((a, b) => Math.max(a, b), 0) + 1;
     this.#hidden = [];
     this.takeInputs(this.#inputs);
@@ -142,7 +158,7 @@ export class Changes {
   }
 
   #waitingIn(addon = ""): readonly number[] {
-    return this.#earlier.get(packageKey(addon))?.joined ?? [];
+    return this.#earlier.get(packageKey(addon))?.edits ?? [];
   }
 
   /** The objects that a rollback has brought back. */
@@ -185,12 +201,17 @@ export class Changes {
    * before the edit keep waiting.
    */
   joinedBy(version: Version): readonly number[] {
+    return this.#changesOf(version, "joined", [this.#current, ...this.#replaced, ...this.#hidden]);
+  }
+
+  /** A list of an earlier version. For a version of the current change, `current` is added to the lists of its add-on. */
+  #changesOf(version: Version, list: "joined" | "edits", current: readonly number[]): readonly number[] {
     const earlier = this.#earlierOf(version);
-    if (earlier !== undefined) return earlier.joined;
-    const known = this.#earlier.get(version.key);
+    if (earlier !== undefined) return earlier[list];
+    const known = [this.#earlier.get(version.key), this.#byAddon.get(version.addon)];
     return union(
-      [this.#current, ...this.#replaced, ...this.#hidden],
-      [...(known?.joined ?? []), ...(this.#byAddon.get(version.addon) ?? [])],
+      current,
+      known.flatMap((each) => each?.[list] ?? []),
     );
   }
 
@@ -224,10 +245,18 @@ export class Changes {
         if (groups.get(change)?.push(key) === undefined) groups.set(change, [key]);
     if (isOpen && groups.has(this.#current)) return this.#begun;
     const sorted = unapplied.toSorted((a, b) => compareText(a.key, b.key));
+    const listsOf = (version: Version): NonNullable<ChangesState["joined"]>[number] => {
+      const [addon, joined, edits] = [
+        version.addon ?? "",
+        this.joinedBy(version),
+        this.#changesOf(version, "edits", [this.#current]),
+      ];
+      return edits.length === joined.length ? [addon, joined] : [addon, joined, edits];
+    };
     return {
       removed: [...groups].sort(([a], [b]) => b - a),
       unapplied: sorted.map((each) => [each.key, each.digest, this.thatBrought(each)]),
-      ...(sorted.length > 0 && { joined: sorted.map((each) => [each.addon ?? "", this.joinedBy(each)]) }),
+      ...(sorted.length > 0 && { joined: sorted.map(listsOf) }),
     };
   }
 }

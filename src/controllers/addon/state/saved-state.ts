@@ -215,7 +215,11 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
     v.object({
       removed: v.array(v.tuple([INTEGER, TEXTS])),
       unapplied: v.array(v.tuple([v.string(), v.string(), INTEGER])),
-      joined: v.exactOptional(v.array(v.tuple([v.string(), v.array(INTEGER)]))),
+      joined: v.exactOptional(
+        v.array(
+          v.union([v.tuple([v.string(), v.array(INTEGER), v.array(INTEGER)]), v.tuple([v.string(), v.array(INTEGER)])]),
+        ),
+      ),
     }),
   ),
   finished: v.exactOptional(v.array(v.object({ key: v.string(), digest: v.string(), expires: INTEGER }))),
