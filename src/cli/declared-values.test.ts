@@ -28,16 +28,15 @@ async function installed(reference = "") {
 
 describe.skipIf(LACKS_PROGRAMS)("a chart whose valuesFrom object is in the source", { timeout: 60_000 }, () => {
   it.each([
-    { what: "does not parse", text: site("two").replace("data: {", "data: {[") },
-    { what: "is empty", text: "" },
-    { what: "is removed", text: undefined },
-  ])("is not upgraded with the old values while that file $what", async ({ text }) => {
-    const { root, run, write, data } = await installed();
-    rmSync(join(root, "site.yaml"));
-    write({ ...chart("2.0.0"), ...(text !== undefined && { "site.yaml": text }) });
+    { what: "does not parse", text: site("two").replace("data: {", "data: {["), reference: "" },
+    { what: "is empty", text: "", reference: "" },
+    { what: "is empty, even if the object is optional", text: "", reference: ", optional: true" },
+  ])("is not upgraded with the old values while that file $what", async ({ text, reference }) => {
+    const { run, write, data } = await installed(reference);
+    write({ ...chart("2.0.0"), "site.yaml": text });
 
     for (const command of ["plan", "apply"])
-      expect((await run(`${command} DIR`)).out).toMatch(/Problems:.*site is no longer declared/s);
+      expect((await run(`${command} DIR`)).out).toMatch(/Problems:.*site cannot be read: site.yaml declared it/s);
     expect(await data("app")).toEqual({ v: "1.0.0-one" });
 
     write({ "site.yaml": site("two") });
@@ -88,6 +87,15 @@ describe.skipIf(LACKS_PROGRAMS)("a chart whose valuesFrom object is in the sourc
 
     await run("apply DIR");
 
+    expect(await data("app")).toEqual({ v: "2.0.0-one" });
+  });
+
+  it("takes over that object if it moves into the chart", async () => {
+    const { root, run, write, data } = await installed();
+    rmSync(join(root, "site.yaml"));
+    write({ ...chart("2.0.0"), "app/chart/templates/site.yaml": site("one") });
+
+    expect((await run("apply DIR")).code).toBe(0);
     expect(await data("app")).toEqual({ v: "2.0.0-one" });
   });
 

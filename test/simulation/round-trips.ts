@@ -40,7 +40,7 @@ async function emptyFile(simulation: Simulation, addon: Addon, how: string): Pro
 
 /**
  * Upgrades a chart and changes its values in one change. In the disturbed run, the values are in a ConfigMap whose file is
- * at first unreadable, empty or missing. The new chart must not be rendered with the old values.
+ * at first unreadable or empty. The new chart must not be rendered with the old values.
  */
 async function upgradeWithoutValues(simulation: Simulation, addon: Addon, how: string): Promise<void> {
   if (!isIdle(simulation)) return;
@@ -51,8 +51,7 @@ async function upgradeWithoutValues(simulation: Simulation, addon: Addon, how: s
   simulation.delivery = async () => {
     await disturbed.storeValues(disturbed.commit(addons, simulation.source));
     const path = `addons/values-of-${addon.id}.yaml`;
-    const { [path]: _, ...files } = disturbed.checkout.files;
-    disturbed.deliver(how === "missing" ? files : { ...files, [path]: how === "empty" ? "" : "typo: [\n" });
+    disturbed.deliver({ ...disturbed.checkout.files, [path]: how === "empty" ? "" : "typo: [\n" });
     await machine.sleep(9_000);
     disturbed.deliver();
   };
@@ -235,7 +234,7 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
   "upgrade-without-values": {
     law: "Undo",
     weight: 1,
-    variants: ["unreadable", "empty", "missing"],
+    variants: ["unreadable", "empty"],
     fits: ({ kind }) => kind === "chart",
     play: (simulation, addon, { how }) => upgradeWithoutValues(simulation, addon, how!),
   },

@@ -257,6 +257,7 @@ export class SetParts {
     return new Packages({
       ...this.#ports,
       store: this.renders,
+      evidence: this.evidence,
       revisions: revisions?.limit ? this.store : undefined,
       signal: this.#context.signal,
       note: this.#context.note,

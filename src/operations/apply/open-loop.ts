@@ -254,7 +254,7 @@ export async function openLoop(
 
 /**
  * Passes the stored renders to the engine. If a chart uses `valuesFrom`, also reads the cluster: its values depend on
- * whether those objects are paused or removed.
+ * whether those objects are paused, or hidden by an error.
  */
 async function declareForPreview({ pipeline, packages, engine }: SetParts, signal: AbortSignal): Promise<void> {
   await pipeline.update();

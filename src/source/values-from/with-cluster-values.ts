@@ -9,9 +9,7 @@ import { type Target, valueIn, withTarget } from "./target-path.ts";
 /** The result of reading a ConfigMap or Secret. */
 export type ValuesObject =
   | { readonly kind: "found"; readonly data: ReadonlyMap<string, string> }
-  /** `isRemoved`: it still exists, but the source has stopped declaring it, so its data may be outdated. */
-  | { readonly kind: "missing"; readonly isRemoved?: boolean }
-  | { readonly kind: "rejected" }
+  | { readonly kind: "missing" }
   | { readonly kind: "unreadable"; readonly message: string };
 
 /**
@@ -141,16 +139,14 @@ function readReference(
   last: OptionalValues,
 ): { readonly key: string; readonly text: string; readonly isKept: boolean } | string | undefined {
   if (object.kind === "unreadable") return `cannot be read: ${object.message}`;
-  if (object.kind === "rejected") return "could not be applied: see keelson status";
   const key = `${kind}/${name}/${valuesKey}`;
   const current = object.kind === "found" ? object.data.get(valuesKey) : undefined;
   const text = current ?? (optional === true ? last[key] : undefined);
   if (text !== undefined) return { key, text, isKept: current === undefined };
   if (optional === true) return undefined;
-  if (object.kind === "found") return `has no key ${valuesKey}: add it, or correct valuesKey`;
-  return object.isRemoved === true
-    ? "is no longer declared: fix or restore its file"
-    : "does not exist: create it, or set optional: true to render the chart without its values";
+  return object.kind === "missing"
+    ? "does not exist: create it, or set optional: true to render the chart without its values"
+    : `has no key ${valuesKey}: add it, or correct valuesKey`;
 }
 
 /** Parses the text of one `valuesFrom` reference into chart values. Returns an error message if the text cannot be used. */

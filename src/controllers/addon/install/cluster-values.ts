@@ -1,9 +1,10 @@
 import { type Clock, linkedController, throwIfAborted, waitFor, withTimeout } from "../../../async/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import { type ApiResource, defineResource, type KubeReader, Reflector } from "../../../kube/index.ts";
-import { isJsonObject, type KubeObject, parseJson, refKey } from "../../../object/index.ts";
+import { isJsonObject, type KubeObject, type ObjectRef, parseJson, refKey } from "../../../object/index.ts";
 import type { FoundPackage, OptionalValues, ValuesObject, ValuesReference } from "../../../source/index.ts";
 import { referencesOf, withClusterValues } from "../../../source/index.ts";
+import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { SYSTEM_NAMESPACE } from "../state/identity.ts";
 import type { LiveObjects } from "./live-objects.ts";
 import { identified } from "./record-sync.ts";
@@ -14,7 +15,8 @@ export interface ClusterValuesPorts {
   readonly clock: Clock;
   /** Whether Keelson reconciles once and exits. If so, each object is read once, which needs no permission to watch. */
   readonly isSinglePass: boolean;
-  readonly live: Pick<LiveObjects, "desired" | "faultOf">;
+  readonly live: Pick<LiveObjects, "desired">;
+  readonly evidence: Pick<DirectoryEvidence, "fileOf" | "invalidFiles">;
   readonly onChange: () => void;
   /** Ends all watches. */
   readonly signal: AbortSignal;
@@ -22,14 +24,12 @@ export interface ClusterValuesPorts {
 
 interface Followed {
   object: ValuesObject;
-  /** The result of the last {@link ClusterValues.checkFaults}. */
-  fault?: ReturnType<LiveObjects["faultOf"]>;
   readonly stop: () => void;
 }
 
 interface Resolved {
   readonly last: unknown;
-  /** The digests of the `valuesFrom` objects that have a manifest in this add-on set. */
+  /** For each `valuesFrom` object of this add-on set: the digest of its manifest, or the invalid file that hides it. */
   readonly declared: string;
   readonly result: FoundPackage;
 }
@@ -54,7 +54,7 @@ export class ClusterValues {
   resolve(found: FoundPackage, last: OptionalValues | undefined): FoundPackage {
     const known = this.#resolved.get(found);
     const declared = referencesOf(found)
-      .map((each) => this.#declared(each)?.digest)
+      .map((each) => this.#declared(each)?.digest ?? this.#hidingFile(each))
       .join();
     if (known !== undefined && known.last === last && known.declared === declared) return known.result;
     const resolved = withClusterValues(found, (each) => this.#objectOf(each), last);
@@ -75,20 +75,6 @@ export class ClusterValues {
       await waitFor(Promise.all(reads), withTimeout(signal, READ_WITHIN_MS)).catch(() => throwIfAborted(signal));
   }
 
-  /**
-   * Asks the engine which objects are removed or rejected, and reports any change. {@link resolve} must not do that itself,
-   * because the prune rules call it, and the engine's answer runs those rules.
-   */
-  checkFaults(): void {
-    for (const [key, followed] of this.#followed) {
-      const fault = this.#ports.live.faultOf(key);
-      if (fault === followed.fault) continue;
-      followed.fault = fault;
-      this.#resolved = new WeakMap();
-      this.#ports.onChange();
-    }
-  }
-
   /** Stops watching the objects that these packages do not refer to. */
   keepOnly(packages: readonly FoundPackage[]): void {
     const wanted = new Set(packages.flatMap(referencesOf).map(keyOf));
@@ -98,13 +84,14 @@ export class ClusterValues {
   /**
    * Returns the data of a `valuesFrom` object. If this add-on set has a manifest for the object, the manifest's data takes
    * precedence. The live object is less reliable: it may have drifted, or may still have the values from a rollback that has
-   * ended. If that manifest is rejected or gone, neither is used: the chart would be upgraded with values that are not meant
-   * for it.
+   * ended. Nor is it used while an error hides the manifest, which may have new values for a new chart.
    */
   #objectOf(reference: ValuesReference): ValuesObject {
-    const { object: live = NOT_READ, fault } = this.#followed.get(keyOf(reference)) ?? {};
+    const live = this.#followed.get(keyOf(reference))?.object ?? NOT_READ;
     const declared = this.#declared(reference);
-    if (fault !== undefined) return fault === "rejected" ? { kind: fault } : { kind: "missing", isRemoved: true };
+    const file = declared === undefined && live.kind === "found" ? this.#hidingFile(reference) : undefined;
+    if (file !== undefined)
+      return { kind: "unreadable", message: `${file} declared it, and is now empty or has an error: fix that file` };
     if (declared === undefined || live.kind === "unreadable") return live;
     if (declared.mode !== "Reconcile" && (declared.mode !== "EnsureExists" || live.kind === "found")) return live;
     const { initial, body } = declared.manifest;
@@ -113,7 +100,14 @@ export class ClusterValues {
   }
 
   #declared(reference: ValuesReference): ReturnType<LiveObjects["desired"]> {
-    return this.#ports.live.desired(keyOf(reference));
+    return this.#ports.live.desired(refKey(refOf(reference)));
+  }
+
+  /** The file that last declared an object, if the object is missing from the source and that file is invalid. */
+  #hidingFile(reference: ValuesReference): string | undefined {
+    const { evidence } = this.#ports;
+    const file = evidence.fileOf(refOf(reference));
+    return file !== undefined && evidence.invalidFiles.has(file) ? file : undefined;
   }
 
   #start(reference: ValuesReference): Promise<void> {
@@ -157,8 +151,12 @@ export class ClusterValues {
   }
 }
 
+function refOf({ kind, name }: ValuesReference): ObjectRef {
+  return { group: "", kind, namespace: SYSTEM_NAMESPACE, name };
+}
+
 function keyOf({ kind, name }: ValuesReference): string {
-  return refKey({ group: "", kind, namespace: SYSTEM_NAMESPACE, name });
+  return `${kind}/${name}`;
 }
 
 function resourceOf({ kind }: ValuesReference): ApiResource {

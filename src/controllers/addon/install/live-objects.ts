@@ -16,9 +16,6 @@ import { holdsData, type ObjectRef, refKey } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import type { Decided } from "../versions/desired.ts";
 
-/** The prune rules which find that an error in the source may hide an object's manifest. */
-const HIDING_RULES = ["mentioned", "unresolved", "doubtful-source"];
-
 /** Queries about a package's objects. They read the engine's state and send no requests. */
 export interface LiveObjects {
   /** Whether the package has a live object of a kind that an uninstall would delete. */
@@ -31,12 +28,6 @@ export interface LiveObjects {
   isPaused(name: string): boolean;
   /** The desired version of an object, unless a pause keeps it from being applied. */
   desired(key: string): DesiredObject | undefined;
-  /**
-   * Why the object in the cluster is not what the source asks for; undefined if it is, or soon will be.
-   * - `removed`: the source no longer declares it. It is about to be pruned, or an error hides its manifest.
-   * - `rejected`: its new manifest could not be applied.
-   */
-  faultOf(key: string): "removed" | "rejected" | undefined;
   /**
    * Whether the hooks in `run` can start, because the objects that they need are applied. Those objects need not be ready:
    * some become ready only after the hooks have run.
@@ -95,12 +86,6 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       const desired = engine.desired.objects.get(key);
       const isPaused = desired !== undefined && engine.isAddonPaused(addonOf(desired.manifest));
       return isPaused || engine.object(key)?.decision.kind === "paused" ? undefined : desired;
-    },
-    faultOf(key) {
-      const [{ desired, live } = {}, status] = [engine.object(key), engine.statusOfObject(key)];
-      if (desired !== undefined)
-        return status.kind === "failed" && live?.applied !== desired.digest ? "rejected" : undefined;
-      return isLeaving(status) ? "removed" : undefined;
     },
     isReadyFor: (name, run) =>
       enforced()?.directory.packages.find((each) => each.name === name)?.stage === stageOf(run) &&
@@ -166,15 +151,6 @@ function isDone({ key, desired, live, decision, failure }: ObjectRow, { event }:
   // previous render must not block the upgrade that fixes it.
   const isStuck = failure !== undefined || decision.kind === "blocked" || decision.kind === "paused";
   return isStuck && event.startsWith("pre-") && !isFromCrds(desired.manifest);
-}
-
-/** Whether an object that is not desired is on its way to being deleted, or may be missing from the source by accident. */
-function isLeaving(status: ObjectStatus): boolean {
-  if (status.kind === "pending") return status.step?.kind === "delete";
-  if (status.kind !== "waiting" && status.kind !== "kept") return false;
-  const { findings = [] } = status;
-  const isHidden = findings.some(({ rule, doubt }) => doubt === "first" && HIDING_RULES.includes(rule));
-  return isHidden || findings.every(({ effect }) => effect === "wait");
 }
 
 function staysForNow(status: ObjectStatus): boolean {

@@ -32,7 +32,7 @@ import { hookKey, hookRefs, isFromProgram, latestOf } from "./records.ts";
 const RETRY = { baseMs: 1_000, maxMs: 60_000 } as const;
 
 /** The dependencies of {@link Packages}. */
-export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "signal"> {
+export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "signal" | "evidence"> {
   readonly store: RenderStore;
   readonly revisions: InstallerPorts["revisions"];
   readonly names: SetNames;
@@ -226,7 +226,6 @@ export class Packages {
   async preview(term: Term, declare: () => Promise<void>): Promise<void> {
     await Promise.all(this.#active.map((installer) => installer.previewVerification(term)));
     await declare();
-    this.#values.checkFaults();
     await Promise.all(this.#active.map((installer) => installer.preview(term)));
     this.#isPreview = true;
   }
@@ -246,7 +245,6 @@ export class Packages {
     this.#term = term.signal;
     // Remove the listener limit, because each running step listens to this signal.
     setMaxListeners(0, term.signal);
-    this.#values.checkFaults();
     const chosen = this.#active.filter(({ step }) => step !== undefined && (kinds?.includes(step.kind) ?? true));
     return chosen.map((installer) => installer.advance(term));
   }
