@@ -26,7 +26,8 @@ export function currentTargets({ target, objects: paused, others }: Pause, objec
   if (byName.has(targetId(target))) return [target];
   const moved = all.flatMap(({ key, manifest }) => (wasPaused.has(key) ? manifest : []));
   const former = { size: paused.length, moved, others: new Set(others) };
-  const names = new Set(successorsOf(former, (each) => nameOf(target, each)));
+  // Without `others`, an add-on that already ran could be taken for a successor.
+  const names = new Set(others && successorsOf(former, (each) => nameOf(target, each)));
   for (const [name, keys] of byName)
     if (2 * keys.filter((key) => wasPaused.has(key)).length > Math.min(keys.length, MAX_LISTED)) names.add(name);
   if (names.size === 0) return [target];
