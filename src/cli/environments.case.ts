@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { basename, join } from "node:path";
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished, vi } from "vitest";
 import { CONFIG_MAPS } from "../controllers/addon/index.ts";
 import { silentLogger } from "../log/index.ts";
 import { fieldOf } from "../object/index.ts";
@@ -117,4 +117,21 @@ export async function chartRepository(
   };
   publish(...versions);
   return { url, publish, close };
+}
+
+/** Runs the daemon on a cluster until the test ends. The returned function stops it earlier. */
+export async function startDaemon({ client, environment, run }: Cluster): Promise<() => Promise<unknown>> {
+  // The daemon waits for this ServiceAccount at its start.
+  const body = JSON.stringify({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } });
+  await client.raw("POST", "/api/v1/namespaces/kube-system/serviceaccounts", { body });
+  const controller = new AbortController();
+  const args = ["run", "--leader-elect=false", "--http-address=127.0.0.1:0"];
+  const daemon = runCli(args, { operations, environment, signal: controller.signal });
+  const stop = (): Promise<unknown> => {
+    controller.abort();
+    return daemon;
+  };
+  onTestFinished(async () => void (await stop()));
+  await vi.waitFor(async () => expect((await run("status")).out).not.toContain("single apply"), 30_000);
+  return stop;
 }

@@ -3,9 +3,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { RevisionStore } from "../history/index.ts";
-import { type Cluster, cluster } from "./environments.case.ts";
-import * as operations from "./operations.ts";
-import { runCli } from "./test-host.case.ts";
+import { type Cluster, cluster, startDaemon } from "./environments.case.ts";
 
 const metadata = (name: string, mode = "Reconcile", annotations = "") =>
   `metadata: {name: ${name}, namespace: default, labels: {addonmanager.kubernetes.io/mode: ${mode}}, annotations: {${annotations}}}`;
@@ -133,20 +131,14 @@ it.each([
   { outcome: "is rolled back keeps", added: deployment("unready"), expected: { v: "x" } },
   { outcome: "becomes healthy prunes", added: "", expected: undefined },
 ])("an upgrade that renames its add-on and $outcome what it removed", { timeout: 60_000 }, async (row) => {
-  const { root, run, write, client, data, environment } = await withAutomaticRollback();
+  const made = await withAutomaticRollback();
+  const { root, run, write, client, data } = made;
   const named = (name: string): string => map("x").replace("name: app", `name: ${name}`);
   write({ "db.yaml": map("one") + named("kept") + named("old") });
   await run("apply DIR --wait --timeout 15s");
   const old = () => client.raw("GET", "/api/v1/namespaces/default/configmaps/old").then(({ body }) => body, String);
   const before = await old();
-  // The daemon waits for this ServiceAccount at its start.
-  const body = JSON.stringify({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } });
-  await client.raw("POST", "/api/v1/namespaces/kube-system/serviceaccounts", { body });
-  const stop = new AbortController();
-  onTestFinished(() => stop.abort());
-  const args = ["run", "--leader-elect=false", "--http-address=127.0.0.1:0"];
-  const daemon = runCli(args, { operations, environment, signal: stop.signal });
-  await vi.waitFor(async () => expect((await run("status")).out).not.toContain("single apply"), 30_000);
+  const stopDaemon = await startDaemon(made);
   // Slow down the read that detects the rename, so that a prune could overtake it.
   const { members } = RevisionStore.prototype;
   const spy = vi.spyOn(RevisionStore.prototype, "members").mockImplementation(async function (this: never, ...args) {
@@ -160,8 +152,7 @@ it.each([
 
   await vi.waitFor(async () => expect((await run("status")).out).toMatch(/rolled back;|pg.yaml .* ready/), 30_000);
   await vi.waitFor(async () => expect(await data("old")).toEqual(row.expected), 15_000);
-  stop.abort();
-  await daemon;
+  await stopDaemon();
 
   expect((await old()) === before).toBe(row.expected !== undefined);
 });

@@ -59,14 +59,15 @@ export class PruneMemory {
     if (this.#beginsChange(desired)) changes.begin(changes.state(removed, this.#unapplied()));
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired);
-    // A new error reveals no removal: only the end of an error does. The key of an error changes when its file is edited.
     const errors = new Set(desired.broken);
+    // The key of an error changes when its file is edited. A new error matters only if it may replace an empty file.
     const hasErrorEnded = this.#errors?.some((each) => !errors.has(each)) ?? true;
+    const isHidingAgain = this.#doubted.size > 0 && errors.size !== this.#errors?.length;
     // An empty file is not an error, but it also makes objects look removed. `unhidden` lists the objects that seemed to be
     // missing by accident until this desired set, for example because their file was empty and has content again.
     const unhidden = [...this.#doubted].filter((key) => !this.#isDoubted(key));
     for (const key of unhidden) this.#doubted.delete(key);
-    if (hasErrorEnded || unhidden.length > 0) changes.includeHidden(removed);
+    if (hasErrorEnded || isHidingAgain || unhidden.length > 0) changes.includeHidden(removed);
     this.#errors = [...errors];
     this.#suspended = isIgnored(desired) ? this.#unapplied() : [];
     // If there is a `source`, do not pass its errors to the inventory. The source itself tracks which objects may be missing
