@@ -14,6 +14,9 @@ const claim = (mode?: string, annotations?: string) =>
 const deployment = (tag: string, minReadySeconds = 0) =>
   `---\n{apiVersion: apps/v1, kind: Deployment, ${metadata("app")}, spec: {minReadySeconds: ${minReadySeconds}, selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: "example.test/a:${tag}"}]}}}}\n`;
 
+const PACKAGE =
+  "{apiVersion: keelson.dev/v1alpha1, kind: Addon, metadata: {name: p, namespace: default}, spec: {manifests: [m.yaml]}}";
+
 /** Applies each text in turn as the add-on `db.yaml`. */
 async function applied(...versions: string[]) {
   const made = await cluster({});
@@ -248,10 +251,26 @@ it("applies no earlier rejected version that returns with an object in a package
     await run("apply DIR --wait --timeout 15s");
   }
 
-  const descriptor =
-    "{apiVersion: keelson.dev/v1alpha1, kind: Addon, metadata: {name: p, namespace: default}, spec: {manifests: [m.yaml]}}";
-  write({ "db.yaml": map("two") + deployment("2", -1), "p/m.yaml": extra, "p/keelson.yaml": descriptor });
+  write({ "db.yaml": map("two") + deployment("2", -1), "p/m.yaml": extra, "p/keelson.yaml": PACKAGE });
   await run("apply DIR");
 
   expect(await data("app")).toEqual({ v: "one" });
+});
+
+it("keeps a rejected version blocked when its file becomes a package", { timeout: 60_000 }, async () => {
+  const { root, run, write, data } = await withAutomaticRollback();
+  const broken = map("two") + deployment("2", -1);
+  for (const text of [map("one"), broken]) {
+    write({ "db.yaml": text });
+    await run("apply DIR --wait --timeout 15s");
+  }
+
+  rmSync(join(root, "db.yaml"));
+  write({ "p/m.yaml": broken, "p/keelson.yaml": PACKAGE });
+  await run("apply DIR");
+  expect(await data("app")).toEqual({ v: "one" });
+
+  write({ "p/m.yaml": map("three") });
+  await run("apply DIR");
+  expect(await data("app")).toEqual({ v: "three" });
 });

@@ -73,7 +73,7 @@ export interface Rejections {
   readonly versions?: readonly string[];
   /** The object digests of rejected versions that became healthy later. `keelson rollback ADDON` does not skip them. */
   readonly recovered?: readonly string[];
-  /** For the last few rejected versions of add-ons other than charts: the shortened digest of each object. */
+  /** For the last few rejected versions of add-ons other than charts: a short digest of each object's content. */
   readonly members?: readonly (readonly string[])[];
 }
 

@@ -15,7 +15,8 @@ const WAITS = { rejected: "waiting", dependency: "waiting", pause: "paused", orp
 export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves: Moves): Candidate {
   const { addon = "", pin, rejected } = record;
   const successor = packageSucceeding(addon, moves);
-  if (successor !== undefined) return candidateOf({ ...record, addon: successor }, directory, new Map());
+  if (successor !== undefined)
+    return { ...candidateOf({ ...record, addon: successor }, directory, new Map()), isRepackaged: true };
   const view = directory.packages.find(({ name }) => name === addon);
   const progress = {
     ...progressOf(view),

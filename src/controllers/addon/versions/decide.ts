@@ -60,6 +60,8 @@ export interface Candidate {
   readonly filesKey?: Digest | undefined;
   /** The package is missing from the source but is not uninstalled yet, so it may return. */
   readonly isAway?: boolean | undefined;
+  /** True if the rolled-back add-on has become a package with another name, which changes all of its digests. */
+  readonly isRepackaged?: boolean;
   /** True if the add-on is a chart or kustomization that a user has paused. */
   readonly isPaused?: boolean | undefined;
 }
@@ -83,9 +85,9 @@ interface CandidateDigests {
    */
   readonly render?: Digest | undefined;
   /**
-   * Used to detect that objects have only moved between add-ons; undefined for a chart. `members` has the shortened digest
-   * of each object. An object's digest changes when it moves into or out of a package, so such objects are counted in
-   * `moved` instead.
+   * Used to detect that objects have only moved between add-ons; undefined for a chart. `members` has a short digest of
+   * each object's content. An object usually loses its mode label when it moves into a package, so such objects are counted
+   * in `moved` instead.
    */
   readonly objects?: { readonly members: readonly string[]; readonly moved: number } | undefined;
 }
@@ -224,21 +226,22 @@ function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick
 }
 
 /** Whether the source differs from one of the rejected versions only in that objects have moved to other add-ons. */
-function hasOnlyMoved(rejected: Rejections["members"] = [], { objects }: CandidateDigests): boolean {
-  const { members = [], moved = 0 } = objects ?? {};
+function hasOnlyMoved(rejected: Rejections["members"] = [], { digests, isRepackaged }: Candidate): boolean {
+  const { members = [], moved = 0 } = digests?.objects ?? {};
   const isSame = (before: readonly string[]): boolean =>
     members.length + moved === before.length && members.every((each) => before.includes(each));
-  return moved > 0 && rejected.some(isSame);
+  return (moved > 0 || (isRepackaged === true && members.length > 0)) && rejected.some(isSame);
 }
 
 /**
  * Whether the source's version is one that was rolled back automatically. False if a user retried that version with
  * `keelson resume` and it then became healthy.
  */
-function isRejectedIn({ pin, rejected, resumed = [], healthy, members }: AddonRecord, { digests }: Candidate): boolean {
+function isRejectedIn({ pin, rejected, resumed = [], healthy, members }: AddonRecord, candidate: Candidate): boolean {
+  const { digests } = candidate;
   if (digests === undefined || digests.version === healthy) return false;
   const isIt = (each: Digest): boolean => [digests.input, digests.declared, digests.render].includes(each);
-  if (pin?.rejected !== undefined) return pin.rejected.some(isIt) || hasOnlyMoved(members, digests);
+  if (pin?.rejected !== undefined) return pin.rejected.some(isIt) || hasOnlyMoved(members, candidate);
   return rejected.some(isIt) && !resumed.includes(digests.key ?? "");
 }
 

@@ -1,7 +1,7 @@
 // Computes the digests that identify an add-on's version. They are stored in the cluster, and used to detect an upgrade, or
 // a retry after a rollback. Pure.
 import type { Declared } from "../../../engine/index.ts";
-import { addonOf } from "../../../manifest/index.ts";
+import { addonOf, type ManifestObject } from "../../../manifest/index.ts";
 import { type Digest, digestOf, memoizeByText } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
@@ -9,6 +9,7 @@ import type { Moves } from "./coverage.ts";
 import type { Candidate } from "./decide.ts";
 
 const SHORT_DIGEST = 12;
+const bodyDigests = new WeakMap<ManifestObject, string>();
 
 /** The parts of an object that count towards its add-on's version. */
 export interface VersionMember {
@@ -36,6 +37,13 @@ export function isVersioned({ kind, mode }: Omit<VersionMember, "digest">): bool
 
 function memberOf({ manifest: { kind, digest }, mode }: Declared): VersionMember {
   return { kind, mode, digest };
+}
+
+/** A short digest of an object's content. Unlike the manifest's own digest, it does not cover the object's package. */
+function bodyDigestOf(manifest: ManifestObject): string {
+  const digest = bodyDigests.get(manifest) ?? digestOf(manifest.body).slice(-SHORT_DIGEST);
+  bodyDigests.set(manifest, digest);
+  return digest;
 }
 
 /** The {@link versionDigest} of each add-on. */
@@ -91,7 +99,7 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   const away = [...(moves ?? [])].flatMap(([each, move]) =>
     move.addon === addon && move.isMerged !== true && ownerOf(each) !== addon ? each : [],
   );
-  const members = upgradedIn(own.map(memberOf)).map((digest) => digest.slice(-SHORT_DIGEST));
+  const members = own.filter((each) => isVersioned(memberOf(each))).map(({ manifest }) => bodyDigestOf(manifest));
   const objects = view?.chart === undefined ? { members, moved: upgradedIn(away.map(memberOf)).length } : undefined;
   return { input: digestOf(parts), version, key: view?.keys?.rendered, render, objects };
 }
