@@ -30,7 +30,7 @@ export interface AddonChange {
 export type AddonChanges = ReadonlyMap<string, AddonChange>;
 
 /** The number of versions to keep for each add-on. Frequent changes to other add-ons do not reduce it. */
-export const VERSIONS_PER_ADDON = 5;
+const VERSIONS_PER_ADDON = 5;
 const SHOWN = 3;
 
 /** Compares two revisions, and groups the changes by add-on. */
@@ -190,11 +190,23 @@ export function revisionsOfVersions(
       if (!unapplied.includes(addon) && waiting.delete(addon)) version.since = revision;
   }
   const changed = [...addons].map((addon) => versions.get(addon) ?? []).filter(({ length }) => length > 1);
-  const ran = (own: readonly AddonVersion[]): readonly number[] =>
-    own
-      .filter(({ content, since }) => content !== undefined && since !== undefined)
-      .flatMap(({ content, since = 0 }, at, all) => (content === all[at + 1]?.content ? [] : since));
-  return new Set(changed.flatMap((own) => ran(own).slice(-VERSIONS_PER_ADDON)));
+  return new Set(changed.flatMap(lastThatRan));
+}
+
+function lastThatRan(versions: readonly AddonVersion[]): readonly number[] {
+  const ran = versions
+    .filter(({ content, since }) => content !== undefined && since !== undefined)
+    .filter(({ content }, at, all) => content !== all[at + 1]?.content);
+  const contents = ran.map(({ content }) => content);
+  return ran.flatMap(({ since = 0 }, at) => (fillsHistory(contents.slice(at + 1)) ? [] : since));
+}
+
+/**
+ * Whether an add-on has run so many versions that older ones are not kept. A return to an earlier version takes no extra
+ * place, up to twice the usual number. Otherwise two automatic rollbacks would push out the version before the healthy one.
+ */
+export function fillsHistory(versions: readonly (string | undefined)[]): boolean {
+  return versions.length >= 2 * VERSIONS_PER_ADDON || new Set(versions).size >= VERSIONS_PER_ADDON;
 }
 
 /**

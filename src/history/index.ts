@@ -25,6 +25,7 @@ export {
   compareVersions,
   describeChange,
   fileAfterRename,
+  fillsHistory,
   isNewVersion,
   type Members,
   plainPlacement,
@@ -32,7 +33,6 @@ export {
   renamedAddons,
   revisionsOfVersions,
   sourceName,
-  VERSIONS_PER_ADDON,
   whyIncomplete,
 } from "./addon-changes.ts";
 export { type Failure, FailureStore, type PodFailure } from "./failure-store.ts";

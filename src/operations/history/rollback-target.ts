@@ -1,7 +1,7 @@
 // Chooses the target revision of `keelson rollback ADDON`. Pure.
 
 import type { Rejections } from "../../controllers/addon/index.ts";
-import { VERSIONS_PER_ADDON } from "../../history/index.ts";
+import { fillsHistory } from "../../history/index.ts";
 import { outcomeOf } from "./addon-history.ts";
 import type { AddonInRevision } from "./addon-lineage.ts";
 import { hasRun, storedVersionOf, wasRejected } from "./stored-version.ts";
@@ -75,7 +75,7 @@ export function maySkipVersion(
     .map(({ name, members }) => storedVersionOf(name, members))
     .filter((version, at, all) => version !== all[at + 1]);
   const between = since.filter(({ summary }) => summary.revision <= latest);
-  return (isUninstalled || ran.length > VERSIONS_PER_ADDON) && between.length <= latest - target;
+  return (isUninstalled || fillsHistory(ran.slice(1))) && between.length <= latest - target;
 }
 
 /**
