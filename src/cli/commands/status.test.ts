@@ -41,6 +41,23 @@ function withStatus(status: StatusReport): Partial<Operations> {
 
 describe("keelson wait", () => {
   it.each([
+    { outcome: "lasts", isLifted: false, code: 3 },
+    { outcome: "is lifted a moment later", isLifted: true, code: 0 },
+  ])("exits with $code if the rejection of its artifact $outcome", { timeout: 60_000 }, async ({ isLifted, code }) => {
+    const digest = `sha256:${"0".repeat(64)}`;
+    const rejected = { ...report, rejectedArtifacts: [{ digest, reason: "it has no signature" }] } as StatusReport;
+    const statuses = [rejected, isLifted ? { ...report, artifact: { digest } } : rejected];
+    const watchStatus: Operations["watchStatus"] = (...args) =>
+      withStatus(statuses.length > 1 ? statuses.shift()! : statuses[0]!).watchStatus!(...args);
+
+    const ran = await runCli(["wait", "--for=converged", "--digest", digest], {
+      operations: { ...withStatus(report), watchStatus },
+    });
+
+    expect(ran.code).toBe(code);
+  });
+
+  it.each([
     { what: "why Pods do not start", status: report, text: `1 of 2 are ready: Deployment dns: ${why}` },
     {
       what: "what is wrong with the directory itself, which has no line",

@@ -123,8 +123,7 @@ class Wait {
       return lacking === undefined || rejectionOf(report, this.#digest) !== undefined;
     });
     if (!isMet) return undefined;
-    const rejection = rejectionOf(this.#last, this.#digest);
-    if (rejection !== undefined) throw new KeelsonError("Refused", rejection);
+    if (rejectionOf(this.#last, this.#digest) !== undefined) return this.#confirmRejection();
     const [compared, lack] = [this.#versionOf(this.#last), await this.#readLack(this.#last)];
     if (lack !== undefined) this.#showWaiting(lack);
     const { signal } = this.#invocation.io;
@@ -153,6 +152,17 @@ class Wait {
       this.delivered.overruled(last) ??
       "the condition was not met for long enough"
     );
+  }
+
+  /**
+   * Throws if the artifact's rejection lasts. The status may be outdated, for example if a late signature has just been
+   * verified.
+   */
+  async #confirmRejection(): Promise<undefined> {
+    const { signal } = this.#invocation.io;
+    await this.#until(withTimeout(signal, STEADY_MS), (report) => rejectionOf(report, this.#digest) === undefined);
+    const rejection = rejectionOf(this.#last, this.#digest);
+    if (rejection !== undefined) throw new KeelsonError("Refused", rejection);
   }
 
   #lackOf(report: StatusReport | undefined): string | undefined {
