@@ -313,6 +313,9 @@ describeWithControlPlane(
         release(active);
         const daemon = start();
         await daemon.untilLogged(/Revision 1:/);
+        // Wait for the status too. After a kill before its first write, the source of the objects is unknown, and their
+        // prune needs a confirmation.
+        await daemon.outputOf("wait", "--for=converged");
         const uid = (await live("a"))?.metadata.uid;
         let revision = 1;
         const restart = async (isCacheLost: boolean): Promise<void> => {
