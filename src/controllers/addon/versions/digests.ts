@@ -2,7 +2,7 @@
 // a retry after a rollback. Pure.
 import type { Declared } from "../../../engine/index.ts";
 import { addonOf, type ManifestObject } from "../../../manifest/index.ts";
-import { type Digest, digestOf, memoizeByText } from "../../../object/index.ts";
+import { type Digest, digestOf, digestOfJson, memoizeByText } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import type { Moves } from "./coverage.ts";
@@ -41,7 +41,7 @@ function memberOf({ manifest: { kind, digest }, mode }: Declared): VersionMember
 
 /** A short digest of an object's content. Unlike the manifest's own digest, it does not cover the object's package. */
 function bodyDigestOf(manifest: ManifestObject): string {
-  const digest = bodyDigests.get(manifest) ?? digestOf(manifest.body).slice(-SHORT_DIGEST);
+  const digest = bodyDigests.get(manifest) ?? digestOfJson(manifest.body).slice(-SHORT_DIGEST);
   bodyDigests.set(manifest, digest);
   return digest;
 }
