@@ -100,7 +100,7 @@ export class ClusterValues {
   }
 
   #declared(reference: ValuesReference): ReturnType<LiveObjects["desired"]> {
-    return this.#ports.live.desired(refKey(refOf(reference)));
+    return this.#ports.live.desired(keyOf(reference));
   }
 
   /** The file that last declared an object, if the object is missing from the source and that file is invalid. */
@@ -155,8 +155,8 @@ function refOf({ kind, name }: ValuesReference): ObjectRef {
   return { group: "", kind, namespace: SYSTEM_NAMESPACE, name };
 }
 
-function keyOf({ kind, name }: ValuesReference): string {
-  return `${kind}/${name}`;
+function keyOf(reference: ValuesReference): string {
+  return refKey(refOf(reference));
 }
 
 function resourceOf({ kind }: ValuesReference): ApiResource {
