@@ -99,15 +99,15 @@ export function awaiting(
 /**
  * Whether an unapplied object may be the replacement of a removed object.
  * - A new object may replace an object of any add-on, unless {@link isUnrelated} rules that out.
- * - An updated object may only replace an object of the same package or file. If the removed object's file is unknown, any
- *   file matches.
+ * - An updated object may only replace an object of the same add-on. If the add-on of a removed plain manifest is unknown,
+ *   any add-on of plain manifests matches.
  */
 function mayReplace(unapplied: Unapplied, object: Removed): boolean {
-  const { live, file } = object;
+  const { live, addon } = object;
   if (needsAddress(unapplied, live)) return false;
   if (unapplied.isNew) return !isUnrelated(unapplied, object);
   if (live.package !== undefined || unapplied.package !== undefined) return live.package === unapplied.package;
-  return (file ?? unapplied.file) === unapplied.file;
+  return addon === undefined || addon === unapplied.addon;
 }
 
 /**

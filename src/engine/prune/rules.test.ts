@@ -59,6 +59,18 @@ describe("judgePrune", () => {
   });
 
   it.each([
+    { addon: "web/", file: "web/config.yaml", filter: "change-incomplete" },
+    { addon: "web/", file: "web/deployment.yaml", filter: "change-incomplete" },
+    { addon: "db/", file: "db/config.yaml", filter: undefined },
+  ])("holds a prune for a failed update in any file of the same add-on: %j", ({ filter, ...place }) => {
+    const inventory = leftBeside([]);
+    inventory.setOrigin(live({}).key, { files: ["web/config.yaml"] });
+    const unappliedWith = () => [{ ...REJECTED, ...place, isNew: false }];
+
+    expect(judgePrune(live({}), pruneContext({ unappliedWith, inventory }))?.filter).toBe(filter);
+  });
+
+  it.each([
     { key: "Secret/default/b", of: "other", isPresent: true, filter: undefined },
     { key: "ConfigMap/default/b", of: "other", isPresent: true, filter: "change-incomplete" },
     { key: "Secret/default/b", of: "p", isPresent: true, filter: "change-incomplete" },
