@@ -5,7 +5,7 @@ import { awaitsAdoption } from "./deletions.ts";
 import { DETOUR } from "./detours.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
-import { type Addon, has, isPackage, MOVABLES, releaseOf, stampOf } from "./source.ts";
+import { type Addon, has, hasDeclaredValues, isPackage, MOVABLES, releaseOf, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
 type Statuses = readonly (StatusReport | undefined)[];
@@ -51,7 +51,7 @@ function comparableStatus(
   const [isPaused, { hasTypo }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
   // Ignore the state if the chart may have lost its values. With the layout `declared`, the values are in a ConfigMap that
   // is itself an add-on, and a rollback of all add-ons may have removed that ConfigMap.
-  const mayLackValues = beliefs.isSetPinned && ["declared", "edited"].includes(disturbed.layoutOf(addon).values);
+  const mayLackValues = beliefs.isSetPinned && hasDeclaredValues(disturbed.layoutOf(addon));
   // Also ignore the state of a rolled-back add-on whose files do not parse. The disturbed run may have renamed its folder,
   // and without readable files Keelson cannot match the new folder to the add-on.
   const isUnknown = mayLackValues || (hasTypo && (beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id)));

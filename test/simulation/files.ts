@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Addon, has, isPackage, type Layout, ownedBy, type Source, stampOf } from "./source.ts";
+import { type Addon, has, hasDeclaredValues, isPackage, type Layout, ownedBy, type Source, stampOf } from "./source.ts";
 
 /** The namespace of all add-ons. */
 export const NAMESPACE = "apps";
@@ -134,9 +134,21 @@ export function chartOf(addon: Addon, source: Source): Record<string, string> {
 const descriptorHead = (id: string): string =>
   `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata:\n  name: ${id}\n`;
 
-function declaredValues(name: string, values: string): string {
-  const metadata = { name, namespace: "keelson-system", labels: { "addonmanager.kubernetes.io/mode": "Reconcile" } };
-  return `${JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { "values.yaml": values } })}\n`;
+/** The manifest of a values ConfigMap, and its override if `layout` has one. Both files are named `file`. */
+function declaredValues(
+  file: string,
+  { name, values }: { name: string; values: string },
+  layout: Layout,
+): Record<string, string> {
+  const textOf = (text: string, labels?: object): string => {
+    const metadata = { name, namespace: "keelson-system", labels };
+    return JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { "values.yaml": text } });
+  };
+  const isOverridden = layout.values === "overridden";
+  return {
+    [`addons/${file}`]: `${textOf(isOverridden ? "{}" : values, { "addonmanager.kubernetes.io/mode": "Reconcile" })}\n`,
+    ...(isOverridden && { [`overrides/${file}`]: `${textOf(values).padEnd(240)}\n` }),
+  };
 }
 
 /** Builds the files of a chart package, and the `spec` of its keelson.yaml. `layout` decides where the values are stored. */
@@ -156,13 +168,13 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   else if (layout.values === "override")
     files[`overrides/${id}-values.yaml`] =
       `${descriptorHead(id)}spec:\n${inline.padEnd(80)}\n${layout.mistake === "moved-values" ? "typo: [\n" : ""}`;
-  else if (layout.values === "valuesFrom" || layout.values === "declared" || layout.values === "edited") {
+  else if (layout.values === "valuesFrom" || hasDeclaredValues(layout)) {
     // Put a hash of the chart into the name of the values ConfigMap. If the chart and its values change together, the new
     // values then go into a new ConfigMap, which the old chart does not read. So Keelson applies one change instead of two.
     const hash = createHash("sha256").update(JSON.stringify(chart)).digest("hex").slice(0, 8);
-    const name = `${id}-${layout.values === "edited" ? "values" : hash}`;
+    const name = `${id}-${["valuesFrom", "declared"].includes(layout.values) ? hash : "values"}`;
     if (layout.values === "valuesFrom") configMaps[name] = values;
-    else files[`addons/values-of-${id}.yaml`] = declaredValues(name, values);
+    else Object.assign(files, declaredValues(`values-of-${id}.yaml`, { name, values }, layout));
     spec += `  valuesFrom: [{kind: ConfigMap, name: ${name}}]\n`;
   } else {
     files[`${folder}/${layout.file}`] = layout.values === "encrypted" ? encrypt(values) : values;

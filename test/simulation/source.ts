@@ -78,9 +78,8 @@ export interface Source {
 }
 
 /**
- * The places where a chart's values can be stored. `descriptor` means inline in keelson.yaml. `valuesFrom`, `declared` and
- * `edited` use a ConfigMap. With the last two, that ConfigMap is itself an add-on in the source. With `edited`, it keeps its
- * name when the chart changes.
+ * The places where a chart's values can be stored. `descriptor` means inline in keelson.yaml, and `valuesFrom` a ConfigMap
+ * that is not in the source.
  */
 export const VALUE_PLACES = [
   "descriptor",
@@ -89,8 +88,17 @@ export const VALUE_PLACES = [
   "valuesFrom",
   "declared",
   "edited",
+  "overridden",
   "override",
 ] as const;
+
+/**
+ * Whether a chart's values are in a ConfigMap that is itself an add-on in the source. With `declared`, the ConfigMap gets a
+ * new name when the chart changes. With `overridden`, its manifest has no values, and an override adds them.
+ */
+export function hasDeclaredValues({ values }: Layout): boolean {
+  return ["declared", "edited", "overridden"].includes(values);
+}
 
 /** How an add-on is arranged in files. This must not affect the cluster (the invariant "Layout" in docs/reference/laws.md). */
 export interface Layout {

@@ -1,12 +1,13 @@
 import type { Clock } from "../../../async/index.ts";
 import type { RenderDetails } from "../../../history/index.ts";
-import { type ManifestObject, type ManifestSnapshot, namespaceOf } from "../../../manifest/index.ts";
-import { type FoundPackage, isInFolder, referencesOf } from "../../../source/index.ts";
-import { SYSTEM_NAMESPACE } from "../state/identity.ts";
+import type { ManifestSnapshot } from "../../../manifest/index.ts";
+import { type FoundPackage, isInFolder } from "../../../source/index.ts";
 
 interface Seen {
-  /** Changes when any of the package's files changes, or the source's manifest of one of its `valuesFrom` objects. */
+  /** Changes when any of the package's files changes. */
   readonly content: string;
+  /** The input digest, which includes the values of `valuesFrom`. Undefined until `isBeingWritten` has seen it. */
+  readonly input?: string;
   /** The number of files that Helm or kustomize reads. Undefined for release manifests, and if the files are invalid. */
   readonly files: number | undefined;
   /** The monotonic time at which the package will have been unchanged for `settleMs`. */
@@ -19,13 +20,14 @@ interface Seen {
 
 /**
  * Delays rendering until a package has been unchanged for `settleMs`. A chart or kustomization that has just changed may be
- * half copied, and rendering it early would run hooks and replace generated values twice.
+ * half copied, and new values may belong to a chart that is about to arrive. Rendering it early would run hooks and replace
+ * generated values twice.
  */
 export class ChangingPackages {
   readonly #clock: Clock;
   readonly #settleMs: number;
   #unsettled: readonly string[] = [];
-  #seen: ReadonlyMap<string, Seen> | undefined;
+  #seen: Map<string, Seen> | undefined;
 
   constructor(clock: Clock, settleMs: number) {
     [this.#clock, this.#settleMs] = [clock, settleMs];
@@ -38,12 +40,10 @@ export class ChangingPackages {
     return times.length === 0 ? undefined : Math.min(...times);
   }
 
-  /** Records the directory's current packages. `snapshot` has the directory's other files. */
-  take(packages: readonly FoundPackage[], { unsettled, objects }: ManifestSnapshot): void {
+  /** Records the directory's current packages. */
+  take(packages: readonly FoundPackage[], { unsettled }: ManifestSnapshot): void {
     this.#unsettled = [...unsettled];
-    this.#seen = new Map(
-      packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, this.#next(each, objects)]])),
-    );
+    this.#seen = new Map(packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, this.#next(each)]])));
   }
 
   /** Whether a package has just been added to the directory, or has returned to it, and its files are still being written. */
@@ -52,13 +52,13 @@ export class ChangingPackages {
   }
 
   /**
-   * Whether a package's files may still be incomplete. Files normally count as complete once they have been unchanged for
-   * `settleMs`. Files that match the last `render` need no such wait. A `valuesFrom` object that is missing meanwhile is no
-   * error yet, because its manifest may still arrive.
+   * Whether a package may still be incomplete. It normally counts as complete once its files and values have been unchanged
+   * for `settleMs`. An input that matches the last `render` needs no such wait. A `valuesFrom` object that is missing
+   * meanwhile is no error yet, because it may still arrive. `found` must include the values of `valuesFrom`.
    */
   isBeingWritten(found: FoundPackage, render: RenderDetails | undefined): boolean {
+    const seen = this.#withInput(found);
     if (this.#hasUnsettledFiles(found)) return true;
-    const seen = this.#seen?.get(found.name ?? "");
     if (seen?.files === undefined) return false;
     if (render?.input === found.input || this.#clock.monotonic() >= seen.settlesAt) return false;
     // At startup, it is unknown when the files last changed. Wait only if the package has fewer files than at its last
@@ -66,10 +66,19 @@ export class ChangingPackages {
     return !seen.isInitial || seen.files < (render?.files ?? 0);
   }
 
-  #next(found: FoundPackage, objects: readonly ManifestObject[]): Seen {
+  /** Records the package's input, and restarts its wait if that has changed. */
+  #withInput({ name = "", input }: FoundPackage): Seen | undefined {
+    const before = this.#seen?.get(name);
+    if (before === undefined || before.input === input) return before;
+    const restarted = { settlesAt: this.#clock.monotonic() + this.#settleMs, isInitial: false };
+    const seen = { ...before, input, ...(before.input !== undefined && restarted) };
+    this.#seen?.set(name, seen);
+    return seen;
+  }
+
+  #next(found: FoundPackage): Seen {
     const before = this.#seen?.get(found.name ?? "");
-    const [own, files] = found.kind === "valid" ? [found.legacyInput, found.tree?.size] : [found.input, undefined];
-    const content = [own, ...valuesManifestsOf(found, objects).map(({ digest }) => digest)].join();
+    const [content, files] = found.kind === "valid" ? [found.legacyInput, found.tree?.size] : [found.input, undefined];
     const isInitial = this.#seen === undefined;
     const isArriving = (before?.isArriving ?? !isInitial) && this.#hasUnsettledFiles(found);
     if (before?.content === content) return { ...before, isArriving };
@@ -79,11 +88,4 @@ export class ChangingPackages {
   #hasUnsettledFiles({ folder }: FoundPackage): boolean {
     return this.#unsettled.some((path) => isInFolder(path, folder));
   }
-}
-
-/** The manifests among `objects` that declare one of the package's `valuesFrom` objects. */
-function valuesManifestsOf(found: FoundPackage, objects: readonly ManifestObject[]): readonly ManifestObject[] {
-  return referencesOf(found).flatMap(({ kind, name }) =>
-    objects.filter((each) => each.name === name && each.kind === kind && namespaceOf(each) === SYSTEM_NAMESPACE),
-  );
 }

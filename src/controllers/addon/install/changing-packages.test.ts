@@ -1,0 +1,44 @@
+import { describe, expect, it } from "vitest";
+import { ManualClock } from "../../../async/index.ts";
+import { ChangingPackages } from "./changing-packages.ts";
+
+const SETTLE_MS = 2_000;
+const chart = (input: string) =>
+  ({ kind: "valid", name: "db", folder: "db", legacyInput: "files", input, tree: new Map([["a", ""]]) }) as never;
+const RENDER = { input: "one", files: 1 } as never;
+
+function started() {
+  const clock = new ManualClock();
+  const changing = new ChangingPackages(clock, SETTLE_MS);
+  changing.take([chart("files")], { unsettled: [] } as never);
+  return { clock, waitsWith: (input: string) => changing.isBeingWritten(chart(input), RENDER) };
+}
+
+describe("a chart whose files are unchanged", () => {
+  it("does not wait for the values that it has at startup", () => {
+    expect(started().waitsWith("two")).toBe(false);
+  });
+
+  it.each([0, 500, 60_000])(
+    "waits for values that change %i ms after startup, and again if they change again",
+    async (ms) => {
+      const { clock, waitsWith } = started();
+      waitsWith("one");
+      await clock.advance(ms);
+
+      const seen = [waitsWith("two")];
+      for (const wait of [SETTLE_MS - 1, SETTLE_MS - 1, 1]) {
+        await clock.advance(wait);
+        seen.push(waitsWith("three"));
+      }
+
+      expect(seen).toEqual([true, true, true, false]);
+    },
+  );
+
+  it("does not wait if its values return to those of the render", () => {
+    const { waitsWith } = started();
+
+    expect(["one", "two", "one"].map(waitsWith)).toEqual([false, true, false]);
+  });
+});
