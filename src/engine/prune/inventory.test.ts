@@ -298,6 +298,26 @@ describe("a failover", () => {
 
     expect(ours.of(KEY).sinceEmpty).toBe(false);
   });
+
+  it.each([
+    { origin: "open", newer: false, expected: false },
+    { origin: "merge", newer: false, expected: false },
+    { origin: "open", newer: true, expected: true },
+    { origin: "note", newer: false, expected: true },
+  ])("replaces only a stored need for a confirmation: %j", ({ origin, newer, expected }) => {
+    const stored = (needsConfirmation: boolean) => {
+      const leader = new Inventory();
+      leader.note(KEY, { needsConfirmation });
+      return leader.state([KEY], true);
+    };
+    const ours = new Inventory().open(origin === "merge" ? undefined : stored(true));
+    if (origin === "merge") ours.merge(stored(true));
+    if (origin === "note") ours.note(KEY, { needsConfirmation: true });
+
+    ours.merge(stored(newer));
+
+    expect(ours.of(KEY).needsConfirmation).toBe(expected);
+  });
 });
 
 describe("a leftover", () => {

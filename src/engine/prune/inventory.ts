@@ -105,6 +105,8 @@ export class Inventory {
    * cluster yet. Once an object is seen, its uid is removed here and `needsConfirmation` is set on its entry.
    */
   readonly #unseen: Set<string> = new Set();
+  /** The keys of the objects whose `needsConfirmation` comes only from a stored state, and was not set by this process. */
+  readonly #inherited: Set<string> = new Set();
   #broken: ReadonlySet<string> = NO_PROBLEMS;
   /** The source's problems from before this process started. The default of `InventoryEntry.knownBroken`. */
   #initialBroken: ReadonlySet<string> = NO_PROBLEMS;
@@ -122,8 +124,10 @@ export class Inventory {
     this.#broken = state === undefined ? NO_PROBLEMS : new Set(state.broken);
     this.#initialBroken = this.#broken;
     this.#wasEmpty = state?.wasEmpty ?? false;
-    for (const { key, knownBroken, isLeftOver = isInitialSearch, ...flags } of state?.missing ?? [])
+    for (const { key, knownBroken, isLeftOver = isInitialSearch, ...flags } of state?.missing ?? []) {
       this.#update(key, { ...flags, knownBroken: new Set(knownBroken), isLeftOver, sinceMs: LONG_AGO });
+      if (flags.needsConfirmation === true) this.#inherited.add(key);
+    }
     return this;
   }
 
@@ -177,18 +181,24 @@ export class Inventory {
     this.#desired = desired;
   }
 
-  /** Merges the state that another leader has stored meanwhile. A prune that is held in either state stays held. */
+  /**
+   * Merges the state that another leader has stored meanwhile. A prune that is held in either state stays held, except that
+   * the newer state replaces a `needsConfirmation` from an older one. The object may have been declared again in between,
+   * which a follower with old files does not notice.
+   */
   merge(state: MissingState): void {
     for (const { key, knownBroken, sinceEmpty, isLeftOver, isRemoved = false, needsConfirmation } of state.missing) {
       if (this.#desired?.objects.has(key) === true) continue;
       const own = this.of(key);
+      const isSetHere = own.needsConfirmation === true && !this.#inherited.has(key);
       this.note(key, {
         sinceEmpty: own.sinceEmpty || sinceEmpty,
         isLeftOver: own.isLeftOver || isLeftOver === true,
-        needsConfirmation: own.needsConfirmation === true || needsConfirmation === true,
+        needsConfirmation: isSetHere || needsConfirmation === true,
         knownBroken: new Set(knownBroken.filter((problem) => own.knownBroken.has(problem))),
         isRemoved,
       });
+      if (needsConfirmation === true && !isSetHere) this.#inherited.add(key);
     }
   }
 
@@ -221,6 +231,7 @@ export class Inventory {
   /** Changes the entry of an object that is in the cluster. */
   note(key: string, change: Partial<InventoryEntry>): void {
     this.#entries.set(key, { ...this.of(key), ...change });
+    if (change.needsConfirmation !== undefined) this.#inherited.delete(key);
   }
 
   /** The add-on that last declared an object, if known. Only for objects from plain files, not from packages. */
