@@ -102,7 +102,9 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
     return world.stop(follower);
   }
   const held = await heldIn(world);
-  if (n === 5) {
+  // An error that returns with the files counts as new, and so holds more prunes: see docs/reference/prune.md.
+  const losesFiles = n === 5 && !simulation.addons.some(({ id }) => simulation.source.addons[id]!.hasTypo);
+  if (losesFiles) {
     // Make the other nodes lose their add-on files, as if a volume were unmounted.
     const overrides = Object.entries(world.checkout.files).filter(([path]) => path.startsWith("overrides/"));
     world.deliver(Object.fromEntries(overrides));
@@ -112,7 +114,7 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
   world.start(node);
   await world.elect(node);
   await simulation.settle();
-  if (n === 5) await requireReconciled(simulation, world, held);
+  if (losesFiles) await requireReconciled(simulation, world, held);
   if (n % 2 === 0) await world.elect(leader);
   node.isDown = false;
   world.deliver();

@@ -10,8 +10,9 @@ import { change, edited } from "./source-steps.ts";
  * the rollback still pins the add-on, followed by `keelson resume`. Checks that the password changes exactly once.
  */
 async function refreshUnderPin(simulation: Simulation, addon: Addon, how = "reverted"): Promise<void> {
-  if (!isIdle(simulation)) return;
   const { source, beliefs, calm } = simulation;
+  // After a rollback to a revision of the previous release, an unchanged Job does not run again: see docs/guides/upgrading.md.
+  if (!isIdle(simulation) || (has(addon, "job") && beliefs.mayLackVersions)) return;
   await upgrade(simulation, addon, "version");
   await simulation.command(["rollback", "ADDON", "--yes"], addon);
   await simulation.settle();
