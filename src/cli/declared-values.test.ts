@@ -99,6 +99,18 @@ describe.skipIf(LACKS_PROGRAMS)("a chart whose valuesFrom object is in the sourc
     expect(await data("app")).toEqual({ v: "2.0.0-one" });
   });
 
+  it("is mentioned in the preview of that object's rollback, which upgrades it", async () => {
+    const { run, write, data } = await installed();
+    write({ "site.yaml": site("two") });
+    await run("apply DIR");
+
+    expect((await run("rollback site.yaml --dry-run")).out).toMatch(/ConfigMap keelson-system.site, it is upgraded/);
+    expect((await run("rollback app --dry-run")).out).not.toContain("is upgraded");
+    await run("rollback site.yaml --yes");
+    await run("apply DIR");
+    expect(await data("app")).toEqual({ v: "1.0.0-one" });
+  });
+
   it("has its upgrade in the plan while that object is paused", async () => {
     const { run, write, data } = await installed();
     await run("pause site.yaml");

@@ -121,12 +121,13 @@ const SIGN = { added: "+", changed: "~", removed: "-" } as const;
 
 /** Prints the differences between two revisions. */
 export function printRevisionDiff(
-  { from, to, changes, keptCrds, skippedHooks }: RevisionDiffReport,
+  { from, to, changes, keptCrds, skippedHooks, warnings = [] }: RevisionDiffReport,
   paint: Paint,
 ): string {
   const kept = [
     keptCrds && `These CRDs keep their newest version: ${keptCrds.join(", ")}\n`,
     skippedHooks && `These hooks do not run: ${escapeControls(skippedHooks.join(", "))}\n`,
+    ...warnings.map((warning) => `${escapeControls(warning)}\n`),
   ].join("");
   if (changes.length === 0) return kept || `No changes from revision ${from} to ${to}.\n`;
   const parts = changes.map(({ action, object, diff, ...place }) => {

@@ -56,6 +56,8 @@ export interface RevisionDiff {
   readonly keptCrds?: readonly string[];
   /** In the preview of a rollback: the hooks that Helm would run, but that Keelson skips. */
   readonly skippedHooks?: readonly string[];
+  /** In the preview of a rollback: possible effects that `objects` does not show. */
+  readonly warnings?: readonly string[];
   /** The number of omitted objects. */
   readonly more: number;
 }

@@ -82,6 +82,12 @@ it("warns of the hooks that a rollback skips", () => {
   expect(warnings).toContain("These hooks do not run: pre-rollback Job undo of db.");
 });
 
+it("passes on the warnings of the comparison", () => {
+  expect(previewRollback({ ...diff, warnings: ["A chart is upgraded."] }, []).warnings).toContain(
+    "A chart is upgraded.",
+  );
+});
+
 it("shows every deletion of a long rollback, and counts the changes that it leaves out", () => {
   const objects = [
     ...many.map(({ live }) => ({ object: nameOf(live.ref), change: "changed" as const, changes: [] })),

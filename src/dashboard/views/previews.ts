@@ -90,7 +90,7 @@ export function previewRollback(diff: RevisionDiff, unserved: readonly string[],
   });
   const total = objects.length + more;
   const summary = `${addon} is rolled back to revision ${to} (${counted(total, "object differs", "objects differ")}) and stays pinned until you resume.`;
-  const warnings = ["Changes to its files wait until then.", ...warningsOf(steps)];
+  const warnings = ["Changes to its files wait until then.", ...warningsOf(steps), ...(diff.warnings ?? [])];
   if (keptCrds !== undefined) warnings.push(`These CRDs keep their newest version: ${keptCrds.join(", ")}.`);
   if (skippedHooks !== undefined) warnings.push(`These hooks do not run: ${skippedHooks.join(", ")}.`);
   const shown = previewOf(summary, steps, warnings);

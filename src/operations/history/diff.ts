@@ -1,7 +1,7 @@
 import type { Settings } from "../../config/index.ts";
 import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import { diffRevisions as changesBetween, RenderStore, type Revision } from "../../history/index.ts";
-import { refKey } from "../../object/index.ts";
+import { describeRef, refKey } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { addonsOfRevision, requireAddon, revisionOfAddon } from "../status/addon-name.ts";
@@ -63,13 +63,31 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
     isRollback && changed.has(key) && manifest.package?.isChart ? manifest.package.name : [],
   );
   const skippedHooks = await rollbackHooksOf(new Set(packages), ports);
+  const warnings = scope === undefined ? [] : valuesWarnings(changes, before);
   return {
     from,
     to,
     changes,
     ...(keptCrds.length > 0 && { keptCrds }),
     ...(skippedHooks.length > 0 && { skippedHooks }),
+    ...(warnings.length > 0 && { warnings }),
   };
+}
+
+/**
+ * Warns that a rollback may change the values of a chart in `revision`. The cluster does not store which objects a chart
+ * names in `valuesFrom`, so this warns about every ConfigMap and Secret in keelson-system.
+ */
+function valuesWarnings(changes: RevisionDiffReport["changes"], { contents }: Revision): readonly string[] {
+  if (!contents.some(({ manifest }) => manifest.package?.isChart)) return [];
+  return changes.flatMap(({ action, object }) => {
+    if (object.namespace !== SYSTEM_NAMESPACE || !["ConfigMap", "Secret"].includes(object.kind)) return [];
+    const effect =
+      action === "removed"
+        ? "it fails, unless those values are optional"
+        : "it is upgraded, unless it is pinned or paused. That runs its hooks, and can replace generated values";
+    return `If a chart takes values from ${describeRef(object)}, ${effect}.`;
+  });
 }
 
 /** Returns a function that reduces a revision to the objects of the requested add-on. */

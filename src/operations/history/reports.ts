@@ -70,6 +70,8 @@ export interface RevisionDiffReport {
   readonly keptCrds?: readonly string[];
   /** In a rollback preview: the hooks that Helm would run but Keelson skips, such as `pre-rollback Job undo of db`. */
   readonly skippedHooks?: readonly string[];
+  /** In a rollback preview: possible effects that `changes` does not show. */
+  readonly warnings?: readonly string[];
 }
 
 /** Lines of the audit journal, oldest first. */
