@@ -48,3 +48,18 @@ describe.skipIf(LACKS_PROGRAMS)("a refresh during a rollback", { timeout: 60_000
     expect([await data("app"), await data("password")]).toEqual([{ v: "one" }, before]);
   });
 });
+
+describe.skipIf(LACKS_PROGRAMS)("a rollback of more refreshes than the record keeps", { timeout: 120_000 }, () => {
+  it("keeps its password when it is resumed", async () => {
+    const { run, data } = await cluster(db("one"));
+    await run("apply DIR");
+    const first = await data("password");
+    const refreshes = Array.from({ length: 5 }, () => ["refresh db", "apply DIR"]).flat();
+
+    for (const line of [...refreshes, "rollback db 1 --yes", "apply DIR", "resume db", "apply DIR"])
+      expect(await run(line), line).toMatchObject({ code: 0 });
+
+    expect(await data("password")).toEqual(first);
+    expect((await run("plan DIR")).out).toContain("Plan: 2 unchanged");
+  });
+});

@@ -190,10 +190,19 @@ export function returnedTo(record: PackageRecord, { found, running }: Situation)
 
 /**
  * Whether the files match the render that a user has rolled back to. If so, the package keeps that render, even if a newer
- * render was made from the same files and values (after a revert or a refresh).
+ * render was made from the same files and values (after a revert or a refresh). If the record no longer has the render,
+ * it is rebuilt from the revision.
  */
 export function returnsToChosen(record: PackageRecord, situation: Situation): boolean {
-  return situation.isReviewed === true && returnedTo(record, situation) !== undefined;
+  if (situation.isReviewed !== true) return false;
+  const [activeId, chosenId] = [record.active?.id, situation.running?.renders?.[record.name]];
+  const hasOther = activeId !== undefined && activeId !== chosenId;
+  return returnedTo(record, situation) !== undefined || (hasOther && matchesRunning(record, situation));
+}
+
+/** Whether a chart's files and values are those of the revision that a rollback has made active. */
+function matchesRunning({ name }: PackageRecord, { found, running }: Situation): boolean {
+  return found?.kind === "valid" && running?.inputs?.[name] === inputKey(mergedOf(found));
 }
 
 /**
@@ -210,7 +219,7 @@ export function obstacleOf(
   const isKnown =
     [record.active, record.next].some((each) => each?.input === found.input) ||
     returnedTo(record, situation) !== undefined ||
-    situation.running?.inputs?.[record.name] === inputKey(mergedOf(found));
+    matchesRunning(record, situation);
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
   if (isKnown && !isRefresh) return undefined;
   // Do not render a paused chart or kustomization. The new render would become active without being applied. Suppose that
