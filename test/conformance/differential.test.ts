@@ -13,9 +13,9 @@ const COUNT = Number(process.env.KEELSON_DIFFERENTIAL_SEQUENCES ?? 2000);
 const FIRST_SEED = Number(process.env.KEELSON_DIFFERENTIAL_SEED ?? 1);
 /**
  * Extra seeds that always run, because each has revealed a bug. Seed 194729053 sends a no-op patch to a terminating
- * PersistentVolumeClaim.
+ * PersistentVolumeClaim, and seed 621690953 changes the tolerations of a suspended Job.
  */
-const REGRESSIONS = [194_729_053];
+const REGRESSIONS = [194_729_053, 621_690_953];
 const WORKERS = 8;
 const MAX_DEVIATIONS = 15;
 const DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";

@@ -162,10 +162,33 @@ export function validateJobUpdate(object: JsonObject, old: JsonObject, errors: F
   if (spec.completionMode !== "Indexed")
     checkImmutable("spec.completions", spec.completions, before.completions, errors);
   checkImmutable("spec.selector", spec.selector, before.selector, errors);
-  checkImmutable("spec.template", spec.template, before.template, errors);
+  if (isFullySuspended(old)) checkImmutable("spec.template.spec", fixedPodFields(spec), fixedPodFields(before), errors);
+  else checkImmutable("spec.template", spec.template, before.template, errors);
   checkImmutable("spec.completionMode", spec.completionMode, before.completionMode, errors);
   checkImmutable("spec.podFailurePolicy", spec.podFailurePolicy, before.podFailurePolicy, errors);
   checkImmutable("spec.backoffLimitPerIndex", spec.backoffLimitPerIndex, before.backoffLimitPerIndex, errors);
+}
+
+/** Whether a Job is suspended and has no active Pods. Parts of its Pod template may then change. */
+function isFullySuspended(job: JsonObject): boolean {
+  const status = objectAt(job, "status");
+  const hasStopped =
+    isUnset(status?.startTime) ||
+    objectsAt(status, "conditions").some((each) => each.type === "Suspended" && each.status === "True");
+  return objectAt(job, "spec")?.suspend === true && hasStopped && (numberAt(status, "active") ?? 0) === 0;
+}
+
+/** The part of a suspended Job's Pod spec that cannot change: all but its scheduling fields and container resources. */
+function fixedPodFields(jobSpec: JsonObject): JsonObject {
+  const pod = objectAt(objectAt(jobSpec, "template"), "spec") ?? {};
+  const without = (object: JsonObject, ...keys: readonly string[]): JsonObject =>
+    Object.fromEntries(Object.entries(object).filter(([key]) => !keys.includes(key)));
+  return {
+    ...without(pod, "nodeSelector", "tolerations", "schedulingGates"),
+    affinity: without(objectAt(pod, "affinity") ?? {}, "nodeAffinity"),
+    containers: objectsAt(pod, "containers").map((each) => without(each, "resources")),
+    initContainers: objectsAt(pod, "initContainers").map((each) => without(each, "resources")),
+  };
 }
 
 const CRON_FIELD = /^(\*|\?|[0-9A-Za-z]+(-[0-9A-Za-z]+)?)(\/\d+)?(,(\*|[0-9A-Za-z]+(-[0-9A-Za-z]+)?)(\/\d+)?)*$/;
