@@ -24,7 +24,7 @@ const parts = fc.record({
 });
 
 /**
- * A step that keeps the directory from being empty. The test needs an old release to upgrade from, and Keelson does not
+ * A step that keeps the directory from being empty. The test needs an old and a new release, and Keelson does not
  * treat an empty directory as a release.
  */
 const A_RELEASE = ["the CRD gets a file of its own", 0] as const;
@@ -49,6 +49,7 @@ describeWithControlPlane(
         });
         await each(async (sequence, { release }) => {
           await sequence.take(release);
+          if (sequence.isEmpty) await sequence.take([A_RELEASE]);
           await sequence.end();
         });
 

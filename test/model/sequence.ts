@@ -81,6 +81,11 @@ export class Sequence {
     });
   }
 
+  /** Whether the directory has no valid document. */
+  get isEmpty(): boolean {
+    return this.#hands.directory.isSilent;
+  }
+
   /** Saves the model's state when etcd is backed up. Call the returned function after etcd has been restored. */
   remember(): () => void {
     const recall = this.#model.remember();
