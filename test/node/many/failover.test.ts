@@ -64,8 +64,11 @@ describeWithNodes("Keelson on three control-plane nodes", 3, (cluster) => {
 
   it("does not go back to an old release while directories are upgraded one after the other", async () => {
     const first = await leader();
-    const watched = "kubectl get configmap web --watch -o jsonpath='{.metadata.uid} {.data}{\"\\n\"}'";
-    const history = cluster().sh("plane", `timeout 60 ${watched} || true`);
+    const path = "/api/v1/configmaps?fieldSelector=metadata.name=web";
+    const listed = JSON.parse(await cluster().kubectl("get", "--raw", path));
+    // Watch from the list's resourceVersion, because the first edit may be applied before the watch has started.
+    const watch = `${path}&watch=true&timeoutSeconds=60&resourceVersion=${listed.metadata.resourceVersion}`;
+    const history = cluster().sh("plane", `kubectl get --raw '${watch}'`);
 
     for (const node of [first, ...NODES.filter((each) => each !== first)]) {
       const upgrade = "sed -i 's/served by an add-on/served by release 2/' /etc/kubernetes/addons/web/web.yaml";
@@ -78,7 +81,10 @@ describeWithNodes("Keelson on three control-plane nodes", 3, (cluster) => {
       await signal("CONT", CONTROLLER_MANAGER)(first);
     }
 
-    const states = (await history).trim().split("\n");
+    const events = (await history).trim().split("\n");
+    const states = [...listed.items, ...events.map((line) => JSON.parse(line).object)].map(
+      ({ metadata, data }) => `${metadata.uid} ${JSON.stringify(data)}`,
+    );
     expect(states.filter((line, at) => line !== states[at - 1])).toEqual([
       expect.stringContaining("served by an add-on"),
       expect.stringContaining("served by release 2"),
