@@ -191,7 +191,7 @@ export function returnedTo(record: PackageRecord, { found, running }: Situation)
 /**
  * Whether the files match the render that a user has rolled back to. If so, the package keeps that render, even if a newer
  * render was made from the same files and values (after a revert or a refresh). If the record no longer has the render,
- * it is rebuilt from the revision.
+ * the chart is rendered again with the revision's generated values: see `ProgramRenders.fromRevision`.
  */
 export function returnsToChosen(record: PackageRecord, situation: Situation): boolean {
   if (situation.isReviewed !== true) return false;
