@@ -115,19 +115,28 @@ describe("a rollback of plain manifests", () => {
   });
 });
 
-it("a plan warns that a rejected version which has returned will be pinned", { timeout: 60_000 }, async () => {
-  const { run, write } = await withAutomaticRollback();
-  const invalid = map("bad").replace("{v:", '{"no key!": a, v:');
-  for (const text of [map("one"), invalid, map("two")]) {
+it("a plan shows the rollback that follows the return of a rejected version", { timeout: 60_000 }, async () => {
+  const { root, run, write, data } = await withAutomaticRollback();
+  const invalid = (v: string): string => map(v).replace("{v:", '{"no key!": a, v:').replace("name: app", "name: bad");
+  for (const text of [map("one"), map("one") + invalid("a"), map("two")]) {
     write({ "db.yaml": text });
     await run("apply DIR --wait --timeout 15s");
   }
+  write({ "db.yaml": map("three") + invalid("b") });
+  await run("apply DIR");
+  write({ "db.yaml": map("one") + invalid("a") });
 
-  write({ "db.yaml": invalid });
+  const { out } = await run("plan DIR -o json");
 
-  expect(JSON.parse((await run("plan DIR -o json")).out).warnings).toEqual([
-    { addon: "db.yaml", message: expect.stringMatching(/rolled back before.* pinned to revision \d+$/) },
-  ]);
+  expect(JSON.parse(out)).toMatchObject({
+    warnings: [{ addon: "db.yaml", message: expect.stringMatching(/rolled back before.* pinned to revision \d+$/) }],
+    steps: [{ action: "apply", object: { name: "app" } }],
+    held: { objects: [] },
+  });
+  expect(await data("app")).toEqual({ v: "three" });
+  write({ ".plan.json": out });
+  expect((await run(`apply --plan ${join(root, ".plan.json")}`)).out).toContain("db.yaml is pinned");
+  expect(await data("app")).toEqual({ v: "two" });
 });
 
 it.each([

@@ -84,9 +84,9 @@ export async function checkPlan(
 ): Promise<void> {
   const { source, addons } = simulation;
   // Skip the check if an add-on's new or running version is deliberately broken, because a plan predicts only changes that
-  // succeed.
+  // succeed. A version that was rolled back before is not applied, so its defect does not matter.
   const flaws = addons.flatMap(({ id }) => [
-    source.addons[id]!.release.flaw,
+    simulation.beliefs.isRejected(source, id) ? undefined : source.addons[id]!.release.flaw,
     releaseOf(world.cluster.effects.running(id) ?? "v0/good").flaw,
   ]);
   if (flaws.some((flaw) => flaw !== undefined && flaw !== "slow-hook")) return;

@@ -150,7 +150,7 @@ async function rollBackToResumed(simulation: Simulation, addon: Addon, how: stri
 
 /**
  * Makes a broken upgrade that adds an object, and fixes it with a version that lacks the object. Then reverts the files to
- * the broken version. Keelson must refuse that version before it creates the object.
+ * the broken version. Keelson must refuse that version before it creates the object, and a plan must predict that.
  */
 async function returnToRejected(simulation: Simulation, addon: Addon): Promise<void> {
   if (!isIdle(simulation)) return;
@@ -164,7 +164,7 @@ async function returnToRejected(simulation: Simulation, addon: Addon): Promise<v
   const broken = await release("image", true);
   await release("version", false);
   const marks = simulation.worlds.map(({ cluster }) => cluster.effects.all.length);
-  await change(simulation, broken, addon);
+  await change(simulation, broken, addon, { probe: "plan" });
   await simulation.settle();
   const effects = simulation.worlds.flatMap(({ cluster }, at) => cluster.effects.all.slice(marks[at]));
   const own = effects.filter((each) => each.addon === id).map(describeEffect);

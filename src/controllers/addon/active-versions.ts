@@ -14,7 +14,14 @@ import { followRejected } from "./health/renames.ts";
 import type { LagCheck } from "./revisions/lag.ts";
 import { type ActiveRevision, writeActiveRevisions } from "./state/active-revisions.ts";
 import { type Control, describeRollback } from "./state/control.ts";
-import { endAutomaticPin, retargetPin, writeAutomaticPin, writeRecovery } from "./state/control-writes.ts";
+import {
+  type AutomaticPin,
+  endAutomaticPin,
+  pinFor,
+  retargetPin,
+  writeAutomaticPin,
+  writeRecovery,
+} from "./state/control-writes.ts";
 import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
 import { candidateOf, packageSucceeding } from "./versions/candidate.ts";
@@ -199,32 +206,52 @@ export class ActiveVersions {
     }, term.signal);
   }
 
-  async #writePin(addon: string, { directory, decisions }: Decided, term: Term): Promise<void> {
-    const { records, names, healthy, clock, engine } = this.#ports;
-    const { action, reason, retried = [] } = decisions.of(addon);
-    if (action === undefined) return;
-    const [at, pin] = [new Date(clock.now()).toISOString(), records.pins.get(addon)?.pin];
-    const view = directory.packages.find(({ name }) => name === addon);
-    if (action === "unpin" && pin !== undefined)
-      await endAutomaticPin(term, names, { pin, at, tried: view?.keys?.rendered });
+  /**
+   * For a plan: chooses the versions as if the pins that are due were stored. That lasts until the next {@link onControl}.
+   * Resolves to whether there are any such pins.
+   */
+  async previewPins(): Promise<boolean> {
+    const [{ records }, latest] = [this.#ports, this.#latest];
+    const due = [...this.decisions.all.keys()].flatMap((addon) => (latest && this.#rollbackOf(addon, latest)) ?? []);
+    if (due.length === 0) return false;
+    await this.#loads.run(() => records.preview(due.flatMap((each) => pinFor(each, records.control) ?? [])));
+    await this.declare();
+    return true;
+  }
+
+  async #writePin(addon: string, decided: Decided, term: Term): Promise<void> {
+    const { records, names, clock } = this.#ports;
+    const { action, retried = [] } = decided.decisions.of(addon);
+    const [pin, rollback] = [records.pins.get(addon)?.pin, this.#rollbackOf(addon, decided)];
+    if (action === "unpin" && pin !== undefined) {
+      const tried = decided.directory.packages.find(({ name }) => name === addon)?.keys?.rendered;
+      await endAutomaticPin(term, names, { pin, at: new Date(clock.now()).toISOString(), tried });
+    }
     if (action === "retarget" && pin !== undefined) await retargetPin(term, names, { pin, retried });
+    if (rollback !== undefined) await writeAutomaticPin(term, names, rollback);
+  }
+
+  /** The automatic rollback that is due because a rejected version of the add-on has returned. */
+  #rollbackOf(addon: string, { directory, decisions }: Decided): AutomaticPin | undefined {
+    const { healthy, clock, engine } = this.#ports;
+    const { action, reason } = decisions.of(addon);
     const { revision, storedAs = addon, formerNames = [] } = healthy.get(addon) ?? {};
-    if (action !== "pin" || revision === undefined) return;
+    if (action !== "pin" || revision === undefined) return undefined;
+    const view = directory.packages.find(({ name }) => name === addon);
     const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory);
-    const inputs = [digests?.input ?? view?.keys?.files ?? []].flat();
     const keysOf = (name: string): readonly string[] =>
       [...engine.desired.objects].flatMap(([key, { manifest }]) => (addonOf(manifest) === name ? key : []));
-    await writeAutomaticPin(term, names, {
+    return {
       addon: storedAs,
       revision,
       reason,
-      at,
-      inputs,
+      at: new Date(clock.now()).toISOString(),
+      inputs: [digests?.input ?? view?.keys?.files ?? []].flat(),
       version: digests?.version,
       members: digests?.objects?.members,
       // If the add-on has just been renamed, the engine still lists its objects under a former name, so try those names too.
       objects: [addon, ...formerNames].map(keysOf).find(({ length }) => length > 0) ?? [],
-    });
+    };
   }
 
   /**

@@ -245,6 +245,7 @@ export async function openLoop(
     log.warn("{file}: {problem}", { file: `${file}:${line}`, problem: message });
   if (isPreview) await parts.packages.preview({ client, signal }, () => declareForPreview(parts, signal));
   await parts.pipeline.update();
+  if (isPreview && (await parts.versions.previewPins())) await parts.pipeline.update();
   await parts.engine.sync(signal);
   await untilSettled(parts, clock, signal);
   parts.confirmations.follow();

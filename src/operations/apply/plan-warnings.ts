@@ -41,13 +41,11 @@ export async function planWarnings(
   ];
 }
 
-function ofRejectedVersions({ versions, healthy }: SetParts): Warnings {
-  return [...versions.decisions.all].flatMap(([addon, { action }]) => {
-    const revision = action === "pin" ? healthy.get(addon)?.revision : undefined;
-    if (revision === undefined) return [];
-    const message = `this version was rolled back before, so it is not applied: the add-on will be pinned to revision ${revision}`;
-    return [{ addon, message }];
-  });
+function ofRejectedVersions({ records }: SetParts): Warnings {
+  return [...records.previewed].map(([addon, { pin }]) => ({
+    addon,
+    message: `this version was rolled back before, so it is not applied: the add-on will be pinned to revision ${pin.revision}`,
+  }));
 }
 
 function ofPausedDrops({ packages }: SetParts, names: readonly string[]): Warnings {

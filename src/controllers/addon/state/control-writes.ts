@@ -142,32 +142,36 @@ export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin
 }
 
 /**
- * Pins an add-on and records its version as rejected. Resolves to false if the add-on or the set is already pinned, or if a
- * user has allowed that version again.
+ * The pin to store for an automatic rollback. Undefined if the add-on or the set is already pinned, or if a user has allowed
+ * that version again.
  */
-export function writeAutomaticPin(
-  term: Term,
-  names: SetNames,
-  { inputs, version, members, ...pin }: AutomaticPin,
-): Promise<boolean> {
-  const { addon } = pin;
-  return compareAndSwap(term, names, ({ setPin, pins = [], rejected: all }) => {
-    const { rejected: before = [], barred = [], versions = [], members: lists = [] } = all?.get(addon) ?? {};
-    if (setPin !== undefined || pins.some((each) => each.addon === addon)) return undefined;
-    if (inputs.some((input) => before.includes(input) && !barred.includes(input))) return undefined;
-    const rejected = withNewest(before, inputs);
+export function pinFor(
+  { addon, revision, reason, at, objects, inputs }: AutomaticPin,
+  { setPin, pins = [], rejected: all }: Control,
+): (Pin & Pick<Rejections, "rejected">) | undefined {
+  const { rejected: before = [], barred = [] } = all?.get(addon) ?? {};
+  if (setPin !== undefined || pins.some((each) => each.addon === addon)) return undefined;
+  if (inputs.some((input) => before.includes(input) && !barred.includes(input))) return undefined;
+  const rejected = withNewest(before, inputs);
+  const unresumed = rejected.filter((each) => barred.includes(each) || inputs.includes(each));
+  const covered = ifStorable(objects);
+  const pin = { addon, revision, reason, at: Date.parse(at), by: AUTOMATIC, rejected, unresumed };
+  return covered === undefined ? pin : { ...pin, objects: covered };
+}
+
+/** Pins an add-on and records its version as rejected. Resolves to false if {@link pinFor} returns no pin. */
+export function writeAutomaticPin(term: Term, names: SetNames, rollback: AutomaticPin): Promise<boolean> {
+  const { addon, at, inputs, version, members } = rollback;
+  return compareAndSwap(term, names, (control) => {
+    const pin = pinFor(rollback, control);
+    if (pin === undefined) return undefined;
+    const { barred = [], versions = [], members: lists = [] } = control.rejected?.get(addon) ?? {};
     return {
-      [addonKey("pin", addon)]: {
-        ...pin,
-        objects: ifStorable(pin.objects),
-        by: AUTOMATIC,
-        rejected,
-        unresumed: rejected.filter((each) => barred.includes(each) || inputs.includes(each)),
-      },
+      [addonKey("pin", addon)]: { ...pin, at },
       // Remove the failed version's digests from `barred`, so that only the pin blocks that version. A user can then allow
       // the version again just by removing the pin.
-      ...updatingRejections(addon, all, {
-        rejected,
+      ...updatingRejections(addon, control.rejected, {
+        rejected: pin.rejected,
         barred: barred.filter((each) => !inputs.includes(each)),
         versions: withNewest(versions, [version ?? []].flat()),
         members: withMembers(lists, ifStorable(members)),

@@ -45,6 +45,7 @@ export class AddonRecords {
   readonly #ports: RecordsPorts;
   #control: Control = EMPTY_CONTROL;
   #pins: ReadonlyMap<string, LoadedPin> = new Map();
+  #previewed: ReadonlyMap<string, LoadedPin> = new Map();
   #active: ReadonlyMap<string, Active> = new Map();
   /**
    * The version in the newest revision. It is loaded only while an entry in the control ConfigMap has an error. The affected
@@ -65,6 +66,11 @@ export class AddonRecords {
   /** The pinned revisions, by add-on. The key "" is for a rollback of all add-ons. */
   get pins(): ReadonlyMap<string, LoadedPin> {
     return this.#pins;
+  }
+
+  /** The pins of {@link preview}, by add-on. */
+  get previewed(): ReadonlyMap<string, LoadedPin> {
+    return this.#previewed;
   }
 
   /**
@@ -139,16 +145,22 @@ export class AddonRecords {
     const newest = hasError
       ? ((stored === undefined ? this.#newest : undefined) ?? (await this.#loadNewest()))
       : undefined;
-    [this.#control, this.#pins, this.#newest] = [control, pins, newest];
+    [this.#control, this.#pins, this.#previewed, this.#newest] = [control, pins, new Map(), newest];
     if (stored === undefined) return;
     this.#active = active;
     const before = [...pins.keys(), ...active.keys()].some(Boolean) ? await this.#loadNewest() : undefined;
     this.#ranBefore = before?.kind === "revision" ? before.revision.contents : undefined;
   }
 
+  /** For a plan: adds pins that are not stored yet to the add-ons' records, until the next {@link load}. */
+  async preview(pins: readonly Pin[]): Promise<void> {
+    const loaded = await Promise.all(pins.map(async (pin) => loadedPin(pin, await this.#load(pin.revision))));
+    this.#previewed = new Map(loaded.map((each) => [each.pin.addon ?? "", each]));
+  }
+
   /** The record of an add-on. For "", the shared record of all add-ons that have none of their own. */
   recordOf(addon: string, isPackage: boolean): AddonRecord {
-    const [own, ofSet] = [this.#pins.get(addon), this.#pins.get("")];
+    const [own, ofSet] = [this.#pins.get(addon) ?? this.#previewed.get(addon), this.#pins.get("")];
     // A user's rollback of all add-ons takes precedence over an automatic rollback of one add-on.
     const loaded = own?.pin.rejected === undefined ? (own ?? ofSet) : (ofSet ?? own);
     const controlError = this.#invalidFor(addon) ?? (loaded?.error && describeUnreadable(loaded.pin, loaded.error));
