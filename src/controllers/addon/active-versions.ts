@@ -1,12 +1,12 @@
 import { type Clock, Limiter } from "../../async/index.ts";
-import { type Declared, type DesiredInput, type Engine, isEmptySource } from "../../engine/index.ts";
+import type { DesiredInput, Engine } from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { equalJson } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { DirectoryEvidence } from "./candidates/directory-evidence.ts";
-import { type AddonSnapshot, hasInvalidFiles } from "./candidates/pipeline.ts";
+import type { AddonSnapshot } from "./candidates/pipeline.ts";
 import type { Pauses } from "./control/pauses.ts";
 import { describePinChange, logPinChange, type PinChange, pinChanges } from "./control/pin-changes.ts";
 import { suspendedByUnknownVersions } from "./control/suspension.ts";
@@ -26,10 +26,11 @@ import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
 import { candidateOf, packageSucceeding } from "./versions/candidate.ts";
 import { type Moves, movesOf, type Objects } from "./versions/coverage.ts";
-import { type Candidate, Decisions, decide, isAwaitingPin, overrule, type RevisionVersion } from "./versions/decide.ts";
+import { type Candidate, Decisions, decide, overrule, type RevisionVersion } from "./versions/decide.ts";
 import { type Decided, desiredInput, type RemovalGuards } from "./versions/desired.ts";
 import { digestsOf } from "./versions/digests.ts";
 import type { AddonRecords } from "./versions/records.ts";
+import { RunningObjects } from "./versions/running.ts";
 
 /** The dependencies of {@link ActiveVersions}. */
 export interface ActiveVersionsPorts {
@@ -62,6 +63,8 @@ export interface ActiveVersionsPorts {
 
 /** Chooses the active version of every add-on, stores that choice, and passes the result to the engine. */
 export class ActiveVersions {
+  /** The objects that run in the cluster with the add-on versions that were chosen last. */
+  readonly running: RunningObjects;
   readonly #ports: ActiveVersionsPorts;
   readonly #loads: Limiter = new Limiter(1);
   readonly #writes: Limiter = new Limiter(1);
@@ -74,13 +77,12 @@ export class ActiveVersions {
   /** True if the active revisions were read again after the add-on versions were last chosen. */
   #isStale = false;
   #cause: string | undefined;
-  /** The objects that run in the cluster with the add-on versions that were chosen last. */
-  #running: Objects["running"] = [];
   #followed: { readonly directory: AddonSnapshot; readonly control: Control } | undefined;
   #moves: { readonly inputs: readonly unknown[]; readonly moves: Moves } | undefined;
 
   constructor(ports: ActiveVersionsPorts) {
     this.#ports = ports;
+    this.running = new RunningObjects(ports.defaultNamespace);
   }
 
   /** The latest choice of version for each add-on. The engine may not have applied it yet: see {@link enforced}. */
@@ -177,7 +179,7 @@ export class ActiveVersions {
     const decided = { directory, decisions, moves, cause };
     const facts = { guards, isLagging: lag.lag !== undefined };
     const input = { ...desiredInput(decided, objects, facts), cause: stage === "lagging" ? reason : cause };
-    this.#running = runningAfter(input.declared, objects, decided);
+    this.running.update(input.declared, objects, decided);
     this.#byInput.set(input, decided);
     this.#latest = { ...decided, declared: this.#enforce(input, decisions) };
     return this.#latest.declared;
@@ -266,7 +268,7 @@ export class ActiveVersions {
       const newest = revision?.contents.filter(({ manifest }) => !unrecorded.includes(addonOf(manifest))) ?? [];
       return { source: newest, running: revision?.contents ?? [], defaultNamespace };
     }
-    const running = (this.#isStale ? records.ranBefore : undefined) ?? this.#running;
+    const running = (this.#isStale ? records.ranBefore : undefined) ?? this.running.all;
     return { source: directory.addons.input.declared, running, defaultNamespace };
   }
 
@@ -353,31 +355,4 @@ function isSame(a: Decisions, b: Decisions): boolean {
       rest,
     ]);
   return JSON.stringify(summary(a)) === JSON.stringify(summary(b));
-}
-
-/**
- * The objects that run in the cluster once `declared` is applied. Also includes an object that ran before, if Keelson cannot
- * tell whether it was removed from the source. That happens in these cases:
- * - The source is empty.
- * - This node's files are outdated.
- * - A rolled-back add-on has an invalid file. The object may have moved into that file.
- * - The object's package has no active render, for example while its record is verified after a restore from a backup.
- *
- * A rejected version that has returned is in `declared` until its pin is stored, but is never applied. Its add-on therefore
- * keeps the objects that ran before.
- */
-function runningAfter(
-  declared: Objects["running"],
-  { running }: Objects,
-  { directory, decisions }: Decided,
-): Objects["running"] {
-  const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
-  const isIgnored =
-    decisions.of().stage === "lagging" ||
-    isEmptySource(directory.addons.input) ||
-    [...decisions.all].some(([addon, { version }]) => version.kind === "revision" && hasInvalidFiles(addon, directory));
-  const isRefused = ({ manifest }: Declared): boolean => isAwaitingPin(decisions.of(addonOf(manifest)));
-  const still = isIgnored ? running : running.filter((each) => unknown.has(addonOf(each.manifest)) || isRefused(each));
-  const applied = decisions.some(isAwaitingPin) ? declared.filter((each) => !isRefused(each)) : declared;
-  return still.length === 0 ? applied : [...new Set([...still, ...applied])];
 }

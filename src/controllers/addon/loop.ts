@@ -317,6 +317,7 @@ export class AddonLoop {
       onChange: (change: Change) => {
         this.note(changeEntry(change, this.parts.revisions?.newest));
         this.#memory.note(change);
+        this.parts.versions.running.onChange(change);
         listener.onChange(change);
       },
       onStatus: () => this.changed(),

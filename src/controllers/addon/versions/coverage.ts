@@ -251,7 +251,10 @@ function isCrd({ manifest }: Declared): boolean {
  * key has the namespace, and the second is cluster-scoped. Use the first to check whether two manifests declare the same
  * object.
  */
-function keysOf({ manifest }: Declared, { defaultNamespace }: Objects): readonly [string, string] {
+export function keysOf(
+  { manifest }: Declared,
+  { defaultNamespace }: Pick<Objects, "defaultNamespace">,
+): readonly [string, string] {
   const { group, kind } = groupVersionKindOf(manifest);
   const isClusterScoped = kind === "Namespace" || kind === "CustomResourceDefinition" || kind.startsWith("ClusterRole");
   const namespace = isClusterScoped ? "" : (namespaceOf(manifest) ?? defaultNamespace);
