@@ -18,7 +18,7 @@ import type { SetDigests } from "./set-digests.ts";
 /** A directory's digest, and the sequence number of the file snapshot that it was computed from. */
 interface NotedDirectory {
   readonly digest: Digest;
-  /** True if a check has shown that the directory is not older than the one applied to the cluster. */
+  /** True if this node leads, and applies the directory to the cluster. */
   readonly isActive: boolean;
   readonly filesSequence: number | undefined;
   /** See {@link filesOf}. */
@@ -84,7 +84,8 @@ export class NodeSets {
     // outdated files look new. So a follower with outdated files keeps its old entry in the nodes ConfigMap.
     const hasOtherSettings = this.#noted?.digest !== digest && isSameFiles(this.#noted?.files, files);
     if (hasOtherSettings && !isLeading() && (await this.findLag(snapshot, signal)) !== undefined) return;
-    await this.#note({ digest, filesSequence: snapshot.filesSequence, files, isActive: true }, signal);
+    const isActive = isLeading() && digest !== NOTHING;
+    await this.#note({ digest, filesSequence: snapshot.filesSequence, files, isActive }, signal);
     await this.#outdateFormer(signal);
   }
 
@@ -213,7 +214,7 @@ export class NodeSets {
     const [before, noted] = [this.#noted, changed ?? this.#noted];
     if (noted === undefined || this.#ports.access === "read") return;
     const directory = noted.digest;
-    if (before?.digest === changed?.digest && before?.files === changed?.files) {
+    if (!needsWrite(before, changed)) {
       this.#noted = noted;
       return;
     }
@@ -226,16 +227,17 @@ export class NodeSets {
     if (before === undefined && own?.data[node] !== entry) this.#former = own?.data[node];
     const files = (directory === NOTHING ? notedFiles(own, node) : noted.files) ?? null;
     const marks = { [releaseMark(node)]: entry, [filesMark(node)]: files };
+    const outdated = this.#outdatedBy({ ...noted, digest: entry }, before, own);
     if (
       own?.data[node] !== entry ||
-      Object.entries(marks).some(([key, value]) => (own.annotations[key] ?? null) !== value)
+      Object.entries({ ...marks, ...outdated }).some(([key, value]) => (own.annotations[key] ?? null) !== value)
     ) {
       const write = {
         data: { [node]: entry },
         annotations: {
           ...marks,
           ...(own?.data[node] !== entry && { [timeMark(node)]: String(this.#ports.clock.now()) }),
-          ...this.#outdatedBy({ ...noted, digest: entry }, before, own),
+          ...outdated,
         },
         manager: `${names.manager}-nodes`,
         signal,
@@ -247,7 +249,8 @@ export class NodeSets {
   }
 
   /**
-   * When the leader's directory changes, returns the updated annotation that lists the outdated directories. It adds:
+   * For the leader, returns the updated annotation that lists the outdated directories. The active directory is removed from
+   * it, because the files may have been reverted to an earlier one. If the leader's directory has changed, it adds:
    * - the leader's previous directory, even if no revision records it
    * - if the leader's files were edited, the directories that other nodes received more than `DELIVERY_MS` ago
    */
@@ -260,15 +263,17 @@ export class NodeSets {
     const { [this.#ports.node]: replaced = (before ?? now).digest, ...others } = nodes?.data ?? {};
     // An unchanged `filesSequence` means that the files are the same, so nothing is outdated. The digest then differs only
     // because a package's input digest was replaced by an equivalent one (see `withAlias`).
-    if (!this.#ports.isLeading() || before?.filesSequence === now.filesSequence || replaced === now.digest) return {};
+    const isSame = before?.filesSequence === now.filesSequence || replaced === now.digest;
+    const active = now.isActive ? now.digest : undefined;
+    if (!this.#ports.isLeading() || isSame)
+      return active !== undefined && knownIn(nodes).includes(shortened(active)) ? withKnown(nodes, [], active) : {};
     const isEdited = before !== undefined && !isSameFiles(before.files, now.files);
     const isOld = (node: string): boolean =>
       this.#ports.clock.now() - Number(nodes?.annotations[timeMark(node)]) > DELIVERY_MS;
     const older = Object.entries(others).flatMap(([node, digest]) =>
       isEdited && isOld(node) && digest !== now.digest && digest !== NOTHING ? digest : [],
     );
-    // If the leader's files were reverted to an earlier directory, remove that directory from the outdated ones.
-    return withKnown(nodes, [...older, replaced], now.isActive ? now.digest : undefined);
+    return withKnown(nodes, [...older, replaced], active);
   }
 
   /** Reads the nodes ConfigMap. Ignores Forbidden unless `access` is `join`: a workstation or CI job needs no permission. */
@@ -302,4 +307,11 @@ export class NodeSets {
       throw error;
     }
   }
+}
+
+/** Whether the nodes ConfigMap may have to change, because the directory is another one or has just become active. */
+function needsWrite(before: NotedDirectory | undefined, now: NotedDirectory | undefined): boolean {
+  return (
+    before?.digest !== now?.digest || before?.files !== now?.files || (now?.isActive === true && !before?.isActive)
+  );
 }
