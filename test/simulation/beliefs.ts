@@ -5,6 +5,8 @@ export class Beliefs {
   /** Add-ons that a user has rolled back. */
   readonly pinned: Set<string> = new Set();
   readonly paused: Set<string> = new Set();
+  /** Paused add-ons whose last rollback is not applied, because it was requested during the pause. */
+  readonly awaitingRollback: Set<string> = new Set();
   /**
    * Packages for which a user has run `keelson refresh`, but which Keelson may not have rendered again yet. A pause, for
    * example, delays the refresh.
@@ -80,6 +82,8 @@ export class Beliefs {
     if (verb === "refresh") this.refreshing.add(id);
     if (verb === "pause") this.paused.add(id);
     if (verb === "unpause") this.paused.delete(id);
+    if (verb === "rollback" && this.paused.has(id)) this.awaitingRollback.add(id);
+    if (verb === "unpause") this.awaitingRollback.delete(id);
     if (verb === "resume" || verb === "refresh") this.rejected.delete(id);
     if (verb === "rollback" || verb === "refresh") this.lineage.delete(id);
   }

@@ -168,11 +168,11 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   await change(simulation, changed(source, id, { release, replicas, isRemoved: false, hasTypo: false }), addon);
   await simulation.settle(4_000);
   const { waiting } = (await calm.status())?.pins?.find((pin) => pin.addon === id && !pin.automatic) ?? {};
-  // During a pause, the pinned version may not be the one that runs. The status then rightly announces a change.
+  // If a pause delays the rollback, the pinned version is not the one that runs. The status then rightly announces a change.
   const isAnnounced =
     waiting?.packages?.includes(id) === true || waiting?.objects.some(({ object }) => object.kind === "Secret");
   simulation.require(
-    addon.kind !== "chart" || !isAnnounced || beliefs.paused.has(id),
+    addon.kind !== "chart" || !isAnnounced || beliefs.awaitingRollback.has(id),
     "Truth/waiting",
     `${id} is reverted, but the status announces a change`,
   );
