@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
-import { cluster } from "./environments.case.ts";
+import { cluster, startDaemon } from "./environments.case.ts";
 
 const DESCRIPTOR =
   "apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: app, namespace: default}\nspec: {chart: chart, valuesFrom: [{kind: ConfigMap, name: site}]}\n";
@@ -109,6 +109,15 @@ describe.skipIf(LACKS_PROGRAMS)("a chart whose valuesFrom object is in the sourc
     await run("rollback site.yaml --yes");
     await run("apply DIR");
     expect(await data("app")).toEqual({ v: "1.0.0-one" });
+  });
+
+  it("says in the status that its upgrade waits for the values to stop changing", async () => {
+    const made = await installed();
+    await startDaemon({ ...made, environment: { ...made.environment, KEELSON_PRUNE_SETTLE: "1m" } });
+
+    made.write({ "site.yaml": site("two") });
+
+    await vi.waitFor(async () => expect((await made.run("status")).out).toContain("values stop changing"), 30_000);
   });
 
   it("has its upgrade in the plan while that object is paused", async () => {

@@ -147,7 +147,11 @@ function progressOf(
     active?.folder === found.folder &&
     !(active.legacyInput !== undefined && isBehind(active, found)) &&
     !needsRender(record, situation);
-  return { state: isCurrent ? "current" : "rendering" };
+  if (isCurrent) return { state: "current" };
+  return {
+    state: "rendering",
+    ...(situation.isBeingWritten && { message: "waiting until its files and values stop changing" }),
+  };
 }
 
 function startedHook(record: PackageRecord): ObjectRef | undefined {
