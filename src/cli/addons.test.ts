@@ -227,6 +227,13 @@ describe("one add-on", () => {
     expect(await values()).toBe("2 2 2");
   });
 
+  it("cannot be unpaused if it is not paused, and the error says what is", async () => {
+    const { run } = await cluster();
+    await run("pause UP.YAML");
+
+    expect(await run("unpause cni")).toMatchObject({ code: 3, err: expect.stringContaining("paused: file UP.YAML") });
+  });
+
   it("has its own plan, status and wait, whatever is wrong with another", async () => {
     const { root, run, json } = await cluster();
     writeFiles(root, { ...version("2"), "dns.yaml": "a: [" });

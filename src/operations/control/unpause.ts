@@ -1,7 +1,14 @@
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import type { PauseTarget } from "../../controllers/addon/index.ts";
-import { currentTargets, namesOf, pauseReport, removePauses, targetId } from "../../controllers/addon/index.ts";
+import {
+  currentTargets,
+  describeTarget,
+  namesOf,
+  pauseReport,
+  removePauses,
+  targetId,
+} from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { ObjectPattern } from "../../history/index.ts";
 import { matchesPattern, parseObjectPattern } from "../../history/index.ts";
@@ -44,8 +51,11 @@ async function requestUnpause(
     what === undefined
       ? undefined
       : all.filter((target) => namesOfTarget(target).some((each) => isMeant(each, { name, pattern })));
-  if (targets?.length === 0)
-    throw new KeelsonError("NotFound", `unpause ${what}: it is not paused`, { disposition: "user" });
+  if (targets?.length === 0) {
+    const others = pauses.flatMap(({ target, until }) => (until > now ? (renamed.get(target) ?? []) : []));
+    const hint = others.length === 0 ? "" : `; paused: ${others.map(describeTarget).join(", ")}`;
+    throw new KeelsonError("NotFound", `unpause ${what}: it is not paused${hint}`, { disposition: "user" });
+  }
   await removePauses(client, namesOf(set), { targets, signal });
   const ended = pauses.filter(({ target }) => targets?.includes(target) ?? true);
   const removed = broken.filter(({ target }) => targets?.some((each) => each === target) ?? true).map(({ key }) => key);

@@ -8,5 +8,5 @@
  * `revisions` and `status`.
  */
 
-export { pausedUntil } from "./pauses.ts";
+export { describeTarget, pausedUntil } from "./pauses.ts";
 export { currentTargets, identityOfTarget } from "./renamed-pauses.ts";
