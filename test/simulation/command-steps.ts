@@ -138,6 +138,13 @@ function hasLostName({ source, beliefs, disturbed }: Simulation, addon: Addon): 
   return source.addons[addon.id]!.hasTypo === true && isRolledBack && disturbed.nameOf(addon) !== addon.id;
 }
 
+/** Whether a package is not installed and its keelson.yaml does not parse. Keelson then knows only its folder's name. */
+function isNameless(simulation: Simulation, addon: Addon): boolean {
+  const { hasTypo } = simulation.source.addons[addon.id]!;
+  const isRenamed = simulation.disturbed.layoutOf(addon).folder !== addon.id;
+  return isPackage(addon) && hasTypo === true && isRenamed && simulation.running(addon) === undefined;
+}
+
 /** Runs one of the commands that the status suggests, as printed. */
 async function followAdvice(simulation: Simulation, addon: Addon, pick: number): Promise<void> {
   if (hasLostName(simulation, addon)) return;
@@ -247,8 +254,9 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     weight: 4,
     isToggle: true,
     play: async (simulation, addon) => {
-      if (!simulation.beliefs.paused.has(addon.id)) await order(simulation, addon, "pause", "--for=20d");
-      else if (!hasLostName(simulation, addon)) await order(simulation, addon, "unpause");
+      if (!simulation.beliefs.paused.has(addon.id)) {
+        if (!isNameless(simulation, addon)) await order(simulation, addon, "pause", "--for=20d");
+      } else if (!hasLostName(simulation, addon)) await order(simulation, addon, "unpause");
     },
   },
   refresh: {

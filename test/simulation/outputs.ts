@@ -111,7 +111,7 @@ export async function checkPlan(
         ),
     ].filter(isObserved);
   // Whether this add-on blocks the add-ons that depend on it, so that their planned changes will not happen. It does if it
-  // is removed, invalid, pinned or paused, or if its own dependency blocks it.
+  // is removed, invalid, rejected, pinned or paused, or if its own dependency blocks it.
   const isKeptBack = (id: string): boolean => {
     const { after } = addons.find((each) => each.id === id)!;
     const { isRemoved, hasTypo } = source.addons[id]!;
@@ -119,6 +119,7 @@ export async function checkPlan(
       isRemoved === true ||
       hasTypo === true ||
       simulation.beliefs.isHeld(id) ||
+      simulation.beliefs.isRejected(source, id) ||
       (after !== undefined && isKeptBack(after))
     );
   };
