@@ -308,6 +308,22 @@ describe("a source that takes over", () => {
   });
 });
 
+it("an error protects only the object that it hides, after two leaders with older files", async () => {
+  const [story, broken] = [await begun(), { "dns.yaml": "", "a.yaml": manifest("Service", "a") }];
+  await story.declare({ ...rest, ...broken });
+  story.restart(DNS);
+  for (const _leader of [1, 2]) {
+    story.memory.suspend(true);
+    // Such a leader applies the hidden object from a revision, so it is not among the undesired ones.
+    story.restart();
+  }
+
+  await story.declare(broken);
+
+  expect(story.memory.doubtOf(dns)).toContain("dns.yaml");
+  expect(story.memory.doubtOf(ref("ConfigMap", "other"))).toBeUndefined();
+});
+
 describe("another leader's state", () => {
   it("applies, together with errors that only this instance sees", async () => {
     const [theirs, ours] = [await begun(), await begun()];

@@ -24,11 +24,8 @@ import type { SourceFacts } from "./source-facts.ts";
 export class SourceMemory {
   #set = 0;
   #known = -1;
-  /**
-   * The earliest desired set in which any object was last declared, according to the restored state. Objects of a previous
-   * source do not count.
-   */
-  #oldest = -1;
+  /** The objects that were missing from the source according to the restored state. See {@link suspend}. */
+  #missingAtRestore: ReadonlyMap<string, Origin> = new Map();
   #isSuspended = false;
   #since: Since = new Map();
   #mounts: ReadonlySet<string> = new Set();
@@ -119,12 +116,10 @@ export class SourceMemory {
    *
    * Such a leader applies a stored revision instead of its files. The revision may include an object that is missing from
    * the newer files only because of an error. Applying the object makes the inventory forget when the source last declared
-   * it. To be safe, all objects without that record count as last declared in the set `#oldest`. Any source error that began
-   * after that set then blocks their prune.
+   * it. That is therefore taken from the restored state, and stored again for the next leader.
    */
   suspend(isSuspended: boolean): void {
     this.#isSuspended = isSuspended;
-    if (isSuspended) this.#known = this.#oldest;
   }
 
   /**
@@ -182,7 +177,8 @@ export class SourceMemory {
    */
   state(undesired: Iterable<string>): SourceState {
     const left = new Map<string, [file: string, set: number, keys: string[]]>();
-    for (const key of [...undesired].sort()) {
+    const keys = new Set([...undesired, ...(this.#isSuspended ? this.#missingAtRestore.keys() : [])]);
+    for (const key of [...keys].sort()) {
       const { files, set } = this.#lastDeclared(key);
       for (const file of files.length === 0 ? [""] : files) {
         const group = left.get(`${set} ${file}`) ?? [file, set, []];
@@ -209,11 +205,7 @@ export class SourceMemory {
     this.#beforeChange = set;
     this.#behind = new Map(Object.entries(behind));
     this.#wasBehind = this.#behind;
-    // Leave the objects of a previous source out of `#oldest`. `#oldest` is only used for objects that were applied from a
-    // revision (see `suspend`), and no revision contains a previous source's objects.
-    const ofThisSource = left.filter(([, last]) => last >= (since["other source"] ?? -1));
-    this.#oldest = ofThisSource.reduce((oldest, [, last]) => Math.min(oldest, last), known);
-    this.#known = this.#isSuspended ? this.#oldest : known;
+    this.#known = known;
     this.#since = new Map(Object.entries(since));
     this.#mounts = new Set(mounts);
     const origins = new Map<string, Origin>();
@@ -224,10 +216,12 @@ export class SourceMemory {
       }
     }
     this.#inventory.setOrigins(origins);
+    this.#missingAtRestore = origins;
   }
 
   #lastDeclared(key: string): LastDeclared {
-    const { files, set } = this.#inventory.of(key);
+    const own = this.#inventory.of(key);
+    const { files, set } = (own.set === undefined && this.#missingAtRestore.get(key)) || own;
     return { files, set: set ?? Math.min(this.#known, ...this.#behindAtRestore(key, files)) };
   }
 
