@@ -108,6 +108,22 @@ describe("a rollback of plain manifests", () => {
     expect(await data("web-a")).toEqual({ v: "two" });
   });
 
+  it("does not cover a newer add-on that got its workload before it was removed", async () => {
+    const maps = (prefix: string, v: string) =>
+      ["a", "b", "c"].map((name) => map(v).replace("name: app", `name: ${prefix}-${name}`)).join("");
+    const { root, run, write, data } = await applied(deployment("1") + maps("db", "x"));
+    write({ "web.yaml": maps("web", "one") });
+    await run("apply DIR");
+    rmSync(join(root, "db.yaml"));
+    write({ "web.yaml": deployment("2") + maps("web", "one") });
+    for (const line of ["apply DIR", "rollback db.yaml 1 --yes", "apply DIR"]) await run(line);
+
+    write({ "web.yaml": deployment("2") + maps("web", "two") });
+    await run("apply DIR");
+
+    expect([await data("db-a"), await data("web-a")]).toEqual([{ v: "x" }, { v: "two" }]);
+  });
+
   it("does not choose a version that cannot be applied, because it is EnsureExists", async () => {
     const { run } = await applied(map("one", "EnsureExists"), map("two"));
 

@@ -317,7 +317,12 @@ export class ActiveVersions {
    * iteration calls this, usually with the same objects and rollbacks.
    */
   #movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects: Objects): Moves {
-    const rollbacks = [...versions].flatMap(([addon, { revision, covers }]) => [addon, revision, covers]);
+    const rollbacks = [...versions].flatMap(([addon, { revision, covers, aliases }]) => [
+      addon,
+      revision,
+      covers,
+      aliases,
+    ]);
     const [inputs, last] = [[objects.source, objects.running, ...rollbacks], this.#moves];
     if (last?.inputs.length === inputs.length && inputs.every((each, at) => each === last.inputs[at]))
       return last.moves;

@@ -71,7 +71,7 @@ export async function writePin(
   const key = addon === undefined ? CONTROL_KEYS.setPin : addonKey("pin", addon);
   const replaced = parseControl(own).pins?.find((each) => addon !== undefined && each.addon === addon);
   const pin = { revision, addon, by, at, reason, objects: ifStorable(objects), unresumed: replaced?.unresumed };
-  await request({ client, signal }, names, { ...ended, [key]: pin });
+  await request({ client, signal }, names, { ...ended, [key]: { ...pin, ...(aliases.length > 0 && { aliases }) } });
 }
 
 /** Ends the pin of one add-on, or all pins. */

@@ -126,6 +126,8 @@ export interface Pin extends Authored {
    * add-on. Earlier Keelson releases omit this field.
    */
   readonly objects?: readonly string[];
+  /** The other names that the add-on had between the revision and a user's rollback. */
+  readonly aliases?: readonly string[];
   /**
    * The digests in `rejected` that no user had allowed again when the automatic rollback began. A user's pin that replaces
    * an automatic pin keeps this list.
@@ -285,6 +287,7 @@ const ADDON_PIN = v.object({
   rejected: v.exactOptional(TEXTS),
   unresumed: v.exactOptional(TEXTS),
   objects: v.exactOptional(TEXTS),
+  aliases: v.exactOptional(TEXTS),
 });
 const REJECTIONS = v.object({
   addon: v.string(),

@@ -43,7 +43,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   const ranked = [...versions].toSorted(
     ([, a], [, b]) => Number(a.covers !== undefined) - Number(b.covers !== undefined),
   );
-  for (const [addon, { revision, covers }] of ranked) {
+  for (const [addon, { revision, covers, aliases = [] }] of ranked) {
     const isOwn = ({ manifest }: Declared): boolean => addonOf(manifest) === addon;
     const own = objects.source.filter(isOwn);
     const [declared, stored] = [byKey(own, objects), byKey(revision.contents.filter(isOwn), objects)];
@@ -65,7 +65,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     // Find the objects that the rollback applies to and that have moved out of the add-on. An object that the add-on still
     // declares has not moved, even if another add-on declares it too.
     const left = objects.source.filter((each) => isCovered(each) && !declared.has(keysOf(each, objects)[0]));
-    const renamed = own.length === 0 ? newNamesOf(left, { ...objects, revision, size: stored.size }) : [];
+    const renamed = own.length === 0 ? newNamesOf(left, { ...objects, revision, size: stored.size }, aliases) : [];
     for (const each of left) moves.set(each, { addon, isKept: true });
     for (const each of objects.source)
       if (renamed.includes(addonOf(each.manifest)))
@@ -85,17 +85,20 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
  * not in the revision and either received most of its objects, or consists mostly of them.
  *
  * `left` are the objects that moved out of the add-on. `size` is the number of objects that it has in the revision.
+ * It may already run under one of its `aliases`, which is therefore not another add-on.
  */
 function newNamesOf(
   left: readonly Declared[],
   { source, running, revision, size }: Objects & { readonly revision: Revision; readonly size: number },
+  aliases: readonly string[],
 ): readonly string[] {
   const namesOf = (all: readonly Declared[]): readonly string[] => all.map(({ manifest }) => addonOf(manifest));
   const count = (all: readonly Declared[], addon: string): number =>
     namesOf(all).filter((each) => each === addon).length;
   const known = new Set(namesOf(revision.contents));
   const hasMost = (addon: string): boolean => 2 * count(left, addon) > Math.min(size, count(source, addon));
-  const [moved, others] = [left.map(({ manifest }) => manifest), new Set([...known, ...namesOf(running)])];
+  const others = new Set([...known, ...namesOf(running).filter((addon) => !aliases.includes(addon))]);
+  const moved = left.map(({ manifest }) => manifest);
   const parts = [...new Set(namesOf(left))].filter((addon) => !known.has(addon) && hasMost(addon));
   return [...successorsOf({ size, moved, others }), ...parts];
 }

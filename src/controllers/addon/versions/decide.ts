@@ -19,6 +19,8 @@ export interface RevisionVersion {
   readonly isAutomatic: boolean;
   /** See `Pin.objects`. */
   readonly covers?: readonly string[] | undefined;
+  /** See `Pin.aliases`. */
+  readonly aliases?: readonly string[] | undefined;
 }
 
 /** The cluster's stored state for one add-on. */

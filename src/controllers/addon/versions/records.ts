@@ -171,7 +171,13 @@ export class AddonRecords {
       active: this.#activeOf(addon)?.version ?? fallback,
       pin: loaded?.revision && {
         ...loaded.pin,
-        version: { kind: "revision", revision: loaded.revision, isAutomatic, covers: loaded.pin.objects },
+        version: {
+          kind: "revision",
+          revision: loaded.revision,
+          isAutomatic,
+          covers: loaded.pin.objects,
+          aliases: loaded.pin.aliases,
+        },
       },
       controlError,
       healthy: this.#ports.healthy.get(addon)?.version,
