@@ -64,7 +64,7 @@ function comparableStatus(
   // tried to render the chart reports `failed`. After a failover, the new leader first waits for the dependency, and so
   // reports `waiting`.
   const failsToRender = addon.after !== undefined && source.addons[addon.id]!.release.flaw === "render";
-  if (failsToRender && (entry.stage === "waiting" || entry.stage === "failed")) return "not rendered";
+  if (failsToRender && !isPaused && (entry.stage === "waiting" || entry.stage === "failed")) return "not rendered";
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
   // During a pause, treat the stage `failed` as `paused`. After a failover, the new leader does not render a paused chart,
   // so it never sees the failure that the previous leader reported.
