@@ -125,12 +125,9 @@ async function race(simulation: Simulation, addon: Addon, step: Step): Promise<v
   const { beliefs } = simulation;
   if (!simulation.runsCleanly(addon)) return;
   if (beliefs.isHeld(addon.id)) return;
-  // Skip the `revert` race while a prune is blocked. In that state, Keelson stores a revision only after the plain manifests
-  // have stopped changing. A quickly reverted upgrade might then never be stored, and the rollback could not return to it.
+  // Skip the `revert` race while another chart renders. That delays the upgrade's revision until the revert, and the revision
+  // then keeps the objects that the upgrade removed: see docs/reference/laws.md.
   const statuses = step.how === "revert" ? await Promise.all(simulation.worlds.map((world) => world.status())) : [];
-  if (statuses.some((status) => status?.held.objects.length)) return;
-  // Also skip it while another chart renders. That delays the upgrade's revision until the revert, and the revision then
-  // keeps the objects that the upgrade removed: see docs/reference/laws.md.
   if (statuses.some((status) => status?.addons?.some(({ stage }) => stage === "rendering"))) return;
   await RACES[step.how!]!(simulation, addon, step);
   beliefs.lineage.delete(addon.id);

@@ -1,5 +1,5 @@
 import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
-import type { DesiredSet, Engine } from "../../../engine/index.ts";
+import type { DesiredSet, Engine, Waiting } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { Journal, RevisionDraft, RevisionStore, RevisionSummary } from "../../../history/index.ts";
 import { layoutDigest, setDigest, waitingAddons, whyIncomplete } from "../../../history/index.ts";
@@ -308,15 +308,29 @@ export class RevisionRecorder {
     // A waiting prune delays the revision only if it waits for `--prune-settle`. If it waits for a rollout, store the
     // revision anyway: the rollout may never finish, and rolling it back needs this revision. The same goes for a slow
     // render, which would leave the other add-ons' changes unrecorded.
+    const isRecorded = this.#recordedRemovals(unknown);
     const isSettling = waiting.some(
-      ({ reason, findings = [] }) =>
-        reason === undefined && (!isRendering || findings.some(({ rule }) => rule === "just-left")),
+      (each) =>
+        each.reason === undefined &&
+        (!isRendering || each.findings?.some(({ rule }) => rule === "just-left")) &&
+        !isRecorded(each),
     );
     // At the end of a leadership term, do not wait for unfinished work: this process will not finish it.
     const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
     const uninstalled = enforced()?.directory.packages.flatMap((each) => (each.isUninstalled ? each.name : [])) ?? [];
     const running = [...hidden, ...unknown].filter(({ live }) => !uninstalled.includes(live.package ?? ""));
     return isApplied ? new Set(running.map(({ live }) => live.key)) : undefined;
+  }
+
+  /**
+   * Returns a test for the removals of earlier changes that the next revision would record like the last one. They need not
+   * delay it. Any other object may be missing only because a copy is unfinished. `kept` are those that it would contain.
+   */
+  #recordedRemovals(kept: readonly Waiting[]): (removal: Waiting) => boolean {
+    if (this.#settled === undefined) return () => false;
+    const inLast = new Set([...this.#settled.hidden.split(" "), ...this.#hiddenObjects.map(({ key }) => key)]);
+    const inNext = new Set(kept);
+    return (removal) => removal.isOverdue === true && (inNext.has(removal) || !inLast.has(removal.live.key));
   }
 
   async #record(
