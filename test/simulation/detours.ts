@@ -54,6 +54,10 @@ async function revertAfterKill(simulation: Simulation, addon: Addon): Promise<vo
   // Skip this step on a real control plane. It does not call `onWrite`, which is needed to kill the leader at the right
   // moment.
   if (beliefs.isHeld(addon.id) || !machine.reportsWrites) return;
+  // While a node is down, a restarted leader recognizes only a revert to the newest revision's files. Those are older than
+  // the current files for as long as another chart renders.
+  const isRendering = (await world.status())?.addons?.some(({ stage }) => stage === "rendering");
+  if (isRendering && world.nodes.some(({ isDown }) => isDown)) return;
   const { leader } = world;
   const record = `/secrets/${renderName("", world.nameOf(addon))}`;
   world.onWrite = (node, path) => {
