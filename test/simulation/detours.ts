@@ -44,6 +44,25 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
 }
 
 /**
+ * In the disturbed run, a slow copy deletes an add-on's files first and writes them last. It writes another file each second
+ * in between. Checks that no revision records the unfinished copy, because a rollback to it would delete objects.
+ */
+async function slowCopy(simulation: Simulation, addon: Addon): Promise<void> {
+  const { disturbed: world, machine, addons, source } = simulation;
+  const before = await world.status();
+  if (!isPlain(simulation) || simulation.beliefs.hasBrokenNeighbour || before?.phase !== "converged") return;
+  for (let second = 0; second < 13; second += 1) {
+    world.commit(addons, changed(source, addon.id, { isRemoved: true }));
+    const { files } = world.checkout;
+    world.deliver({ ...files, "addons/base.yaml": `# ${second}\n${files["addons/base.yaml"]}` });
+    await machine.sleep(1_000);
+  }
+  const revision = (await world.status())?.revision;
+  await simulation.publish(world);
+  simulation.require(revision === before.revision, "Writer/slow-copy", `revision ${revision} has an unfinished copy`);
+}
+
+/**
  * In the disturbed run, edits a chart and kills the leader once it has stored the new render, before it applies any object.
  * The edit is reverted while no daemon leads, so the add-on's objects must not change.
  */
@@ -233,6 +252,7 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
     variants: ["empty", "away"],
     play: (simulation, addon, { how }) => undoSet(simulation, addon, how!),
   },
+  "slow-copy": { law: "Writer", weight: 1, fits: (addon) => !isPackage(addon), play: slowCopy },
   "package-a-job": { weight: 1, play: packageJob },
   lend: { law: "Layout", weight: 2, fits: (addon) => !isPackage(addon), play: lend },
 };
