@@ -1,7 +1,7 @@
 // The invariants that are checked after every step of the simulation.
 import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import { shortAddonName } from "../../src/controllers/addon/state/addon.ts";
-import { awaitsAdoption } from "./deletions.ts";
+import { awaitsAdoption, wasUninstalled } from "./deletions.ts";
 import { DETOUR } from "./detours.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
@@ -63,7 +63,10 @@ function comparableStatus(
   // If a chart has both a dependency and a render error, treat the stages `failed` and `waiting` as equal. A leader that has
   // tried to render the chart reports `failed`. After a failover, the new leader first waits for the dependency, and so
   // reports `waiting`.
-  const failsToRender = addon.after !== undefined && source.addons[addon.id]!.release.flaw === "render";
+  // A chart that returns after its uninstall can fail too, because it may need `keelson adopt`.
+  const isReturning = wasUninstalled(disturbed, addon) && disturbed.cluster.effects.running(addon.id) === undefined;
+  const failsToRender =
+    addon.after !== undefined && (source.addons[addon.id]!.release.flaw === "render" || isReturning);
   if (failsToRender && !isPaused && (entry.stage === "waiting" || entry.stage === "failed")) return "not rendered";
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
   // During a pause, treat the stage `failed` as `paused`. After a failover, the new leader does not render a paused chart,
