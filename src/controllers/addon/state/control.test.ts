@@ -144,3 +144,9 @@ describe("staleConfirmation", () => {
     expect(error.message).not.toContain("v1:new");
   });
 });
+
+it("reads an add-on's rejections without their author, which a rewrite would store with another suffix", () => {
+  const data = { "rejected.db.json": JSON.stringify({ addon: "db", rejected: ["v1:a"], by: "keelson" }) };
+
+  expect(parseControl({ data, writers: new Map() }).rejected?.get("db")).toEqual({ rejected: ["v1:a"] });
+});

@@ -198,7 +198,9 @@ export function parseControl(own: Pick<OwnConfigMap, "data" | "writers"> | undef
     ...(own.data[CONTROL_KEYS.environment] && { environment: own.data[CONTROL_KEYS.environment] }),
     ...(packages.size > 0 && { packages }),
     ...(pins.length > 0 && { pins }),
-    ...(rejected.length > 0 && { rejected: new Map(rejected.map((each) => [each.addon, each])) }),
+    ...(rejected.length > 0 && {
+      rejected: new Map(rejected.map(({ addon, by: _, at: __, ...each }) => [addon, each])),
+    }),
   };
 }
 
