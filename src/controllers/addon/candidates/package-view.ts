@@ -27,10 +27,10 @@ export interface PackageView extends PackageContent {
   /** The Jobs that were already deleted when Keelson took over the Helm release. They do not run again. */
   readonly succeededJobs?: readonly string[] | undefined;
   /**
-   * Input digests (see `inputKey`): `rendered` for the active version, and `files` for the current files. An automatic
-   * rollback stores the failed version's digest, so that it is not installed again.
+   * Input digests (see `inputKey`): `rendered` for the active version, and `files` for the current files and values, if
+   * they are valid. An automatic rollback stores the failed version's digest, so that it is not installed again.
    */
-  readonly keys?: { readonly rendered: Digest | undefined; readonly files: Digest };
+  readonly keys?: { readonly rendered: Digest | undefined; readonly files: Digest | undefined };
   /**
    * - `current`: the active version was rendered from the package's current files.
    * - `rendering`: the files have changed, and will be rendered shortly.

@@ -85,7 +85,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     aliases: aliasesOf(found),
     renderId: idOf(active),
     succeededJobs: active?.succeededJobs,
-    keys: { rendered: active && inputKey(mergedOf(active)), files: inputKey(mergedOf(found)) },
+    keys: keysOf(found, active),
     objects: hasObjects ? objectsOf(record) : [],
     stage: run && stageOf(run),
     isTakingOver: isTakingOver || undefined,
@@ -111,6 +111,11 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     return { ...view, state: "failed", problems, message: `${place}: ${first.message}` };
   }
   return { ...view, ...progressOf(found, state) };
+}
+
+function keysOf(found: FoundPackage, active: Render | undefined): NonNullable<PackageView["keys"]> {
+  const files = found.kind === "valid" ? inputKey(mergedOf(found)) : undefined;
+  return { rendered: active && inputKey(mergedOf(active)), files };
 }
 
 /** See `PackageView.isReplaced`. */

@@ -31,7 +31,7 @@ export function loadedPinReport(
   // when the pin ends, so do not report its newer render as a pending change.
   const reverted = directory.packages.flatMap(({ name, keys, renderId }) => {
     const isPinnedRender = renderId === revision.renders?.[name] && keys?.rendered === keys?.files;
-    return keys !== undefined && keys.files === revision.inputs?.[name] && !isPinnedRender ? name : [];
+    return keys?.files !== undefined && keys.files === revision.inputs?.[name] && !isPinnedRender ? name : [];
   });
   const isOwn = (each: Parameters<typeof waitingReport>[0][number]): boolean =>
     !reverted.includes(addonOf(each.manifest)) &&

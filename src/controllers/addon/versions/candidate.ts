@@ -21,7 +21,7 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
   const progress = {
     ...progressOf(view),
     ...(view?.isPaused === true && { isPaused: true }),
-    ...(pin && view?.keys && (view.state !== "failed" || view.stage !== undefined) && { filesKey: view.keys.files }),
+    ...(pin && view && { keys: keysOf(view, directory) }),
   };
   if (directory.staleOverrides.has(addon))
     return {
@@ -53,6 +53,15 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
   // version would then look like a new one.
   const declared = moves.size === 0 ? undefined : digestsOf(addon, directory, renameOf(addon, moves))?.input;
   return { ...progress, digests: digests && { ...digests, declared } };
+}
+
+/** See `Candidate.keys`. A package whose post hook has failed is ready, but has an error and therefore no `digests`. */
+function keysOf(view: PackageView, directory: AddonSnapshot): NonNullable<Candidate["keys"]> {
+  const { name, state, stage, keys } = view;
+  if (keys?.files === undefined || (state === "failed" && stage === undefined)) return [];
+  if (!progressOf(view).isReady) return [keys.files];
+  const digests = state === "failed" ? digestsOf(name, directory) : undefined;
+  return [digests?.input, digests?.render, digests?.key];
 }
 
 /** The moves that assign all objects under a renamed add-on's new name to that add-on. Empty if it was not renamed. */

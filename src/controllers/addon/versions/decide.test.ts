@@ -94,13 +94,13 @@ const ROWS: readonly Row[] = [
   {
     name: "5: a pending fix blocks the rejected version",
     record: { pin: { ...AUTOMATIC, unresumed: ["bad"] } },
-    candidate: { ...stuck("hooks"), filesKey: "fix" },
+    candidate: { ...stuck("hooks"), keys: ["fix"] },
     result: [at(3, true), "rolled-back", "activates", "retarget"],
   },
   {
     name: "5: but not a version that was resumed before",
     record: { pin: { ...AUTOMATIC, unresumed: [] } },
-    candidate: { ...stuck("hooks"), filesKey: "fix" },
+    candidate: { ...stuck("hooks"), keys: ["fix"] },
     result: [at(3, true), "rolled-back", "activates"],
   },
   {

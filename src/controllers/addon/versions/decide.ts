@@ -58,8 +58,11 @@ export interface Candidate {
   readonly digests?: CandidateDigests | undefined;
   /** True if the package is not rendered, because a version with the same files and values was rolled back before. */
   readonly isRefused?: boolean;
-  /** For a package: the digest of its current files and values, unless they are invalid or fail to render. */
-  readonly filesKey?: Digest | undefined;
+  /**
+   * For a pinned package that is not ready or has no `digests`: what identifies its version. Empty if its files or values
+   * are invalid, or fail to render.
+   */
+  readonly keys?: readonly (Digest | undefined)[];
   /** The package is missing from the source but is not uninstalled yet, so it may return. */
   readonly isAway?: boolean | undefined;
   /** True if the rolled-back add-on has become a package with another name, which changes all of its digests. */
@@ -219,8 +222,8 @@ function adviceFor({ addon }: Pin, { isReady, isRefused = false, reason }: Candi
  * version except the one in the source, which the user may want to retry.
  */
 function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick<Decision, "action" | "retried"> {
-  const { isReady, digests, filesKey } = candidate;
-  const own = isReady ? [digests?.input, digests?.declared, digests?.render, digests?.key] : [filesKey];
+  const { isReady, digests, keys = [] } = candidate;
+  const own = isReady && digests ? [digests.input, digests.declared, digests.render, digests.key] : keys;
   if (own.every((each) => each === undefined)) return {};
   const all = pin?.unresumed ?? [];
   const isOutdated = all.some((each) => own.includes(each) === rejected.includes(each));
