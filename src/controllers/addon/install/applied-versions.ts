@@ -277,7 +277,10 @@ export async function recordedDigests(
     const having = (of: readonly Render[]): readonly RevisionSummary[] =>
       all.filter(({ renders }) => of.some(({ id }) => id !== undefined && renders?.[name] === id));
     const ofLater = new Set(await digestsOfAll(having(later)));
-    const digests = await digestsOfAll(having([render]).slice(-1));
+    // A revision of an earlier Keelson release names no render. It has this one if the next revision has its successor.
+    const [replacing] = having(later.slice(0, 1));
+    const unnamed = all.filter(({ revision, renders }) => revision + 1 === replacing?.revision && !renders?.[name]);
+    const digests = await digestsOfAll([...unnamed, ...having([render])].slice(-1));
     return { own: digests.filter((each) => !ofLater.has(each)), shared: digests.filter((each) => ofLater.has(each)) };
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
