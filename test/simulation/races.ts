@@ -3,7 +3,7 @@
 import { describeEffect } from "./effects.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed, has, type Source, stampOf } from "./source.ts";
+import { type Addon, changed, has, isPackage, type Source, stampOf } from "./source.ts";
 import { edited } from "./source-steps.ts";
 import type { World } from "./world.ts";
 
@@ -24,9 +24,10 @@ async function upgradeAnd(
   act: (world: World, before: Source) => Promise<unknown>,
 ): Promise<Source> {
   const { source, machine } = simulation;
-  // In a `revert` race, do not remove an object. For plain manifests, Keelson could take the removal for a stalled copy, and
-  // store no version for the later rollback. A package's revision may keep the object: see docs/reference/laws.md.
-  const mayRemove = how !== "revert";
+  // In a `revert` race, do not remove an object from an add-on of plain manifests. The revert could restore the object
+  // within --prune-settle. Keelson would then treat the removal as a stalled file copy, and would store no version for the
+  // later rollback to return to.
+  const mayRemove = how !== "revert" || isPackage(addon);
   const keeping = !mayRemove && has(addon, "versioned") ? "values" : "version";
   const release = edited(simulation, addon, mayRemove && n % 2 === 1 ? "objects" : keeping);
   const next = changed(source, addon.id, { release });
@@ -124,6 +125,10 @@ async function race(simulation: Simulation, addon: Addon, step: Step): Promise<v
   const { beliefs } = simulation;
   if (!simulation.runsCleanly(addon)) return;
   if (beliefs.isHeld(addon.id)) return;
+  // Skip the `revert` race while another chart renders. That delays the upgrade's revision until the revert, and the revision
+  // then keeps the objects that the upgrade removed: see docs/reference/laws.md.
+  const statuses = step.how === "revert" ? await Promise.all(simulation.worlds.map((world) => world.status())) : [];
+  if (statuses.some((status) => status?.addons?.some(({ stage }) => stage === "rendering"))) return;
   await RACES[step.how!]!(simulation, addon, step);
   beliefs.lineage.delete(addon.id);
   simulation.compareFromHere();
