@@ -15,6 +15,8 @@ export interface PackageView extends PackageContent {
    * - A render or a hook has failed. The failure must not change the directory's digest.
    */
   readonly filesInput?: Digest;
+  /** The ConfigMaps and Secrets that the package reads values from. */
+  readonly valuesFrom?: readonly Pick<ObjectRef, "kind" | "name">[];
   /** Alternative digests of the same files, which other Keelson releases may have stored. */
   readonly aliases?: readonly Digest[];
   /**

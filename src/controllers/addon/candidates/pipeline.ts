@@ -284,7 +284,7 @@ export class Pipeline {
   }
 
   #publish(before: ManifestSnapshot | undefined): void {
-    const { evidence, applySet, declare } = this.#ports;
+    const { evidence, applySet } = this.#ports;
     const [files, packages] = [this.#files, this.#ports.packages.views];
     if (files === undefined) return;
     if (!this.#isStale && files === before && isSame(packages, this.#current?.packages ?? [])) return;
@@ -330,7 +330,20 @@ export class Pipeline {
         ]),
       ),
     };
-    this.#declared = declare(this.#current);
+    this.#declare(this.#current, overridden?.snapshot.objects ?? snapshot.objects);
+  }
+
+  /** Passes a result to the engine. `offered` are its objects as they are with the current overrides. */
+  #declare(result: AddonSnapshot, offered: readonly ManifestObject[]): void {
+    const awaitsValues =
+      this.#overrides !== undefined && result.packages.some((view) => this.#earlier.awaitsValues(view, offered));
+    this.#declared = this.#ports.declare(result).then(() => {
+      this.#earlier.onReceived(offered);
+      if (!awaitsValues) return;
+      // Publish again, so that a package gets its current overrides if its values turn out to be unchanged.
+      this.#isStale = true;
+      return this.update();
+    });
     // Prevent an unhandled rejection. Callers that await `#declared` still get the error.
     this.#declared.catch(() => {});
   }

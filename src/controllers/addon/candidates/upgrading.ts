@@ -36,6 +36,8 @@ export class EarlierOverrides {
   #applied: Applied = NOTHING;
   #unrecorded: Unrecorded | undefined;
   #newest: Revision | undefined;
+  /** The objects that the engine has received. A package's `valuesFrom` manifests are read from the engine. */
+  #received: readonly ManifestObject[] = [];
 
   constructor(ports: EarlierOverridesPorts) {
     this.#ports = ports;
@@ -52,6 +54,23 @@ export class EarlierOverrides {
     if (packages.length > 0 && !packages.some(isUpgrading)) this.#newest = undefined;
   }
 
+  /** Call this when the engine has received `objects`. */
+  onReceived(objects: readonly ManifestObject[]): void {
+    this.#received = objects;
+  }
+
+  /**
+   * Whether `objects` change one of the package's `valuesFrom` manifests, and the engine has not received that change. Only
+   * then is it known whether the package is upgraded, because a pin or a pause may keep the old values.
+   */
+  awaitsValues({ valuesFrom = [] }: PackageView, objects: readonly ManifestObject[]): boolean {
+    return valuesFrom.some(({ kind, name }) => {
+      const digestsIn = (all: readonly ManifestObject[]): string =>
+        all.flatMap((each) => (each.name === name && each.kind === kind ? each.digest : [])).join();
+      return digestsIn(objects) !== digestsIn(this.#received);
+    });
+  }
+
   /**
    * Reads the newest revision, to find the overrides of packages whose upgrade may have begun in another process. Does
    * nothing if there is no such package. Rejects only with `Aborted`.
@@ -59,7 +78,9 @@ export class EarlierOverrides {
   async load(packages: readonly PackageView[], signal: AbortSignal): Promise<void> {
     const { revisions } = this.#ports;
     const isUnknown = (view: PackageView): boolean =>
-      view.rendered !== undefined && isUpgrading(view) && this.#rememberedAs(view.name) === undefined;
+      view.rendered !== undefined &&
+      (isUpgrading(view) || Boolean(view.valuesFrom?.length)) &&
+      this.#rememberedAs(view.name) === undefined;
     if (revisions === undefined || !packages.some(isUnknown)) return;
     const within = withTimeout(signal, READ_WITHIN_MS);
     try {
@@ -75,7 +96,8 @@ export class EarlierOverrides {
   /** Returns `objects`, but with the earlier overrides for each package that is being upgraded. */
   keptIn(objects: readonly ManifestObject[], packages: readonly PackageView[]): readonly ManifestObject[] {
     const upgrading = new Map(
-      packages.filter(isUpgrading).flatMap((view) => {
+      packages.flatMap((view) => {
+        if (!isUpgrading(view) && !this.awaitsValues(view, objects)) return [];
         const own = this.#objectsOf(view)?.filter((object) => object.package?.name === view.name);
         return own === undefined
           ? []

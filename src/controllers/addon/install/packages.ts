@@ -142,8 +142,9 @@ export class Packages {
       const view = viewOf(this.#aliased(found), state);
       if (all.findIndex(({ name }) => name === found.name) !== at) return { ...view, objects: [] };
       const hasFailed = found.kind === "valid" && view.state === "failed";
-      const filesInput = referencesOf(found).length > 0 ? found.input : hasFailed ? view.input : undefined;
-      return this.#webhooks.filter(filesInput === undefined ? view : { ...view, filesInput }, () => this.#active);
+      const valuesFrom = referencesOf(found);
+      const filesInput = valuesFrom.length > 0 ? found.input : hasFailed ? view.input : undefined;
+      return this.#webhooks.filter({ ...view, valuesFrom, ...(filesInput && { filesInput }) }, () => this.#active);
     });
   }
 
