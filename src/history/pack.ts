@@ -2,7 +2,7 @@ import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
-import { type Digest, gunzipOptions, sha256 } from "../object/index.ts";
+import { compareText, type Digest, gunzipOptions, sha256 } from "../object/index.ts";
 
 /**
  * Maximum size of the value in one Secret. Even in base64 and with metadata and managedFields, this stays well below the
@@ -96,13 +96,15 @@ function packName(bytes: Buffer): string {
 }
 
 /**
- * Splits the objects' JSON texts into groups of at most `PACK_CHARACTERS`, each to be compressed separately. Sorts by
- * digest, so that the same objects always give the same groups.
+ * Splits the objects' JSON texts into groups of at most `PACK_CHARACTERS`, each to be compressed separately. Sorts the
+ * texts, so that the same objects always give the same groups, and similar objects are compressed next to each other.
  */
 export function groupBodies(bodies: Bodies): readonly Bodies[] {
   const groups: Map<Digest, string>[] = [];
   let room = 0;
-  for (const [digest, body] of [...bodies].sort(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const [digest, body] of [...bodies].sort(
+    ([a, first], [b, second]) => compareText(first, second) || compareText(a, b),
+  )) {
     let group = groups.at(-1);
     if (group === undefined || room < body.length) {
       group = new Map();
