@@ -299,11 +299,12 @@ export class RevisionRecorder {
     // Also include removed objects that may have moved into a package that is still rendering or running hooks. The prune
     // rule `package-not-rendered` normally identifies them. While a prune waits for `--prune-settle` (`reason` is
     // undefined), that rule may not have reported yet. So if any package is rendering, include all objects with such a prune
-    // too.
+    // too. If the revision cannot wait (`isLast`), include the newly removed ones in any case: a copy may be unfinished.
     const isRendering = enforced()?.decisions.some(({ stage }) => stage === "rendering") === true;
     const unknown = waiting.filter(
-      ({ findings, reason }) =>
-        (isRendering && reason === undefined) || findings?.some(({ rule }) => rule === "package-not-rendered"),
+      ({ findings, reason, isOverdue }) =>
+        (reason === undefined && (isRendering || (isLast && !isOverdue))) ||
+        findings?.some(({ rule }) => rule === "package-not-rendered"),
     );
     // A waiting prune delays the revision only if it waits for `--prune-settle`. If it waits for a rollout, store the
     // revision anyway: the rollout may never finish, and rolling it back needs this revision. The same goes for a slow
