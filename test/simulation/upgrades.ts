@@ -37,8 +37,9 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   await simulation.settle();
   await change(simulation, source, addon);
   // Keep later steps from returning to a chart version that the previous release has rejected. That release identified
-  // the version by its generated values too, so it cannot be recognized: see docs/guides/upgrading.md.
-  if (has(addon, "generated")) simulation.sources.splice(-2, 1, source);
+  // the version by its rendered objects, so it is recognized only after its pre hooks, and not at all if it has generated
+  // values: see docs/guides/upgrading.md.
+  if (has(addon, "generated") || has(addon, "pre-hooks")) simulation.sources.splice(-2, 1, source);
 }
 
 export const UPGRADE_STEPS: Readonly<Record<string, StepKind>> = {
