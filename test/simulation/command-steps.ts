@@ -138,6 +138,11 @@ function hasLostName({ source, beliefs, disturbed }: Simulation, addon: Addon): 
   return source.addons[addon.id]!.hasTypo === true && isRolledBack && disturbed.nameOf(addon) !== addon.id;
 }
 
+/** Whether an add-on was renamed and then removed. Its pause then has only its original name: see docs/guides/history.md. */
+function isRemovedAfterRename({ source, disturbed }: Simulation, addon: Addon): boolean {
+  return source.addons[addon.id]!.isRemoved === true && disturbed.nameOf(addon) !== addon.id;
+}
+
 /** Whether a package is not installed and its keelson.yaml does not parse. Keelson then knows only its folder's name. */
 function isNameless(simulation: Simulation, addon: Addon): boolean {
   const { hasTypo } = simulation.source.addons[addon.id]!;
@@ -256,7 +261,8 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     play: async (simulation, addon) => {
       if (!simulation.beliefs.paused.has(addon.id)) {
         if (!isNameless(simulation, addon)) await order(simulation, addon, "pause", "--for=20d");
-      } else if (!hasLostName(simulation, addon)) await order(simulation, addon, "unpause");
+      } else if (!hasLostName(simulation, addon) && !isRemovedAfterRename(simulation, addon))
+        await order(simulation, addon, "unpause");
     },
   },
   refresh: {
