@@ -10,18 +10,24 @@ import type { World } from "./world.ts";
 
 type Statuses = readonly (StatusReport | undefined)[];
 
-/** An add-on's entry in the status. A pinned add-on is listed under the name that it had in the pinned revision. */
-function entryOf(status: StatusReport | undefined, world: World, addon: Addon) {
+/**
+ * An add-on's entry in the status. A pinned add-on is listed under the name that it had in the pinned revision. A removed
+ * add-on is listed under the name that last declared its objects, which can be from such a revision too.
+ */
+function entryOf(status: StatusReport | undefined, world: World, addon: Addon, isRemoved = false) {
   // If a package is not installed and its keelson.yaml is unreadable, the status lists it by its folder name.
   const isFolder = (name: string): boolean => name === `${world.layoutOf(addon).folder}/`;
   const isIt = (name: string): boolean => shortAddonName(name) === world.nameOf(addon) || isFolder(name);
   const isPinned = (name: string): boolean =>
     status?.hold !== undefined || status?.pins?.some((pin) => pin.addon === name) === true;
-  const isFormer = (name: string): boolean => isPinned(name) && name.split(/[-./]/)[0] === addon.id;
+  const wasIt = (name: string): boolean => name.split(/[-./]/)[0] === addon.id;
+  const isFormer = (name: string): boolean => isPinned(name) && wasIt(name);
   const all = status?.addons ?? [];
   const renamed = all.find(({ renamedTo }) => renamedTo?.some(isIt)) ?? all.find(({ name }) => isFormer(name));
   const unreadable = all.find(({ name, state }) => isFolder(name) && state === "broken");
-  return renamed ?? unreadable ?? all.find(({ name }) => isIt(name));
+  return (
+    renamed ?? unreadable ?? all.find(({ name }) => isIt(name)) ?? all.find(({ name }) => isRemoved && wasIt(name))
+  );
 }
 
 /**
@@ -92,7 +98,11 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
   }
   for (const addon of simulation.addons) {
     const [first, second] = simulation.worlds.map((world, at) =>
-      comparableStatus(simulation, addon, entryOf(statuses[at], world, addon)),
+      comparableStatus(
+        simulation,
+        addon,
+        entryOf(statuses[at], world, addon, simulation.source.addons[addon.id]!.isRemoved),
+      ),
     );
     simulation.require(
       first === second,
@@ -235,7 +245,7 @@ function noteNames({ addons, source, beliefs }: Simulation, world: World, status
   for (const addon of addons) {
     const isUnlisted = source.addons[addon.id]!.isRemoved || beliefs.isSetPinned;
     if (!isUnlisted) world.removedAs.delete(addon.id);
-    const name = isUnlisted ? entryOf(status, world, addon)?.name : undefined;
+    const name = isUnlisted ? entryOf(status, world, addon, source.addons[addon.id]!.isRemoved)?.name : undefined;
     if (name !== undefined) world.removedAs.set(addon.id, shortAddonName(name));
   }
 }
