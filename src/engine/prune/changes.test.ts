@@ -98,3 +98,21 @@ describe("a removal waits", () => {
     expect(awaited([removal(), { unapplied: [b1] }, { unapplied: [b1] }], asEarlier)).toEqual(["b"]);
   });
 });
+
+it.each([
+  { when: "the latest edit is unrelated", input: "1", isSettled: true, endsError: false, expected: [1] },
+  { when: "the latest edit changed the package", input: "2", isSettled: true, endsError: false, expected: [2, 1] },
+  { when: "the latest edit ended an error", input: "1", isSettled: true, endsError: true, expected: [2, 1] },
+  { when: "an edit is in progress", input: "1", isSettled: false, endsError: false, expected: [2, 1] },
+])(
+  "a delayed upgrade's removal belongs to the changes $expected if $when",
+  ({ input, isSettled, endsError, expected }) => {
+    const changes = new Changes(new Inventory());
+    changes.begin(undefined);
+    changes.begin(changes.state([], [version("a", "1")]));
+    changes.takeInputs({ ...desiredSet([]), policies: { of: () => ({ input }), isSuspended: false, pending: [] } });
+    if (endsError) changes.includeHidden();
+
+    expect(changes.ofRemoval("a", old.key, isSettled)).toEqual(expected);
+  },
+);

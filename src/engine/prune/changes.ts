@@ -67,8 +67,8 @@ export class Changes {
   #inputs: Inputs | undefined;
   /** The ids of earlier source changes whose prunes must also wait for the current change. See {@link takeInputs}. */
   #replaced: readonly number[] = [];
-  /** See {@link includeHidden}. */
-  #hidden: readonly number[] = [];
+  /** See {@link includeHidden}. Undefined unless the current change may have ended an error. */
+  #hidden: readonly number[] | undefined;
 
   /** `addonOf` returns the add-on that last declared a removed object, if that is known. */
   constructor(inventory: Inventory, addonOf: (key: string) => string | undefined = () => undefined) {
@@ -108,7 +108,7 @@ export class Changes {
       ...[...byAddon.values()].flatMap((each) => each.joined),
     ];
     this.#current = numbers.reduce((a, b) => Math.max(a, b), 0) + 1;
-    this.#hidden = [];
+    this.#hidden = undefined;
     this.takeInputs(this.#inputs);
   }
 
@@ -125,7 +125,7 @@ export class Changes {
   includeHidden(live: readonly string[] = []): void {
     const hidden = [...this.#inventory.keys(), ...live].filter((key) => this.#inventory.of(key).isRemoved !== true);
     this.#hidden = union(
-      this.#hidden,
+      this.#hidden ?? [],
       hidden.flatMap((key) => this.thatRemoved(key)),
     );
   }
@@ -149,12 +149,17 @@ export class Changes {
   /**
    * Called for an object that has just left the desired set. Returns the ids of the source changes that may have removed it.
    *
-   * The current change is always included. So are earlier changes to the object's add-on that had not taken effect yet. For
-   * example, a user deletes a manifest while its add-on is pinned, and the object stays desired until the pin ends. A change
-   * that waits for a render is delayed in the same way.
+   * They include earlier changes to the object's add-on that had not taken effect yet. For example, a user deletes a manifest
+   * while its add-on is pinned, and the object stays desired until the pin ends. A pause or a render delays a change too.
+   *
+   * They include the current change, unless only such a delayed version has removed the object. That needs all of these:
+   * - No edit is in progress (`isSettled`). An override could remove the object without changing the add-on's input.
+   * - The current change has not edited the add-on.
+   * - It has ended no error, which may have hidden the object's replacement.
    */
-  ofRemoval(addon?: string, key = ""): readonly number[] {
-    return union([this.#current, ...this.#waitingIn(addon)], this.#restored.get(key) ?? []);
+  ofRemoval(addon = "", key = "", isSettled = false): readonly number[] {
+    const delayed = isSettled && this.#hidden === undefined ? this.#unchangedPackage(addon) : undefined;
+    return union(delayed?.edits ?? [this.#current, ...this.#waitingIn(addon)], this.#restored.get(key) ?? []);
   }
 
   #waitingIn(addon = ""): readonly number[] {
@@ -201,7 +206,7 @@ export class Changes {
    * before the edit keep waiting.
    */
   joinedBy(version: Version): readonly number[] {
-    return this.#changesOf(version, "joined", [this.#current, ...this.#replaced, ...this.#hidden]);
+    return this.#changesOf(version, "joined", [this.#current, ...this.#replaced, ...(this.#hidden ?? [])]);
   }
 
   /** A list of an earlier version. For a version of the current change, `current` is added to the lists of its add-on. */
@@ -220,9 +225,14 @@ export class Changes {
    * package version that the object was rendered from.
    */
   #earlierOf({ key, digest, addon = "" }: Version): Earlier | undefined {
-    const [known, ofPackage] = [this.#earlier.get(key), this.#earlier.get(packageKey(addon))];
-    if (known?.digest === digest) return known;
-    return ofPackage && this.#inputs?.policies?.of(addon).input === ofPackage.digest ? ofPackage : undefined;
+    const known = this.#earlier.get(key);
+    return known?.digest === digest ? known : this.#unchangedPackage(addon);
+  }
+
+  /** The version of a package that an earlier change left unapplied, unless the package has been edited since. */
+  #unchangedPackage(addon: string): Earlier | undefined {
+    const known = this.#earlier.get(packageKey(addon));
+    return known && this.#inputs?.policies?.of(addon).input === known.digest ? known : undefined;
   }
 
   /** The versions from earlier changes that were still unapplied when the current change began. */

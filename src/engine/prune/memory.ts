@@ -56,7 +56,8 @@ export class PruneMemory {
     for (const row of this.confirmations.size > 0 ? objects.all : [])
       if (row.desired !== undefined && row.live !== undefined) this.confirmations.delete(row.live.uid);
     const removed = [...objects.candidates].map(({ key }) => key);
-    if (this.#beginsChange(desired)) changes.begin(changes.state(removed, this.#unapplied()));
+    const isNewChange = this.#beginsChange(desired);
+    if (isNewChange) changes.begin(changes.state(removed, this.#unapplied()));
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired);
     const errors = new Set(desired.broken);
@@ -73,10 +74,12 @@ export class PruneMemory {
     // If there is a `source`, do not pass its errors to the inventory. The source itself tracks which objects may be missing
     // because of each error. It does so more precisely than the inventory, and with less state.
     const declared = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
+    const changesOf = (addon: string, key: string): readonly number[] =>
+      changes.ofRemoval(addon, key, !isNewChange && (source?.settlesAt(packageRef(addon)) ?? 0) <= clock.monotonic());
     changes.follow(
       removed,
       (key) => isFromRevision(desired, key),
-      () => inventory.advance(declared, clock.monotonic(), (of, key) => changes.ofRemoval(of, key)),
+      () => inventory.advance(declared, clock.monotonic(), changesOf),
     );
   }
 
