@@ -42,6 +42,9 @@ export interface RevisionRecorderPorts extends SourcePorts {
   readonly onRevision: () => void;
 }
 
+/** Why the desired set cannot be stored later; undefined if it can. */
+type LastChance = "replaced" | "term ends" | undefined;
+
 /** What a new revision is made from. */
 interface Contents extends Pick<RevisionDraft, "objects"> {
   readonly desired: DesiredSet;
@@ -153,7 +156,7 @@ export class RevisionRecorder {
    */
   async end(signal: AbortSignal): Promise<void> {
     await this.#burst.drain();
-    await this.flush(signal, true);
+    await this.flush(signal, "term ends");
   }
 
   /**
@@ -175,17 +178,17 @@ export class RevisionRecorder {
       this.#waitingSince !== undefined && next.directory.filesSequence !== before?.directory.filesSequence;
     const isLost = (addon: string): boolean =>
       unrecorded.addons?.has(addon) === true && (hasWaited || replaced.includes(addon));
-    if ([...changed].some(isLost)) await this.flush(withTimeout(signal, FLUSH_WITHIN_MS), true).catch(() => {});
+    if ([...changed].some(isLost)) await this.flush(withTimeout(signal, FLUSH_WITHIN_MS), "replaced").catch(() => {});
     this.#hiddenObjects = withLeaving(this.#hiddenObjects, this.#ports.engine.desired, desired);
     await unrecorded.declaring(desired, changed);
   }
 
   /**
-   * Stores a revision now, if the desired set needs one. Set `isLast` if the desired set is about to be replaced, to skip
-   * waiting for pending work. Rejects if the write fails.
+   * Stores a revision now, if the desired set needs one. With `last`, does not wait for pending work. Rejects if the write
+   * fails.
    */
-  flush(signal: AbortSignal, isLast = false): Promise<void> {
-    return this.#flushes.run(() => this.#flush(signal, { isLast }), signal);
+  flush(signal: AbortSignal, last?: LastChance): Promise<void> {
+    return this.#flushes.run(() => this.#flush(signal, { last }), signal);
   }
 
   /** Stores a revision after the history was deleted. Does not wait for renders, because pins need this revision. */
@@ -218,7 +221,7 @@ export class RevisionRecorder {
     return !isLast && clock.monotonic() < this.#waitingSince + RENDERS_WITHIN_MS.later;
   }
 
-  async #flush(signal: AbortSignal, { isLast = false, isLost = false }): Promise<void> {
+  async #flush(signal: AbortSignal, { last, isLost }: { last?: LastChance; isLost?: true }): Promise<void> {
     const [{ desired }, decided] = [this.#ports.engine, this.#ports.enforced()];
     this.#seen = desired;
     // Store no revision if the directory is missing. The desired set then has only the packages' objects, so the revision
@@ -227,10 +230,10 @@ export class RevisionRecorder {
     // Store no revision while an add-on's active version cannot be read, or while a render is pending. The desired objects
     // would not match what runs in the cluster.
     if (decided.decisions.some(({ version }) => version.kind === "unknown")) return;
-    if (isLost ? isTakingOver(decided) : this.#awaitsRenders(decided, isLast)) return;
+    if (isLost ? isTakingOver(decided) : this.#awaitsRenders(decided, last !== undefined)) return;
     const before = this.#settled?.desired === desired ? this.#settled.hidden : undefined;
     if (before !== undefined && this.#isFinal) return;
-    const hidden = this.#hiddenWhereApplied(isLast);
+    const hidden = this.#hiddenWhereApplied(last);
     if (hidden === undefined) return;
     const keys = [...hidden].sort().join(" ");
     if (keys === before && !this.#hasBeenApplied()) return;
@@ -286,9 +289,9 @@ export class RevisionRecorder {
    * The keys of the objects that are missing from the directory only because of an error. Undefined while the desired
    * objects are still being applied.
    */
-  #hiddenWhereApplied(isLast: boolean): ReadonlySet<string> | undefined {
+  #hiddenWhereApplied(last: LastChance): ReadonlySet<string> | undefined {
     const { engine, evidence, clock, enforced } = this.#ports;
-    if (engine.isBusy && !isLast) return undefined;
+    if (engine.isBusy && !last) return undefined;
     const started = clock.monotonic();
     const { isSynced, unsettled, waiting, kept } = engine.status();
     this.#checkIntervalMs = Math.max(MIN_CHECK_INTERVAL_MS, (clock.monotonic() - started) * CHECK_INTERVAL_FACTOR);
@@ -299,11 +302,11 @@ export class RevisionRecorder {
     // Also include removed objects that may have moved into a package that is still rendering or running hooks. The prune
     // rule `package-not-rendered` normally identifies them. While a prune waits for `--prune-settle` (`reason` is
     // undefined), that rule may not have reported yet. So if any package is rendering, include all objects with such a prune
-    // too. If the revision cannot wait (`isLast`), include the newly removed ones in any case: a copy may be unfinished.
+    // too. If the version is being replaced already, include the newly removed ones: it may be an unfinished copy.
     const isRendering = enforced()?.decisions.some(({ stage }) => stage === "rendering") === true;
     const unknown = waiting.filter(
       ({ findings, reason, isOverdue }) =>
-        (reason === undefined && (isRendering || (isLast && !isOverdue))) ||
+        (reason === undefined && (isRendering || (last === "replaced" && !isOverdue))) ||
         findings?.some(({ rule }) => rule === "package-not-rendered"),
     );
     // A waiting prune delays the revision only if it waits for `--prune-settle`. If it waits for a rollout, store the
@@ -317,7 +320,7 @@ export class RevisionRecorder {
         !isRecorded(each),
     );
     // At the end of a leadership term, do not wait for unfinished work: this process will not finish it.
-    const isApplied = isSynced && (isLast || (!isSettling && unsettled === 0));
+    const isApplied = isSynced && (last !== undefined || (!isSettling && unsettled === 0));
     const uninstalled = enforced()?.directory.packages.flatMap((each) => (each.isUninstalled ? each.name : [])) ?? [];
     const running = [...hidden, ...unknown].filter(({ live }) => !uninstalled.includes(live.package ?? ""));
     return isApplied ? new Set(running.map(({ live }) => live.key)) : undefined;
