@@ -80,7 +80,7 @@ export class AutomaticRollback {
     this.#ports = ports;
     this.facts = new UpgradeFacts(ports);
     this.#stored = new Map(ports.healthy);
-    this.renames = new Renames(ports, (addon) => this.facts.versionOf(addon));
+    this.renames = new Renames(ports, this.facts);
     this.#crashes = new CrashWatch(ports);
     this.times = new UpgradeTimes(ports, this.facts, this.#crashes);
     this.#crashes.noteOutage();

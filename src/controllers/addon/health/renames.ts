@@ -3,13 +3,13 @@ import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { addonOfEntry, type RevisionStore } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
-import type { Digest } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { Control } from "../state/control.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { digestsOf } from "../versions/digests.ts";
 import { runsPods, successorsOf } from "../versions/successors.ts";
 import { rowsByAddon } from "./addon-rows.ts";
+import type { UpgradeFacts } from "./upgrade-facts.ts";
 
 /** The dependencies of {@link Renames}. */
 export interface RenamesPorts {
@@ -28,18 +28,20 @@ interface Rename {
   readonly objects: number;
 }
 
+type Facts = Pick<UpgradeFacts, "versionOf" | "isGone">;
+
 const MAX_FORMER_NAMES = 5;
 
 /** When an add-on is renamed, transfers the record of its last healthy version to the new name. */
 export class Renames {
   readonly #ports: RenamesPorts;
-  readonly #versionOf: (addon: string) => Digest | undefined;
+  readonly #facts: Facts;
   /** The desired set that `followUpgraded` has already checked, so that it does not read the revisions again. */
   #read: DesiredSet | undefined;
 
-  constructor(ports: RenamesPorts, versionOf: (addon: string) => Digest | undefined) {
+  constructor(ports: RenamesPorts, facts: Facts) {
     this.#ports = ports;
-    this.#versionOf = versionOf;
+    this.#facts = facts;
   }
 
   /** Call this when the healthy versions have been replaced. */
@@ -55,7 +57,7 @@ export class Renames {
     const { engine, healthy } = this.#ports;
     if (this.#read === engine.desired) return undefined;
     const names = addon !== undefined && healthy.has(addon) ? [addon] : [...healthy.keys()];
-    return names.find((name) => this.#versionOf(name) === undefined);
+    return names.find((name) => this.#facts.isGone(name));
   }
 
   /**
@@ -67,7 +69,7 @@ export class Renames {
     const [revision, ended] = [revisionOf(engine.desired), [...healthy].filter(([addon]) => !rows.has(addon))];
     if (revision === undefined || ended.length === 0) return;
     for (const addon of [...rows.keys()].filter((name) => !healthy.has(name))) {
-      const former = ended.find(([, { version }]) => version === this.#versionOf(addon));
+      const former = ended.find(([, { version }]) => version === this.#facts.versionOf(addon));
       if (former !== undefined) healthy.set(addon, { ...renamed(...former), revision, storedAs: undefined });
     }
   }
@@ -86,7 +88,7 @@ export class Renames {
     const mayInherit = (addon: string, { revision }: HealthyVersion): boolean =>
       (healthy.get(addon)?.revision ?? 0) < revision;
     const found: Rename[] = [];
-    for (const [name, version] of [...healthy].filter(([addon]) => !rows.has(addon))) {
+    for (const [name, version] of [...healthy].filter(([addon]) => this.#facts.isGone(addon))) {
       if (![...rows.keys()].some((addon) => mayInherit(addon, version))) continue;
       const successors = await this.#successorsOf(name, version, { desired, signal });
       const successor = successors.find(({ addon }) => mayInherit(addon, version));

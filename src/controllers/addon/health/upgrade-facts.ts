@@ -2,6 +2,7 @@ import type { DesiredSet } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { hasInvalidFiles } from "../candidates/pipeline.ts";
+import { addonsOfSnapshot } from "../candidates/rules.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { digestsOf, rejectedBy, versionsOf } from "../versions/digests.ts";
 import type { AddonRecords } from "../versions/records.ts";
@@ -60,6 +61,17 @@ export class UpgradeFacts {
     const { desired } = this.#ports.engine;
     if (this.#versions?.of !== desired) this.#versions = { of: desired, byAddon: versionsOf(desired.objects.values()) };
     return this.#versions.byAddon.get(addon);
+  }
+
+  /**
+   * Whether the add-on has no desired objects of its own. An object that has moved into a rolled-back add-on does not count,
+   * although it keeps its former add-on's name until that rollback ends.
+   */
+  isGone(addon: string): boolean {
+    const enforced = this.#ports.enforced();
+    if (this.versionOf(addon) === undefined) return true;
+    if (!enforced?.moves?.size || enforced.decisions.of(addon).version.kind !== "source") return false;
+    return !addonsOfSnapshot(enforced.directory.snapshot, enforced.directory.packages).has(addon);
   }
 
   /**
