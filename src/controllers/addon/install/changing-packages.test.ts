@@ -11,12 +11,22 @@ function started() {
   const clock = new ManualClock();
   const changing = new ChangingPackages(clock, SETTLE_MS);
   changing.take([chart("files")], { unsettled: [] } as never);
-  return { clock, waitsWith: (input: string) => changing.isBeingWritten(chart(input), RENDER) };
+  return { clock, changing, waitsWith: (input: string) => changing.isBeingWritten(chart(input), RENDER) };
 }
 
 describe("a chart whose files are unchanged", () => {
   it("does not wait for the values that it has at startup", () => {
     expect(started().waitsWith("two")).toBe(false);
+  });
+
+  it("waits a moment for values that are missing at startup", async () => {
+    const { clock, changing } = started();
+    const waits = () =>
+      changing.isBeingWritten({ kind: "invalid", name: "db", folder: "db", input: "" } as never, undefined);
+
+    expect(waits()).toBe(true);
+    await clock.advance(SETTLE_MS);
+    expect(waits()).toBe(false);
   });
 
   it.each([0, 500, 60_000])(

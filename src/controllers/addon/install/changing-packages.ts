@@ -62,8 +62,8 @@ export class ChangingPackages {
     if (seen?.files === undefined) return false;
     if (render?.input === found.input || this.#clock.monotonic() >= seen.settlesAt) return false;
     // At startup, it is unknown when the files last changed. Wait only if the package has fewer files than at its last
-    // render, which suggests an unfinished copy.
-    return !seen.isInitial || seen.files < (render?.files ?? 0);
+    // render, which suggests an unfinished copy. Also wait for missing values, because the directory may declare them.
+    return !seen.isInitial || found.kind !== "valid" || seen.files < (render?.files ?? 0);
   }
 
   /** Records the package's input, and restarts its wait if that has changed. */
