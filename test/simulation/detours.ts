@@ -6,6 +6,7 @@ import { fitsFlaw } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
+import type { Node } from "./world.ts";
 
 /**
  * A marker for `release.note`. It marks a temporary version of an add-on that Keelson must never apply. Only the disturbed
@@ -62,6 +63,13 @@ async function slowCopy(simulation: Simulation, addon: Addon): Promise<void> {
   simulation.require(revision === before.revision, "Writer/slow-copy", `revision ${revision} has an unfinished copy`);
 }
 
+/** Whether a node's files differ from the current ones, but only in add-ons that have a typo. */
+function lacksOnlyTypos({ addons, source, disturbed }: Simulation, { files }: Node): boolean {
+  const invalid = addons.filter(({ id }) => source.addons[id]!.hasTypo).map(({ id }) => `addons/${id}`);
+  const edited = Object.entries(disturbed.checkout.files).filter(([path, text]) => files[path] !== text);
+  return edited.length > 0 && edited.every(([path]) => invalid.some((prefix) => path.startsWith(prefix)));
+}
+
 /**
  * In the disturbed run, edits a chart and kills the leader once it has stored the new render, before it applies any object.
  * The edit is reverted while no daemon leads, so the add-on's objects must not change.
@@ -74,9 +82,9 @@ async function revertAfterKill(simulation: Simulation, addon: Addon): Promise<vo
   // moment.
   if (beliefs.isHeld(addon.id) || !machine.reportsWrites) return;
   // While a node is down, a restarted leader recognizes only a revert to the newest revision's files. Those are older than
-  // the current files for as long as another chart renders.
+  // the current files for as long as another chart renders. Files with a typo are in no revision either.
   const isRendering = (await world.status())?.addons?.some(({ stage }) => stage === "rendering");
-  if (isRendering && world.nodes.some(({ isDown }) => isDown)) return;
+  if (world.nodes.some((node) => node.isDown && (isRendering || lacksOnlyTypos(simulation, node)))) return;
   const { leader } = world;
   const record = `/secrets/${renderName("", world.nameOf(addon))}`;
   world.onWrite = (node, path) => {
