@@ -99,20 +99,35 @@ describe("a removal waits", () => {
   });
 });
 
-it.each([
-  { when: "the latest edit is unrelated", input: "1", isSettled: true, endsError: false, expected: [1] },
-  { when: "the latest edit changed the package", input: "2", isSettled: true, endsError: false, expected: [2, 1] },
-  { when: "the latest edit ended an error", input: "1", isSettled: true, endsError: true, expected: [2, 1] },
-  { when: "an edit is in progress", input: "1", isSettled: false, endsError: false, expected: [2, 1] },
-])(
-  "a delayed upgrade's removal belongs to the changes $expected if $when",
-  ({ input, isSettled, endsError, expected }) => {
-    const changes = new Changes(new Inventory());
-    changes.begin(undefined);
-    changes.begin(changes.state([], [version("a", "1")]));
-    changes.takeInputs({ ...desiredSet([]), policies: { of: () => ({ input }), isSuspended: false, pending: [] } });
-    if (endsError) changes.includeHidden();
+describe("the removal of a delayed upgrade", () => {
+  const [a, b] = [version("a", "1"), version("b", "1")];
 
-    expect(changes.ofRemoval("a", old.key, isSettled)).toEqual(expected);
-  },
-);
+  /** Change 1 edits the package `a`. The errors after each change are given, and the last change also edits `b`. */
+  function waitsForLast(errors: readonly string[], { input = "1", isUnrelated = true } = {}): boolean {
+    const changes = new Changes(new Inventory());
+    const policies = {
+      of: (addon?: string) => ({ input: addon === "a" ? input : "" }),
+      isSuspended: false,
+      pending: [],
+    };
+    for (const [at, error] of errors.entries()) {
+      changes.begin(changes.state([], at === 0 ? [] : [a]));
+      changes.takeInputs({ ...desiredSet([]), policies: { ...policies, of: () => ({ input: "1" }) } });
+      changes.takeErrors(new Set(error === "" ? [] : [error]), false);
+    }
+    changes.takeInputs({ ...desiredSet([]), policies });
+    return changes.ofRemoval("a", old.key, isUnrelated).some((change) => changes.joinedBy(b).includes(change));
+  }
+
+  it.each([
+    { edit: "is unrelated", errors: ["", ""], waits: false },
+    { edit: "fixes a later error", errors: ["", "typo", ""], waits: false },
+    { edit: "leaves the upgrade's error as it is", errors: ["typo", "typo"], waits: false },
+    { edit: "fixes an error that came with the upgrade", errors: ["typo", ""], waits: true },
+    { edit: "fixes such an error at the second attempt", errors: ["typo", "another typo", ""], waits: true },
+    { edit: "changes the package again", errors: ["", ""], input: "2", waits: true },
+    { edit: "is in progress", errors: ["", ""], isUnrelated: false, waits: true },
+  ])("waits for a later edit that $edit: $waits", ({ errors, waits, ...options }) => {
+    expect(waitsForLast(errors, options)).toBe(waits);
+  });
+});

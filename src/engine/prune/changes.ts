@@ -67,8 +67,10 @@ export class Changes {
   #inputs: Inputs | undefined;
   /** The ids of earlier source changes whose prunes must also wait for the current change. See {@link takeInputs}. */
   #replaced: readonly number[] = [];
-  /** See {@link includeHidden}. Undefined unless the current change may have ended an error. */
-  #hidden: readonly number[] | undefined;
+  /** See {@link includeHidden} and {@link takeErrors}. */
+  #hidden: readonly number[] = [];
+  /** For each error in the source: the changes whose replacements it may hide. */
+  #errors: ReadonlyMap<string, readonly number[]> = new Map();
 
   /** `addonOf` returns the add-on that last declared a removed object, if that is known. */
   constructor(inventory: Inventory, addonOf: (key: string) => string | undefined = () => undefined) {
@@ -108,7 +110,9 @@ export class Changes {
       ...[...byAddon.values()].flatMap((each) => each.joined),
     ];
     this.#current = numbers.reduce((a, b) => Math.max(a, b), 0) + 1;
-    this.#hidden = undefined;
+    this.#hidden = [];
+    const delayed = this.#delayedEdits;
+    this.#errors = new Map([...this.#errors].map(([key, all]) => [key, all.filter((each) => delayed.includes(each))]));
     this.takeInputs(this.#inputs);
   }
 
@@ -125,9 +129,29 @@ export class Changes {
   includeHidden(live: readonly string[] = []): void {
     const hidden = [...this.#inventory.keys(), ...live].filter((key) => this.#inventory.of(key).isRemoved !== true);
     this.#hidden = union(
-      this.#hidden ?? [],
+      this.#hidden,
       hidden.flatMap((key) => this.thatRemoved(key)),
     );
+  }
+
+  /**
+   * Does for the objects that a delayed package will drop what {@link includeHidden} does for removed ones. If the edit of
+   * such a package came with an error, its prunes also wait for the changes that edit or fix that error.
+   *
+   * @param isOriginUnknown true if the errors may have begun in any earlier change
+   */
+  takeErrors(keys: ReadonlySet<string>, isOriginUnknown: boolean): void {
+    const ended = [...this.#errors].flatMap(([key, changes]) => (keys.has(key) ? [] : changes));
+    this.#hidden = union(this.#hidden, ended);
+    const origins = union([this.#current], isOriginUnknown ? this.#delayedEdits : ended);
+    this.#errors = new Map(
+      [...keys].map((key) => [key, isOriginUnknown ? origins : (this.#errors.get(key) ?? origins)]),
+    );
+  }
+
+  /** The earlier changes that edited a package which is not applied yet. */
+  get #delayedEdits(): readonly number[] {
+    return [...this.#earlier].flatMap(([key, { edits }]) => (isWholePackage({ key }) ? edits : []));
   }
 
   /**
@@ -152,13 +176,11 @@ export class Changes {
    * They include earlier changes to the object's add-on that had not taken effect yet. For example, a user deletes a manifest
    * while its add-on is pinned, and the object stays desired until the pin ends. A pause or a render delays a change too.
    *
-   * They include the current change, unless only such a delayed version has removed the object. That needs all of these:
-   * - No edit is in progress (`isSettled`). An override could remove the object without changing the add-on's input.
-   * - The current change has not edited the add-on.
-   * - It has ended no error, which may have hidden the object's replacement.
+   * They include the current change too, unless only such a delayed version has removed the object. That is so if the
+   * current change has not edited the add-on, and cannot have removed the object in another way (`isUnrelated`).
    */
-  ofRemoval(addon = "", key = "", isSettled = false): readonly number[] {
-    const delayed = isSettled && this.#hidden === undefined ? this.#unchangedPackage(addon) : undefined;
+  ofRemoval(addon = "", key = "", isUnrelated = false): readonly number[] {
+    const delayed = isUnrelated ? this.#unchangedPackage(addon) : undefined;
     return union(delayed?.edits ?? [this.#current, ...this.#waitingIn(addon)], this.#restored.get(key) ?? []);
   }
 
@@ -206,7 +228,7 @@ export class Changes {
    * before the edit keep waiting.
    */
   joinedBy(version: Version): readonly number[] {
-    return this.#changesOf(version, "joined", [this.#current, ...this.#replaced, ...(this.#hidden ?? [])]);
+    return this.#changesOf(version, "joined", [this.#current, ...this.#replaced, ...this.#hidden]);
   }
 
   /** A list of an earlier version. For a version of the current change, `current` is added to the lists of its add-on. */

@@ -35,6 +35,8 @@ export class PruneMemory {
   #changeBegan: number | undefined;
   /** The keys of the source's errors in the last desired set. Undefined until the first desired set arrives. */
   #errors: readonly string[] | undefined;
+  /** True while the current change is the one that follows a stored state. It may have fixed errors that were never seen. */
+  #isFirstChange = true;
   /** The keys of the objects that may be missing by accident, for example because their file is empty. */
   readonly #doubted: Set<string> = new Set();
   /** The manifests that were not applied yet when Keelson began to ignore the source. See {@link isIgnored}. */
@@ -58,6 +60,7 @@ export class PruneMemory {
     const removed = [...objects.candidates].map(({ key }) => key);
     const isNewChange = this.#beginsChange(desired);
     if (isNewChange) changes.begin(changes.state(removed, this.#unapplied()));
+    this.#isFirstChange &&= !isNewChange;
     this.#changeBegan = source?.changeBegan;
     changes.takeInputs(desired);
     const errors = new Set(desired.broken);
@@ -69,13 +72,16 @@ export class PruneMemory {
     const unhidden = [...this.#doubted].filter((key) => !this.#isDoubted(key));
     for (const key of unhidden) this.#doubted.delete(key);
     if (hasErrorEnded || isHidingAgain || unhidden.length > 0) changes.includeHidden(removed);
+    changes.takeErrors(errors, this.#errors === undefined);
     this.#errors = [...errors];
     this.#suspended = isIgnored(desired) ? this.#unapplied() : [];
     // If there is a `source`, do not pass its errors to the inventory. The source itself tracks which objects may be missing
     // because of each error. It does so more precisely than the inventory, and with less state.
     const declared = source === undefined ? desired : { ...desired, broken: [], isEmpty: false };
+    // An edit that is in progress can remove an object of a delayed package by an override.
+    const isOver = !isNewChange && !this.#isFirstChange;
     const changesOf = (addon: string, key: string): readonly number[] =>
-      changes.ofRemoval(addon, key, !isNewChange && (source?.settlesAt(packageRef(addon)) ?? 0) <= clock.monotonic());
+      changes.ofRemoval(addon, key, isOver && (source?.settlesAt(packageRef(addon)) ?? 0) <= clock.monotonic());
     changes.follow(
       removed,
       (key) => isFromRevision(desired, key),
@@ -103,6 +109,8 @@ export class PruneMemory {
   /** Merges the state that another leader has stored in the meantime, so that held prunes stay held. */
   remember({ missing, changes, passedOver }: EngineState): void {
     this.#situation.changes.begin(changes);
+    this.#situation.changes.takeErrors(new Set(this.#errors), true);
+    this.#isFirstChange = true;
     this.#suspended = [];
     this.#situation.inventory.merge(missing);
     this.#situation.changes.includeHidden();
