@@ -26,7 +26,7 @@ export interface Version {
   readonly addon: string | undefined;
 }
 
-type Inputs = Pick<DesiredSet, "policies" | "objects" | "delayed">;
+type Inputs = Pick<DesiredSet, "policies" | "objects" | "delayed" | "isHeld">;
 
 /** A version that an earlier source change introduced and that is still not applied. */
 interface Earlier extends Omit<Version, "key"> {
@@ -180,8 +180,11 @@ export class Changes {
    * current change has not edited the add-on, and cannot have removed the object in another way (`isUnrelated`).
    */
   ofRemoval(addon = "", key = "", isUnrelated = false): readonly number[] {
+    const recorded = this.#restored.get(key);
+    // A leader with outdated files is switching to the newest revision. That only repeats a removal of an earlier leader.
+    if (recorded !== undefined && this.#inputs?.policies?.isSuspended === true && !this.#inputs.isHeld) return recorded;
     const delayed = isUnrelated ? this.#unchangedPackage(addon) : undefined;
-    return union(delayed?.edits ?? [this.#current, ...this.#waitingIn(addon)], this.#restored.get(key) ?? []);
+    return union(delayed?.edits ?? [this.#current, ...this.#waitingIn(addon)], recorded ?? []);
   }
 
   #waitingIn(addon = ""): readonly number[] {
