@@ -181,6 +181,8 @@ export function revisionsOfVersions(
     for (const [addon, change] of changes) {
       const own = versions.get(change.formerName ?? addon) ?? [];
       versions.set(addon, own);
+      const pending = waiting.get(change.formerName ?? "");
+      if (pending !== undefined) waiting.set(addon, pending).delete(change.formerName ?? "");
       if (!isNewVersion(change)) continue;
       const version = { content: contents.get(addon) };
       own.push(version);

@@ -1,7 +1,7 @@
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import { withPackage } from "../manifest/index.ts";
 import { type Digest, parseRefKey } from "../object/index.ts";
-import { leavingIn } from "./addon-changes.ts";
+import { leavingIn, renamedAddons } from "./addon-changes.ts";
 import { type Bodies, groupBodies, initialOf, packText, readBodies, storedBody, writeBodies } from "./pack.ts";
 import type { RevisionSource } from "./revision.ts";
 import {
@@ -208,7 +208,8 @@ export class RevisionStore {
     const difference = compareSets(before.entries, index.entries);
     const { digest, now, instance, failed, rollbackTo, source, charts, artifact, journal, unserved = [] } = draft;
     const { failedAddons = [], details, isRequested, layout } = draft;
-    const unapplied = unappliedAddons(draft, { difference, index, before: own });
+    const renamed = own?.unapplied && renamedAddons(before.entries, index.entries);
+    const unapplied = unappliedAddons(draft, { difference, index, before: own, renamed });
     const isSameChange = own !== undefined && isRequested !== true && hasSameSource(draft, own);
     const continues = isSameChange && (own.isUnfinished === true || own.digest === digest);
     const summary: RevisionSummary = {

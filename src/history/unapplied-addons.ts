@@ -19,6 +19,8 @@ interface Comparison {
   readonly difference: SetDifference;
   readonly index: RevisionIndex;
   readonly before: RevisionSummary | undefined;
+  /** The new names of the add-ons that were renamed in between. Default: none. */
+  readonly renamed?: ReadonlyMap<string, string> | undefined;
 }
 
 /** Maximum number of unapplied add-ons in a summary. The summary is an annotation, whose size is limited. */
@@ -38,13 +40,18 @@ export function waitingAddons({ stuck = new Map(), unfinished = [] }: StuckObjec
  * - This is the first revision, and one of its objects is paused. The first two cases can miss such an add-on, because a
  *   first revision counts every object as changed, even objects that were already in the cluster.
  */
-export function unappliedAddons(objects: StuckObjects, { difference, index, before }: Comparison): readonly string[] {
+export function unappliedAddons(
+  objects: StuckObjects,
+  { difference, index, before, renamed }: Comparison,
+): readonly string[] {
   const [{ stuck = new Map<string, string>(), paused = [], isWorkload = () => false }, waiting] = [
     objects,
     waitingAddons(objects),
   ];
   if (waiting.size === 0) return [];
-  const addons = new Set(before?.unapplied?.filter((addon) => waiting.has(addon)));
+  const addons = new Set(
+    before?.unapplied?.map((addon) => renamed?.get(addon) ?? addon).filter((addon) => waiting.has(addon)),
+  );
   const changed = [...difference.added, ...difference.changed];
   const withStuckWorkload = new Set(
     changed.flatMap((key) => (stuck.has(key) && isWorkload(key) ? stuck.get(key) : [])),
