@@ -16,20 +16,27 @@ export function identityOfTarget(target: PauseTarget, objects: Objects): Pick<Pa
 }
 
 /**
- * Returns the current targets of a pause. If the paused add-on or file no longer declares anything, it may have been renamed
- * or split. The pause then moves to its successors, and to every add-on or file that consists mostly of the paused objects.
+ * Returns the current targets of a pause. The paused add-on or file may have been renamed or split, so the pause also covers
+ * its successors. If it no longer declares anything, the pause moves to them, and to every add-on or file that consists mostly
+ * of the paused objects.
+ *
+ * A former name can stay in use after a rename: an object that has moved into a rolled-back add-on keeps it.
  */
 export function currentTargets({ target, objects: paused, others }: Pause, objects: Objects): readonly PauseTarget[] {
   if (paused === undefined) return [target];
   const all = [...objects];
-  const [byName, wasPaused] = [keysByName(target, all), new Set(paused)];
-  if (byName.has(targetId(target))) return [target];
+  const [byName, wasPaused, own] = [keysByName(target, all), new Set(paused), targetId(target)];
   const moved = all.flatMap(({ key, manifest }) => (wasPaused.has(key) ? manifest : []));
   const former = { size: paused.length, moved, others: new Set(others) };
   // Without `others`, an add-on that already ran could be taken for a successor.
-  const names = new Set(others && successorsOf(former, (each) => nameOf(target, each)));
-  for (const [name, keys] of byName)
-    if (2 * keys.filter((key) => wasPaused.has(key)).length > Math.min(keys.length, MAX_LISTED)) names.add(name);
+  const successors = others === undefined ? [] : successorsOf(former, (each) => nameOf(target, each));
+  const isMostlyPaused = (keys: readonly string[]): boolean =>
+    2 * keys.filter((key) => wasPaused.has(key)).length > Math.min(keys.length, MAX_LISTED);
+  const names = new Set(
+    byName.has(own)
+      ? [own, ...successors]
+      : [...successors, ...[...byName].flatMap(([name, keys]) => (isMostlyPaused(keys) ? name : []))],
+  );
   if (names.size === 0) return [target];
   return [...names].map((name) =>
     target.kind === "file" ? { kind: "file", file: name } : { kind: "addon", addon: name },

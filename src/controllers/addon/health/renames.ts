@@ -66,7 +66,7 @@ export class Renames {
    */
   followUnchanged(rows: ReadonlyMap<string, unknown>): void {
     const { engine, healthy, revisionOf } = this.#ports;
-    const [revision, ended] = [revisionOf(engine.desired), [...healthy].filter(([addon]) => !rows.has(addon))];
+    const [revision, ended] = [revisionOf(engine.desired), [...healthy].filter(([addon]) => this.#facts.isGone(addon))];
     if (revision === undefined || ended.length === 0) return;
     for (const addon of [...rows.keys()].filter((name) => !healthy.has(name))) {
       const former = ended.find(([, { version }]) => version === this.#facts.versionOf(addon));
