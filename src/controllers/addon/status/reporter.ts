@@ -1,11 +1,9 @@
 import {
   type Change,
   describeConflict,
-  describeReason,
   type EngineListener,
   type EngineStatus,
   type ManagerConflict,
-  refOfStep,
   type SetRemark,
   type Step,
 } from "../../../engine/index.ts";
@@ -13,13 +11,12 @@ import type { KeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, EventRecorder, RecordedEvent } from "../../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { apiVersionOf, describeRef, type GroupVersionKind, groupKindKey, parseRefKey } from "../../../object/index.ts";
-import { adviceForKnownManager, adviceOn, conflictingFields } from "../candidates/contested.ts";
-import type { DesiredAddons } from "../candidates/labels.ts";
-import { UNLABELLED_ADVICE } from "../candidates/labels.ts";
+import { adviceForKnownManager, adviceOn } from "../candidates/contested.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { failureText } from "../health/failure-text.ts";
 import { type SetNames, SYSTEM_NAMESPACE } from "../state/identity.ts";
 import { explainRemoval } from "./held-explanation.ts";
+import { pausedMessage, placeOf, sourceMessages } from "./log-messages.ts";
 import type { AddonObserver } from "./view.ts";
 
 /** The destinations that a reporter writes to. */
@@ -225,13 +222,7 @@ export class AddonReporter implements EngineListener {
     for (const { step, until } of paused) {
       const key = `paused ${step.key}`;
       keys.add(key);
-      const message = "{object} is paused until {until}; skipped {step}";
-      const fields = {
-        object: describeRef(refOfStep(step)),
-        until: new Date(until).toISOString(),
-        step: `${step.kind}: ${describeReason(step.reason)}`,
-      };
-      this.#options.changeLog.report({ key, level: "warn", message, fields });
+      this.#options.changeLog.report({ key, ...pausedMessage(step, until) });
     }
     for (const key of this.#pauseKeys) if (!keys.has(key)) this.#options.changeLog.clear(key);
     this.#pauseKeys = keys;
@@ -311,82 +302,4 @@ function eventOf({ outcome, step }: Change, note: string): EventText {
  */
 function apiVersionIn({ group }: { readonly group: string }): string {
   return apiVersionOf({ group, version: "v1" });
-}
-
-/** One message about the source. */
-interface SourceMessage {
-  readonly key: string;
-  readonly level: "info" | "warn" | "error";
-  readonly message: string;
-  readonly place?: Place;
-  /** The `reason` field of the Event to record with this message, if any. */
-  readonly event?: string;
-}
-
-type Place = { readonly file: string; readonly line?: number | undefined };
-
-function* sourceMessages({ snapshot, addons, packages }: AddonSnapshot): Iterable<SourceMessage> {
-  const { root, state } = snapshot;
-  if (state.kind === "missing")
-    yield { key: "source", level: "error", message: `${root}: ${state.message}; nothing is pruned` };
-  else if (snapshot.objects.length + packages.length === 0)
-    yield { key: "source", level: "info", message: `${root}: no objects; nothing is pruned` };
-  for (const { key, message, file, line, code } of snapshot.problems) {
-    yield { key: `problem ${key}`, level: "error", message, place: { file, line }, event: code };
-  }
-  for (const { file, line, message } of snapshot.warnings) {
-    yield { key: `warning ${file} ${message}`, level: "warn", message, place: { file, line } };
-  }
-  for (const { origin, kind, name, warnings } of snapshot.objects) {
-    if (warnings.length === 0) continue;
-    for (const { message, line } of warnings) {
-      const place = { file: origin.file, line };
-      yield {
-        key: `warning ${origin.file} ${kind} ${name} ${message}`,
-        level: "warn",
-        message: `${kind} ${name}: ${message}`,
-        place,
-      };
-    }
-  }
-  for (const { manifest, message } of conflictingFields(snapshot)) {
-    const { kind, name, origin } = manifest;
-    const key = `contested ${origin.file} ${kind} ${name}`;
-    yield { key, level: "warn", message: `${kind} ${name}: ${message}`, place: origin };
-  }
-  yield* labelMessages(addons);
-}
-
-function* labelMessages({ omitted, deprecated }: DesiredAddons): Iterable<SourceMessage> {
-  const [first] = deprecated;
-  if (first !== undefined) {
-    const advice = "label kubernetes.io/cluster-service is deprecated: use addonmanager.kubernetes.io/mode";
-    const message = `${advice} (objects: ${deprecated.length}, the first is ${first.kind} ${first.name})`;
-    yield { key: "deprecated", level: "warn", message, place: first.origin };
-  }
-  const unlabelled = new Map<string, number>();
-  for (const {
-    manifest: { origin },
-    hint,
-  } of omitted)
-    if (hint === undefined) unlabelled.set(origin.file, (unlabelled.get(origin.file) ?? 0) + 1);
-  for (const [file, count] of unlabelled) {
-    const message = `${count === 1 ? "1 object is" : `${count} objects are`} skipped: ${UNLABELLED_ADVICE}`;
-    yield { key: `unlabelled ${file}`, level: "warn", message, place: { file } };
-  }
-  for (const { manifest, hint } of omitted) {
-    if (hint === undefined) continue;
-    const { kind, name, origin } = manifest;
-    yield {
-      key: `omitted ${origin.file} ${kind} ${name}`,
-      level: "warn",
-      message: `${kind} ${name}: ${hint}`,
-      place: origin,
-    };
-  }
-}
-
-function placeOf(origin: Place | undefined): Readonly<Record<string, string>> {
-  if (origin?.file === undefined || origin.file === "") return {};
-  return { file: origin.line === undefined ? origin.file : `${origin.file}:${origin.line}` };
 }
