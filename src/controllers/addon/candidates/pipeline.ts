@@ -262,7 +262,7 @@ export class Pipeline {
       this.#overrides ??= new (await loadOverrides()).OverrideStage({ ...overrides, packages });
       const storedDigest = isSinglePass && used?.paths.length === 0 ? used.digest : undefined;
       await this.#overrides.take(files, { paths: used?.paths ?? [], storedDigest, isRefused }, signal);
-      await this.#earlier.load(packages.views, signal);
+      await this.#earlier.load(packages.views, files.objects, signal);
       this.#isStale = true;
     } else await packages.take(files, signal);
     [this.#offered, this.#files] = [offered, files];
@@ -291,12 +291,10 @@ export class Pipeline {
     this.#isStale = false;
     const overridden = this.#overrides?.merge();
     const unpinned = packages.filter(({ name }) => this.#ports.isPinned?.(name) !== true);
-    const merged = overridden && {
-      ...overridden.snapshot,
-      objects: this.#earlier.keptIn(overridden.snapshot.objects, unpinned),
-    };
+    const kept = overridden && this.#earlier.keptIn(overridden.snapshot.objects, unpinned);
     const snapshot = {
-      ...(merged ?? withPackages(files, packages)),
+      ...(overridden?.snapshot ?? withPackages(files, packages)),
+      ...(kept && { objects: kept.objects }),
       sequence: (this.#current?.snapshot.sequence ?? 0) + 1,
     };
     // Remember the objects with their overrides, so that a package keeps these overrides during its next upgrade. Skip
@@ -330,13 +328,11 @@ export class Pipeline {
         ]),
       ),
     };
-    this.#declare(this.#current, overridden?.snapshot.objects ?? snapshot.objects);
+    this.#declare(this.#current, overridden?.snapshot.objects ?? snapshot.objects, kept?.awaitsValues);
   }
 
   /** Passes a result to the engine. `offered` are its objects as they are with the current overrides. */
-  #declare(result: AddonSnapshot, offered: readonly ManifestObject[]): void {
-    const awaitsValues =
-      this.#overrides !== undefined && result.packages.some((view) => this.#earlier.awaitsValues(view, offered));
+  #declare(result: AddonSnapshot, offered: readonly ManifestObject[], awaitsValues = false): void {
     this.#declared = this.#ports.declare(result).then(() => {
       this.#earlier.onReceived(offered);
       if (!awaitsValues) return;

@@ -63,24 +63,22 @@ export class EarlierOverrides {
    * Whether `objects` change one of the package's `valuesFrom` manifests, and the engine has not received that change. Only
    * then is it known whether the package is upgraded, because a pin or a pause may keep the old values.
    */
-  awaitsValues({ valuesFrom = [] }: PackageView, objects: readonly ManifestObject[]): boolean {
-    return valuesFrom.some(({ kind, name }) => {
-      const digestsIn = (all: readonly ManifestObject[]): string =>
-        all.flatMap((each) => (each.name === name && each.kind === kind ? each.digest : [])).join();
-      return digestsIn(objects) !== digestsIn(this.#received);
-    });
+  #awaitsValues(view: PackageView, objects: readonly ManifestObject[]): boolean {
+    return valuesIn(objects, view).join() !== valuesIn(this.#received, view).join();
   }
 
   /**
    * Reads the newest revision, to find the overrides of packages whose upgrade may have begun in another process. Does
-   * nothing if there is no such package. Rejects only with `Aborted`.
+   * nothing if there is no such package. `plain` are the objects of the source's plain files. Rejects only with `Aborted`.
    */
-  async load(packages: readonly PackageView[], signal: AbortSignal): Promise<void> {
+  async load(packages: readonly PackageView[], plain: readonly ManifestObject[], signal: AbortSignal): Promise<void> {
     const { revisions } = this.#ports;
+    const declaresValuesOf = (view: PackageView): boolean =>
+      [plain, ...packages.map(({ objects }) => objects)].some((objects) => valuesIn(objects, view).length > 0);
     const isUnknown = (view: PackageView): boolean =>
       view.rendered !== undefined &&
-      (isUpgrading(view) || Boolean(view.valuesFrom?.length)) &&
-      this.#rememberedAs(view.name) === undefined;
+      this.#rememberedAs(view.name) === undefined &&
+      (isUpgrading(view) || declaresValuesOf(view));
     if (revisions === undefined || !packages.some(isUnknown)) return;
     const within = withTimeout(signal, READ_WITHIN_MS);
     try {
@@ -93,11 +91,22 @@ export class EarlierOverrides {
     }
   }
 
-  /** Returns `objects`, but with the earlier overrides for each package that is being upgraded. */
-  keptIn(objects: readonly ManifestObject[], packages: readonly PackageView[]): readonly ManifestObject[] {
+  /**
+   * Returns `objects`, but with the earlier overrides for each package that is being upgraded. `awaitsValues` means that the
+   * result may differ once the engine has received it.
+   */
+  keptIn(
+    objects: readonly ManifestObject[],
+    packages: readonly PackageView[],
+  ): { readonly objects: readonly ManifestObject[]; readonly awaitsValues: boolean } {
+    const awaiting = packages.filter((view) => !isUpgrading(view) && this.#awaitsValues(view, objects));
+    const kept = this.#withEarlier(objects, [...packages.filter(isUpgrading), ...awaiting]);
+    return { objects: kept, awaitsValues: awaiting.length > 0 };
+  }
+
+  #withEarlier(objects: readonly ManifestObject[], packages: readonly PackageView[]): readonly ManifestObject[] {
     const upgrading = new Map(
       packages.flatMap((view) => {
-        if (!isUpgrading(view) && !this.awaitsValues(view, objects)) return [];
         const own = this.#objectsOf(view)?.filter((object) => object.package?.name === view.name);
         return own === undefined
           ? []
@@ -143,6 +152,13 @@ export class EarlierOverrides {
   #rememberedAs(name: string): PackageView | undefined {
     return this.#applied.packages.find((each) => each.name === name);
   }
+}
+
+/** The digests of the package's `valuesFrom` manifests in `objects`. */
+function valuesIn(objects: readonly ManifestObject[], { valuesFrom = [] }: PackageView): readonly string[] {
+  return valuesFrom.flatMap(({ kind, name }) =>
+    objects.filter((each) => each.name === name && each.kind === kind).map(({ digest }) => digest),
+  );
 }
 
 function isUpgrading({ rendered, input, state }: PackageView): boolean {
