@@ -306,15 +306,14 @@ export class AddonController {
     confirmations.spent = state?.spentConfirmation ?? confirmations.spent;
     loop.parts.stuckPods.restore(state?.statefulSets);
     await loop.restore(stored, parseControl(await this.#read(this.#names.controlConfigMap, signal)));
-    // Restore the list of removed objects only after `loop.restore` has reloaded the renders. As a follower, this process
-    // may have kept an outdated render, with an object that the last leader has since removed. In the reverse order, the
-    // reload would record that removal as if it had just happened. Source errors from before the reload would then stop
-    // blocking its prune.
-    if (state !== undefined) engine.remember(state);
     if (state?.source !== undefined) evidence.remember(state.source);
     if (this.#options.isRemote === true) await evidence.scanNow(signal);
     await lag.check();
     await versions.declare();
+    // Restore the removed objects only now that the engine has the last leader's versions. As a follower, this process may
+    // have had outdated renders or files, with an object that the last leader has since removed. In the reverse order, that
+    // removal would count as a new change. The errors and rejected objects of its own change would stop blocking its prune.
+    if (state !== undefined) engine.remember(state);
     await read("the objects that have dependencies", () => dependencies.lead(state?.dependencies));
     await loop.begin(term);
   }

@@ -181,8 +181,6 @@ export class Changes {
    */
   ofRemoval(addon = "", key = "", isUnrelated = false): readonly number[] {
     const recorded = this.#restored.get(key);
-    // A leader with outdated files is switching to the newest revision. That only repeats a removal of an earlier leader.
-    if (recorded !== undefined && this.#inputs?.policies?.isSuspended === true && !this.#inputs.isHeld) return recorded;
     const delayed = isUnrelated ? this.#unchangedPackage(addon) : undefined;
     return union(delayed?.edits ?? [this.#current, ...this.#waitingIn(addon)], recorded ?? []);
   }
