@@ -155,6 +155,21 @@ it("a plan shows the rollback that follows the return of a rejected version", { 
   expect(await data("app")).toEqual({ v: "two" });
 });
 
+it("a plan's warning about a rejected version names the add-on by its new name", { timeout: 60_000 }, async () => {
+  const { root, run, write } = await withAutomaticRollback();
+  const rejected = map("one") + map("a").replace("{v:", '{"no key!": a, v:').replace("name: app", "name: bad");
+  for (const text of [map("one"), rejected, map("two")]) {
+    write({ "db.yaml": text });
+    await run("apply DIR --wait --timeout 15s");
+  }
+  rmSync(join(root, "db.yaml"));
+  write({ "store.yaml": rejected });
+
+  const { warnings } = JSON.parse((await run("plan DIR -o json")).out);
+
+  expect(warnings).toEqual([{ addon: "store.yaml", message: expect.stringContaining("rolled back before") }]);
+});
+
 it.each([
   { outcome: "is rolled back keeps", added: deployment("unready"), expected: { v: "x" } },
   { outcome: "becomes healthy prunes", added: "", expected: undefined },

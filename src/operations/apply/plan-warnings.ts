@@ -41,9 +41,9 @@ export async function planWarnings(
   ];
 }
 
-function ofRejectedVersions({ records }: SetParts): Warnings {
+function ofRejectedVersions({ records, rollback }: SetParts): Warnings {
   return [...records.previewed].map(([addon, { pin }]) => ({
-    addon,
+    addon: rollback.facts.sourceNameOf(addon),
     message: `this version was rolled back before, so it is not applied: the add-on will be pinned to revision ${pin.revision}`,
   }));
 }

@@ -39,7 +39,7 @@ export class UpgradeFacts {
       healthy,
       defaultMs,
     } = this.#ports;
-    const written = current?.rules.rollbackAfter.get(this.#sourceNameOf(addon));
+    const written = current?.rules.rollbackAfter.get(this.sourceNameOf(addon));
     // The `keelson.dev/rollback-after` annotation can be missing by accident: its file may be invalid, or a pinned add-on's
     // files may have been removed. In those cases, use the limit that was stored with the last healthy version.
     const isUnknown =
@@ -51,7 +51,7 @@ export class UpgradeFacts {
    * An add-on's name in the source. That differs from `addon` if the add-on was renamed while pinned, because it keeps
    * running under its former name.
    */
-  #sourceNameOf(addon: string): string {
+  sourceNameOf(addon: string): string {
     for (const [{ manifest }, move] of this.#ports.enforced()?.moves ?? [])
       if (move.addon === addon && move.isRenamed === true) return addonOf(manifest);
     return addon;
