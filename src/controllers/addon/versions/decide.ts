@@ -92,9 +92,12 @@ interface CandidateDigests {
   /**
    * Used to detect that objects have only moved between add-ons; undefined for a chart. `members` has a short digest of
    * each object's content. An object usually loses its mode label when it moves into a package, so such objects are counted
-   * in `moved` instead.
+   * in `moved` instead. `others` has the digests of all other moved objects. The add-on's files may have declared one of
+   * them when a version was rejected, although its rollback does not cover that object.
    */
-  readonly objects?: { readonly members: readonly string[]; readonly moved: number } | undefined;
+  readonly objects?:
+    | { readonly members: readonly string[]; readonly moved: number; readonly others?: readonly string[] }
+    | undefined;
 }
 
 /** The inputs of {@link decide} that are the same for all add-ons. */
@@ -232,9 +235,10 @@ function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick
 
 /** Whether the source differs from one of the rejected versions only in that objects have moved to other add-ons. */
 function hasOnlyMoved(rejected: Rejections["members"] = [], { digests, isRepackaged }: Candidate): boolean {
-  const { members = [], moved = 0 } = digests?.objects ?? {};
+  const { members = [], moved = 0, others = [] } = digests?.objects ?? {};
   const isSame = (before: readonly string[]): boolean =>
-    members.length + moved === before.length && members.every((each) => before.includes(each));
+    members.length + moved + others.filter((each) => before.includes(each)).length === before.length &&
+    members.every((each) => before.includes(each));
   return (moved > 0 || (isRepackaged === true && members.length > 0)) && rejected.some(isSame);
 }
 

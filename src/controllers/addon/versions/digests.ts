@@ -99,7 +99,12 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   const away = [...(moves ?? [])].flatMap(([each, move]) =>
     move.addon === addon && move.isMerged !== true && ownerOf(each) !== addon ? each : [],
   );
-  const members = own.filter((each) => isVersioned(memberOf(each))).map(({ manifest }) => bodyDigestOf(manifest));
-  const objects = view?.chart === undefined ? { members, moved: upgradedIn(away.map(memberOf)).length } : undefined;
+  const bodiesOf = (all: readonly Declared[]): readonly string[] =>
+    all.filter((each) => isVersioned(memberOf(each))).map(({ manifest }) => bodyDigestOf(manifest));
+  const others = [...(moves?.keys() ?? [])].filter((each) => ownerOf(each) !== addon && !away.includes(each));
+  const objects =
+    view?.chart === undefined
+      ? { members: bodiesOf(own), moved: upgradedIn(away.map(memberOf)).length, others: bodiesOf(others) }
+      : undefined;
   return { input: digestOf(parts), version, key: view?.keys?.rendered, render, objects };
 }
