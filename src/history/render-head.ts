@@ -2,7 +2,7 @@
 // pack (the compressed objects) of each render. Fields that were added later must be optional, because earlier Keelson
 // releases drop unknown fields when they write the Secret.
 import * as v from "valibot";
-import { type Digest, digestOf, fieldOf, type KubeObject } from "../object/index.ts";
+import { type Digest, digestOf, equalJson, fieldOf, type KubeObject } from "../object/index.ts";
 import type { EarlierRender, PackageRecord, Render } from "./package-record.ts";
 import { CHART } from "./revision-secrets.ts";
 
@@ -79,7 +79,7 @@ const HEAD: v.GenericSchema<string, Head> = v.pipe(
     active: v.optional(RENDER),
     next: v.optional(RENDER),
     run: v.optional(RUN),
-    earlier: v.optional(v.array(RENDER)),
+    earlier: v.optional(v.array(v.object({ ...RENDER.entries, sharesCapabilities: FLAG }))),
     attempts: v.optional(
       v.array(v.object({ at: v.number(), chart: v.optional(CHART), failure: v.optional(v.string()) })),
     ),
@@ -98,7 +98,28 @@ const HEAD: v.GenericSchema<string, Head> = v.pipe(
       v.array(v.object(v.entriesFromList(["apiVersion", "kind", "namespace", "name"], v.string()))),
     ),
   }),
+  v.transform(({ earlier, ...head }) => ({
+    ...head,
+    ...(earlier && {
+      earlier: earlier.map(({ sharesCapabilities, ...render }) =>
+        sharesCapabilities === true ? { ...render, capabilities: head.active?.capabilities } : render,
+      ),
+    }),
+  })),
 );
+
+/**
+ * The value to store under {@link HEAD_KEY}, in base64. The list of the cluster's APIs is long and rarely changes, so an
+ * earlier render with the same list as the active one has only the flag `sharesCapabilities`.
+ */
+export function encodeHead(head: Head): string {
+  const earlier = head.earlier?.map(({ capabilities, ...render }) =>
+    capabilities !== undefined && equalJson(capabilities, head.active?.capabilities)
+      ? { ...render, sharesCapabilities: true }
+      : { ...render, capabilities },
+  );
+  return Buffer.from(JSON.stringify({ ...head, earlier })).toString("base64");
+}
 
 /**
  * Parses the package record in a Secret. Returns undefined if the record is damaged. `manager` is the field manager with

@@ -7,7 +7,7 @@ import type { ManifestObject } from "../manifest/index.ts";
 import { withPackage } from "../manifest/index.ts";
 import { packLines } from "./pack.ts";
 import type { EarlierRender, PackageRecord, Render, RenderDetails } from "./package-record.ts";
-import { HEAD_KEY, type Head, type PackedRender, parseHead, renderId } from "./render-head.ts";
+import { encodeHead, HEAD_KEY, type Head, type PackedRender, parseHead, renderId } from "./render-head.ts";
 import { manifestOfBody } from "./revision.ts";
 import type { PackRef } from "./revision-index.ts";
 import { markedAs, PACKAGE_REF } from "./revision-index.ts";
@@ -117,7 +117,7 @@ export class RenderStore {
           active: await this.#pack(record.active, signal),
           next: await this.#pack(record.next, signal),
         };
-        const data = { [HEAD_KEY]: Buffer.from(JSON.stringify(head)).toString("base64") };
+        const data = { [HEAD_KEY]: encodeHead(head) };
         const body = JSON.stringify({ apiVersion: "v1", kind: "Secret", type: RENDER_LABEL, metadata, data });
         await this.#secrets.write("apply", { name, body }, signal);
       } catch (error) {
