@@ -150,11 +150,13 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
     (key) => !newest?.members.size || !isOfOther(key, newest),
   );
   // Roll back the add-on's current objects too, except those that moved here from another add-on. An object has moved if
-  // another add-on owned it in the target revision, or in the revision that added the object.
-  const introducing = (key: string): AddonInRevision | undefined =>
-    stored[stored.findLastIndex(({ all }) => !all.has(key)) + 1];
+  // another add-on owned it in the first of these revisions that has it, or in the revision that added it last.
+  const originsOf = (key: string): readonly (AddonInRevision | undefined)[] => [
+    stored.find(({ all }) => all.has(key)),
+    stored[stored.findLastIndex(({ all }) => !all.has(key)) + 1],
+  ];
   const undone = [...(newest?.members.keys() ?? [])].filter(
-    (key) => ![target, introducing(key)].some((each) => each !== undefined && isOfOther(key, each)),
+    (key) => !originsOf(key).some((each) => each !== undefined && isOfOther(key, each)),
   );
   const aliases = [...new Set(stored.map(({ name }) => name))].filter((name) => name !== addon);
   return { addon, aliases, objects: [...new Set([...restored, ...undone])].sort() };
