@@ -5,6 +5,7 @@ import { DETOURS } from "./detours.ts";
 import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { RACE_STEPS } from "./races.ts";
+import { REPLACEMENTS } from "./replacements.ts";
 import { ROLLBACK_TRIPS } from "./rollback-trips.ts";
 import { ROUND_TRIPS } from "./round-trips.ts";
 import { Simulation, type SimulationOptions, type StepKind, Violation } from "./simulation.ts";
@@ -20,6 +21,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...DISTURBANCES,
   ...UPGRADE_STEPS,
   ...ROUND_TRIPS,
+  ...REPLACEMENTS,
   ...ROLLBACK_TRIPS,
 };
 
