@@ -76,6 +76,13 @@ describe("pausedUntil", () => {
     expect(until({ ...ref, name: "b" }, "b.yaml")).toBeUndefined();
   });
 
+  it("uses the later end if a renamed file has two pauses", () => {
+    const { pause } = fixture();
+    const [long, short] = [pause(FILE, 2_000), pause(FILE, 1_000)];
+
+    expect(pausedUntil([long, short])!(ref, "a.yaml")).toBe(long.until);
+  });
+
   it("covers a paused file's object under another file name only once the object is removed", () => {
     const paused = { ...fixture().pause(FILE, 1_000), objects: [refKey(ref)] };
     const until = pausedUntil([paused])!;

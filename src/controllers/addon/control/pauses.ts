@@ -123,9 +123,10 @@ export function pausedUntil(
   ...others: readonly (PausedUntil | undefined)[]
 ): PausedUntil | undefined {
   if (pauses.length === 0 && others.every((other) => other === undefined)) return undefined;
-  const ends = new Map(pauses.map(({ target, until }) => [targetKey(target), until]));
-  for (const { objects = [], until } of pauses)
-    for (const key of objects) ends.set(`removed ${key}`, Math.max(until, ends.get(`removed ${key}`) ?? 0));
+  const ends = new Map<string, number>();
+  for (const { target, objects = [], until } of pauses)
+    for (const key of [targetKey(target), ...objects.map((each) => `removed ${each}`)])
+      ends.set(key, Math.max(until, ends.get(key) ?? 0));
   return (ref, file, of) => {
     const keys = [`object ${refKey(ref)}`, `file ${file}`, `addon ${of?.addon}`];
     if (of?.digest === undefined) keys.push(`removed ${refKey(ref)}`);

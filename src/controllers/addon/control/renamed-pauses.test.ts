@@ -20,7 +20,7 @@ it.each([
   ["it is split", { one: "web", two: "a b c", db: "d e" }, ["two/", "one/"]],
   ["it is removed", { db: "d e" }, ["web/"]],
   ["one object keeps the former name after a rename", { web: "c", next: "web a b", db: "d e" }, ["web/", "next/"]],
-  ["its workload moves to a new add-on", { web: "a b c", next: "web", db: "d e" }, ["web/", "next/"]],
+  ["only its workload moves to a new add-on", { web: "a b c", next: "web", db: "d e" }, ["web/"]],
   ["its workload moves to an add-on that already ran", { web: "a b c", db: "web d e" }, ["web/"]],
   ["one ConfigMap moves to a new add-on", { web: "web a b", next: "c", db: "d e" }, ["web/"]],
 ])("the pause of an add-on has the right targets if %s", (_, folders, expected) => {

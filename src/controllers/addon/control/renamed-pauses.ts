@@ -16,9 +16,9 @@ export function identityOfTarget(target: PauseTarget, objects: Objects): Pick<Pa
 }
 
 /**
- * Returns the current targets of a pause. The paused add-on or file may have been renamed or split, so the pause also covers
- * its successors. If it no longer declares anything, the pause moves to them, and to every add-on or file that consists mostly
- * of the paused objects.
+ * Returns the current targets of a pause. If the paused add-on or file has none of its workloads and at most half of its
+ * objects left, it may have been renamed or split. The pause then also covers its successors. If it declares nothing, the pause
+ * moves to them, and to every add-on or file that consists mostly of the paused objects.
  *
  * A former name can stay in use after a rename: an object that has moved into a rolled-back add-on keeps it.
  */
@@ -30,6 +30,7 @@ export function currentTargets({ target, objects: paused, others }: Pause, objec
   const former = { size: paused.length, moved, others: new Set(others) };
   // Without `others`, an add-on that already ran could be taken for a successor.
   const successors = others === undefined ? [] : successorsOf(former, (each) => nameOf(target, each));
+  if (successors.includes(own)) return [target];
   const isMostlyPaused = (keys: readonly string[]): boolean =>
     2 * keys.filter((key) => wasPaused.has(key)).length > Math.min(keys.length, MAX_LISTED);
   const names = new Set(
