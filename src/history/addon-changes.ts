@@ -146,28 +146,34 @@ export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "una
    * no entry for a package in EnsureExists mode, because a rollback never returns to such a version.
    */
   readonly contents: ReadonlyMap<string, Digest>;
+  /** The add-ons that had objects marked `isLeaving` in the previous revision, and no longer have one of them. */
+  readonly pruned: ReadonlySet<string>;
 }
 
 /** Compares two revisions for {@link revisionsOfVersions}. */
-export function compareVersions(before: Members, after: Members): Pick<RevisionChanges, "changes" | "contents"> {
+export function compareVersions(before: Members, after: Members): Omit<RevisionChanges, "revision"> {
   const changes = changesByAddon(before, after);
   const digests = new Map([...changes.keys()].map((addon): [string, Digest[]] => [addon, []]));
   for (const entry of after.values())
     if (!entry.isLeaving && entry.package?.mode !== "EnsureExists")
       digests.get(addonOfEntry(entry))?.push(entry.digest);
   const present = [...digests].filter(([, own]) => own.length > 0);
-  return { changes, contents: new Map(present.map(([addon, own]) => [addon, digestOf(own.sort())])) };
+  const contents = new Map(present.map(([addon, own]) => [addon, digestOf(own.sort())]));
+  const pruned = [...before].filter(([key, { isLeaving }]) => isLeaving && !after.has(key));
+  return { changes, contents, pruned: addonsOf(new Map(pruned)) };
 }
 
 /** A version of an add-on. `since` is the revision in which the version was applied; undefined if it never was. */
 interface AddonVersion {
   readonly content: Digest | undefined;
   since?: number;
+  /** The revision that records the last of the version's prunes, if they came later. A rollback prefers it to `since`. */
+  prunedIn?: number;
 }
 
 /**
  * Finds the last `VERSIONS_PER_ADDON` versions of each add-on, and returns the numbers of the revisions in which they became
- * active. Removing an add-on does not count as a version. If two consecutive versions have the same content, only the later
+ * active or finished their prunes. Removing an add-on does not count as a version. If two consecutive versions have the same content, only the later
  * one counts. Add-ons that never changed are skipped.
  */
 export function revisionsOfVersions(
@@ -177,7 +183,8 @@ export function revisionsOfVersions(
   const versions = new Map<string, AddonVersion[]>();
   /** For each add-on: its latest version, if that has not been applied yet. */
   const waiting = new Map<string, AddonVersion>();
-  for (const { revision, unapplied = [], changes, contents } of history) {
+  for (const { revision, unapplied = [], changes, contents, pruned } of history) {
+    notePrunes(versions, { revision, changes, pruned });
     for (const [addon, change] of changes) {
       const own = versions.get(change.formerName ?? addon) ?? [];
       versions.set(addon, own);
@@ -195,12 +202,25 @@ export function revisionsOfVersions(
   return new Set(changed.flatMap(lastThatRan));
 }
 
+/** Sets `prunedIn` for the versions whose prunes a revision records, unless it has a new version of the add-on. */
+function notePrunes(
+  versions: ReadonlyMap<string, readonly AddonVersion[]>,
+  { revision, changes, pruned }: Omit<RevisionChanges, "contents">,
+): void {
+  for (const addon of pruned) {
+    const version = versions.get(addon)?.at(-1);
+    if (version !== undefined && !isNewVersion(changes.get(addon))) version.prunedIn = revision;
+  }
+}
+
 function lastThatRan(versions: readonly AddonVersion[]): readonly number[] {
   const ran = versions
     .filter(({ content, since }) => content !== undefined && since !== undefined)
     .filter(({ content }, at, all) => content !== all[at + 1]?.content);
   const contents = ran.map(({ content }) => content);
-  return ran.flatMap(({ since = 0 }, at) => (fillsHistory(contents.slice(at + 1)) ? [] : since));
+  return ran.flatMap(({ since = 0, prunedIn = since }, at) =>
+    fillsHistory(contents.slice(at + 1)) ? [] : [since, prunedIn],
+  );
 }
 
 /**
