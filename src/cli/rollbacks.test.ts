@@ -314,3 +314,19 @@ it("keeps a rejected version blocked when its file becomes a package", { timeout
   await run("apply DIR");
   expect(await data("app")).toEqual({ v: "three" });
 });
+
+it("applies a rejected object that is fixed while it moves into a package", { timeout: 60_000 }, async () => {
+  const { run, write, data } = await withAutomaticRollback();
+  for (const text of [map("one"), map("two") + deployment("2", -1)]) {
+    write({ "db.yaml": text });
+    await run("apply DIR --wait --timeout 15s");
+  }
+
+  write({ "db.yaml": map("two"), "p/m.yaml": deployment("2", -1), "p/keelson.yaml": PACKAGE });
+  await run("apply DIR");
+  expect(await data("app")).toEqual({ v: "one" });
+
+  write({ "p/m.yaml": deployment("2", 0) });
+  await run("apply DIR");
+  expect(await data("app")).toEqual({ v: "two" });
+});

@@ -90,14 +90,13 @@ interface CandidateDigests {
    */
   readonly render?: Digest | undefined;
   /**
-   * Used to detect that objects have only moved between add-ons; undefined for a chart. `members` has a short digest of
-   * each object's content. An object usually loses its mode label when it moves into a package, so such objects are counted
-   * in `moved` instead. `others` has the digests of all other moved objects. The add-on's files may have declared one of
-   * them when a version was rejected, although its rollback does not cover that object.
+   * Short digests of objects' contents, used to detect that objects have only moved; undefined for a chart.
+   * - `members`: the add-on's objects.
+   * - `moved`: its objects that have moved into a package.
+   * - `others`: all other moved objects. The add-on's files may have declared one of them when a version was rejected,
+   *   although its rollback does not cover that object.
    */
-  readonly objects?:
-    | { readonly members: readonly string[]; readonly moved: number; readonly others?: readonly string[] }
-    | undefined;
+  readonly objects?: Readonly<Record<"members" | "moved" | "others", readonly string[]>> | undefined;
 }
 
 /** The inputs of {@link decide} that are the same for all add-ons. */
@@ -235,11 +234,11 @@ function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick
 
 /** Whether the source differs from one of the rejected versions only in that objects have moved to other add-ons. */
 function hasOnlyMoved(rejected: Rejections["members"] = [], { digests, isRepackaged }: Candidate): boolean {
-  const { members = [], moved = 0, others = [] } = digests?.objects ?? {};
+  const { members = [], moved = [], others = [] } = digests?.objects ?? {};
+  const own = [...members, ...moved];
   const isSame = (before: readonly string[]): boolean =>
-    members.length + moved + others.filter((each) => before.includes(each)).length === before.length &&
-    members.every((each) => before.includes(each));
-  return (moved > 0 || (isRepackaged === true && members.length > 0)) && rejected.some(isSame);
+    own.every((each) => before.includes(each)) && before.every((each) => own.includes(each) || others.includes(each));
+  return (moved.length > 0 || (isRepackaged === true && members.length > 0)) && rejected.some(isSame);
 }
 
 /**

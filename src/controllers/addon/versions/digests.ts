@@ -1,8 +1,8 @@
 // Computes the digests that identify an add-on's version. They are stored in the cluster, and used to detect an upgrade, or
 // a retry after a rollback. Pure.
 import type { Declared } from "../../../engine/index.ts";
-import { addonOf, type ManifestObject } from "../../../manifest/index.ts";
-import { type Digest, digestOf, digestOfJson, memoizeByText } from "../../../object/index.ts";
+import { addonOf, type ManifestObject, namespaceOf, treeOf } from "../../../manifest/index.ts";
+import { type Digest, digestOf, MODE_LABEL, memoizeByText, PACKAGE_LABEL } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import type { Moves } from "./coverage.ts";
@@ -39,9 +39,17 @@ function memberOf({ manifest: { kind, digest }, mode }: Declared): VersionMember
   return { kind, mode, digest };
 }
 
-/** A short digest of an object's content. Unlike the manifest's own digest, it does not cover the object's package. */
+/**
+ * A short digest of an object's content. It stays the same if the object moves into a package, where it needs neither a mode
+ * label nor a namespace of its own.
+ */
 function bodyDigestOf(manifest: ManifestObject): string {
-  const digest = bodyDigests.get(manifest) ?? digestOfJson(manifest.body).slice(-SHORT_DIGEST);
+  const known = bodyDigests.get(manifest);
+  if (known !== undefined) return known;
+  const { metadata, ...rest } = treeOf(manifest);
+  const { [MODE_LABEL]: _, [PACKAGE_LABEL]: __, ...labels } = metadata.labels ?? {};
+  const content = { ...rest, metadata: { ...metadata, labels, namespace: namespaceOf(manifest) ?? "" } };
+  const digest = digestOf(content).slice(-SHORT_DIGEST);
   bodyDigests.set(manifest, digest);
   return digest;
 }
@@ -103,8 +111,6 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
     all.filter((each) => isVersioned(memberOf(each))).map(({ manifest }) => bodyDigestOf(manifest));
   const others = [...(moves?.keys() ?? [])].filter((each) => ownerOf(each) !== addon && !away.includes(each));
   const objects =
-    view?.chart === undefined
-      ? { members: bodiesOf(own), moved: upgradedIn(away.map(memberOf)).length, others: bodiesOf(others) }
-      : undefined;
+    view?.chart === undefined ? { members: bodiesOf(own), moved: bodiesOf(away), others: bodiesOf(others) } : undefined;
   return { input: digestOf(parts), version, key: view?.keys?.rendered, render, objects };
 }
