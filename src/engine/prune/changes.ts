@@ -124,10 +124,13 @@ export class Changes {
    * them. That object must not be pruned until the rest of this edit is applied.
    *
    * `live` has the keys of the undesired objects in the cluster. It is needed because the inventory lacks objects that
-   * disappeared from the source while Keelson was not running.
+   * disappeared from the source while Keelson was not running. `undoubted` has the objects that no error could hide, for
+   * example because all errors are older than their removal.
    */
-  includeHidden(live: readonly string[] = []): void {
-    const hidden = [...this.#inventory.keys(), ...live].filter((key) => this.#inventory.of(key).isRemoved !== true);
+  includeHidden(live: readonly string[] = [], undoubted: ReadonlySet<string> = new Set()): void {
+    const hidden = [...this.#inventory.keys(), ...live].filter(
+      (key) => !undoubted.has(key) && this.#inventory.of(key).isRemoved !== true,
+    );
     this.#hidden = union(
       this.#hidden,
       hidden.flatMap((key) => this.thatRemoved(key)),

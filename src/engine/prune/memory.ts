@@ -39,6 +39,8 @@ export class PruneMemory {
   #isFirstChange = true;
   /** The keys of the objects that may be missing by accident, for example because their file is empty. */
   readonly #doubted: Set<string> = new Set();
+  /** The keys of the removed objects that no error of the last desired set could hide. */
+  #undoubted: ReadonlySet<string> = new Set();
   /** The manifests that were not applied yet when Keelson began to ignore the source. See {@link isIgnored}. */
   #suspended: readonly Pending[] = [];
 
@@ -71,7 +73,7 @@ export class PruneMemory {
     // missing by accident until this desired set, for example because their file was empty and has content again.
     const unhidden = [...this.#doubted].filter((key) => !this.#isDoubted(key));
     for (const key of unhidden) this.#doubted.delete(key);
-    if (hasErrorEnded || isHidingAgain || unhidden.length > 0) changes.includeHidden(removed);
+    if (hasErrorEnded || isHidingAgain || unhidden.length > 0) changes.includeHidden(removed, this.#undoubted);
     changes.takeErrors(errors, this.#errors === undefined);
     this.#errors = [...errors];
     this.#suspended = isIgnored(desired) ? this.#unapplied() : [];
@@ -87,6 +89,8 @@ export class PruneMemory {
       (key) => isFromRevision(desired, key),
       () => inventory.advance(declared, clock.monotonic(), changesOf),
     );
+    const judged = source === undefined || isIgnored(desired) ? [] : inventory.keys();
+    this.#undoubted = new Set(judged.filter((key) => !this.#isDoubted(key)));
   }
 
   /**
@@ -111,6 +115,7 @@ export class PruneMemory {
     this.#situation.changes.begin(changes);
     this.#situation.changes.takeErrors(new Set(this.#errors), true);
     this.#isFirstChange = true;
+    this.#undoubted = new Set();
     this.#suspended = [];
     this.#situation.inventory.merge(missing);
     this.#situation.changes.includeHidden();
