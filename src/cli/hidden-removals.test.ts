@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import { expect, it, vi } from "vitest";
 import { cluster, startDaemon } from "./environments.case.ts";
 
@@ -22,5 +23,21 @@ it("a removal waits for the change that made its empty file invalid", { timeout:
   await vi.waitFor(async () => expect(await data("kept")).toEqual({ edited: "x" }), 15_000);
 
   await until(/^(?!.*a.yaml has an error).*may be replaced/s);
+  expect(await data("old")).toEqual({ v: "x" });
+});
+
+it("a removal waits for the change that replaces a document with a mistyped label", { timeout: 60_000 }, async () => {
+  const made = await cluster({ "a.yaml": map("kept") + map("old") }, { KEELSON_PRUNE_SETTLE: "500ms" });
+  const { run, write, data } = made;
+  await run("apply DIR");
+  await startDaemon(made);
+  const until = (text: RegExp) => vi.waitFor(async () => expect((await run("prune")).out).toMatch(text), 15_000);
+
+  write({ "a.yaml": map("kept") + map("old").replace("Reconcile", "Reconcil") });
+  await until(/is skipped/);
+  await setTimeout(1_000);
+  write({ "a.yaml": map("kept"), "b.yaml": map("new", "no key!") });
+
+  await until(/may be replaced/);
   expect(await data("old")).toEqual({ v: "x" });
 });

@@ -170,7 +170,8 @@ export class PruneMemory {
   }
 
   #isDoubted(key: string): boolean {
-    return this.#situation.source?.doubtOf(parseRefKey(key), LASTING) !== undefined;
+    const [{ source }, ref] = [this.#situation, parseRefKey(key)];
+    return (source?.doubtOf(ref, LASTING) ?? source?.protectedBy(ref)) !== undefined;
   }
 
   /**
