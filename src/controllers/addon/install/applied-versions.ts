@@ -158,7 +158,8 @@ async function compareWith(
  * stored. During a rollback or a pre-upgrade hook, those files did not produce its objects. For such a revision, the result
  * is therefore the oldest revision with the same objects:
  * - `isRestored`: the package had different objects at some time between that revision and `running`.
- * - `isUncertain`: still older revisions have expired, and that revision may already record the files of the next version.
+ * - `isUncertain`: still older revisions have expired, and that revision may record other files: those of the next version, or
+ *   of a version that was rolled back.
  */
 export async function renderedIn(
   running: RevisionSummary,
@@ -176,11 +177,7 @@ export async function renderedIn(
     return {
       revision: first.revision === running.revision ? running : first,
       isRestored: next !== undefined && next.revision < running.revision,
-      isUncertain:
-        isAfterGap &&
-        first.inputs?.[name] === undefined &&
-        next !== undefined &&
-        next.source?.packages[name] === first.source?.packages[name],
+      isUncertain: isAfterGap && first.inputs?.[name] === undefined,
     };
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
