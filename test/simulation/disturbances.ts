@@ -8,7 +8,16 @@ import { deliveryOf, tinyAddon } from "./files.ts";
 import type { Machine } from "./machine/machine.ts";
 import { type Plan, requireApplied, requireRolledBack } from "./outputs.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed, type Flaw, isPackage, isSameSource, type Layout, VALUE_PLACES } from "./source.ts";
+import {
+  type Addon,
+  changed,
+  type Flaw,
+  isPackage,
+  isSameSource,
+  type Layout,
+  type Source,
+  VALUE_PLACES,
+} from "./source.ts";
 import type { Node, World } from "./world.ts";
 
 const LAG_ENDS_MS = 21_000;
@@ -211,7 +220,13 @@ async function savePlan(world: World, machine: Machine): Promise<{ path: string;
 
 function isRevert({ sources, published, source }: Simulation): boolean {
   const earlier = [...sources.slice(0, -1), ...[...published].filter((each) => each !== source)];
-  return earlier.some((each) => isSameSource(each, source));
+  // A revision keeps the objects that a typo hides, so files with a typo can match a revision from before the typo.
+  const withoutTypos = (of: Source): Source =>
+    Object.keys(of.addons).reduce((all, id) => changed(all, id, { hasTypo: false }), of);
+  const isEdit = !isSameSource(withoutTypos(source), withoutTypos(sources.at(-2) ?? source));
+  return earlier.some(
+    (each) => isSameSource(each, source) || (isEdit && isSameSource(withoutTypos(each), withoutTypos(source))),
+  );
 }
 
 /**
