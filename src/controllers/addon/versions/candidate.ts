@@ -1,6 +1,5 @@
 // Describes the source's version of one add-on, as input for `decide`. Pure.
 import { addonOf } from "../../../manifest/index.ts";
-import { parseRefKey } from "../../../object/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { type AddonSnapshot, hasInvalidFiles } from "../candidates/pipeline.ts";
 import type { Moves } from "./coverage.ts";
@@ -42,7 +41,6 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
   if ([...new Set([addon, ...declaring])].some((name) => hasInvalidFiles(name, directory))) return progress;
   const pinned = pin?.version.revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) ?? [];
   if (pinned.some(({ manifest }) => directory.snapshot.blank.has(manifest.origin.file))) return progress;
-  if (isMovingToPackage(record, directory)) return progress;
   // Return no digests for a removed add-on, because it has no new version. An add-on that is missing from the source does
   // not count as removed if it was renamed, or if more than half of its objects have moved to other add-ons.
   const isDeclared =
@@ -55,19 +53,6 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
   // version would then look like a new one.
   const declared = moves.size === 0 ? undefined : digestsOf(addon, directory, renameOf(addon, moves))?.input;
   return { ...progress, digests: digests && { ...digests, declared } };
-}
-
-/**
- * Whether a pinned object is missing from the source, and a package whose new version is not active yet may declare it. The
- * add-on's version is then unknown, because the object may only have moved.
- */
-function isMovingToPackage({ addon, pin }: AddonRecord, { packages, addons }: AddonSnapshot): boolean {
-  const coming = packages.filter(({ name, state }) => name !== addon && ["rendering", "progressing"].includes(state));
-  if (pin?.objects === undefined || coming.length === 0) return false;
-  const declared = new Set(addons.input.declared.map(({ manifest }) => `${manifest.kind} ${manifest.name}`));
-  return pin.objects
-    .map(parseRefKey)
-    .some((ref) => !declared.has(`${ref.kind} ${ref.name}`) && coming.some(({ mayDeclare }) => mayDeclare?.(ref)));
 }
 
 /** See `Candidate.keys`. A package whose post hook has failed is ready, but has an error and therefore no `digests`. */
