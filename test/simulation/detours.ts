@@ -2,7 +2,7 @@ import { renderName } from "../../src/history/index.ts";
 import { isPlain } from "./backups.ts";
 import { describeEffect } from "./effects.ts";
 import { MISTYPED_NAMESPACE, TASK, taskFiles } from "./files.ts";
-import { fitsFlaw } from "./history.ts";
+import { fitsFlaw, type Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
@@ -140,7 +140,7 @@ async function mistype(simulation: Simulation, addon: Addon, how: string): Promi
 }
 
 /** Moves an unchanged object into a new package, and back again. */
-async function lend(simulation: Simulation, addon: Addon): Promise<void> {
+async function lend(simulation: Simulation, addon: Addon, { how = "manifests" }: Step): Promise<void> {
   const { source, beliefs, machine } = simulation;
   const { release, isRemoved, hasTypo } = source.addons[addon.id]!;
   const isRunning = simulation.running(addon)?.includes("/extra/") === true;
@@ -148,7 +148,7 @@ async function lend(simulation: Simulation, addon: Addon): Promise<void> {
   // Skip a broken version if a user may have reapplied it with `keelson resume` after an automatic rollback. Moving an
   // object out of the add-on creates a new version. That version is still broken, so Keelson would roll it back too.
   if (release.flaw !== undefined && has(addon, "auto-rollback") && !beliefs.isRejected(source, addon.id)) return;
-  await withLayout(simulation, addon, { lendsExtra: true }, () => machine.sleep(9_000));
+  await withLayout(simulation, addon, { lendsExtra: how as Layout["lendsExtra"] }, () => machine.sleep(9_000));
 }
 
 /**
@@ -262,5 +262,11 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
   },
   "slow-copy": { law: "Writer", weight: 1, fits: (addon) => !isPackage(addon), play: slowCopy },
   "package-a-job": { weight: 1, play: packageJob },
-  lend: { law: "Layout", weight: 2, fits: (addon) => !isPackage(addon), play: lend },
+  lend: {
+    law: "Layout",
+    weight: 2,
+    variants: ["manifests", "kustomize"],
+    fits: (addon) => !isPackage(addon),
+    play: lend,
+  },
 };

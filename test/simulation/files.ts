@@ -183,6 +183,16 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   return { files, configMaps, spec };
 }
 
+/** The files of a package that has one manifest of another add-on. */
+function hostOf(manifest: string, { lendsExtra }: Layout): Delivery["files"] {
+  const spec = lendsExtra === "kustomize" ? "kustomize: ." : "manifests: [objects.yaml]";
+  return {
+    "addons/other-host/keelson.yaml": `${descriptorHead("other-host")}  namespace: ${NAMESPACE}\nspec:\n  ${spec}\n`,
+    "addons/other-host/objects.yaml": manifest.replace(/^ {2}labels: .*\n/m, ""),
+    ...(lendsExtra === "kustomize" && { "addons/other-host/kustomization.yaml": "resources: [objects.yaml]\n" }),
+  };
+}
+
 export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt: (text: string) => string): Delivery {
   const { id, kind, after } = addon;
   const { isRemoved, hasTypo, replicas, hasSecondOverride } = source.addons[id]!;
@@ -197,11 +207,7 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
   const documents = manifestsOf(addon, source).split("---\n");
   if (layout.mistake === "label") documents[0] = documents[0]!.replace("Reconcile", "reconcile");
   const extra = documents.find((each) => layout.lendsExtra && each.includes(`name: ${id}-extra`));
-  if (extra !== undefined) {
-    files["addons/other-host/keelson.yaml"] =
-      `${descriptorHead("other-host")}  namespace: ${NAMESPACE}\nspec:\n  manifests: [objects.yaml]\n`;
-    files["addons/other-host/objects.yaml"] = extra.replace(/^ {2}labels: .*\n/m, "");
-  }
+  if (extra !== undefined) Object.assign(files, hostOf(extra, layout));
   const manifests = documents.filter((each) => each !== extra).join("---\n");
   if (!isPackage(addon)) {
     // Put the typo into every YAML document. Keelson still applies the valid documents of a plain file, and the typo must

@@ -117,8 +117,8 @@ export interface Layout {
   readonly mistake?: "name" | "namespace" | "mode" | "override" | "moved-values" | "label" | undefined;
   /** If true, the chart has one more pre-upgrade hook. Unlike the other layout fields, this changes the chart's content. */
   readonly hasOtherHook?: boolean;
-  /** If true, the add-on's extra ConfigMap is moved into a separate package. Not for charts. */
-  readonly lendsExtra?: boolean;
+  /** If set, the add-on's extra ConfigMap is in another package, of this kind. Not for charts. */
+  readonly lendsExtra?: "manifests" | "kustomize" | undefined;
   /** The name of a file that a tool has left in the chart's folder. */
   readonly strayFile?: string | undefined;
 }

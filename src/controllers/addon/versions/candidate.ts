@@ -1,5 +1,6 @@
 // Describes the source's version of one add-on, as input for `decide`. Pure.
 import { addonOf } from "../../../manifest/index.ts";
+import { parseRefKey } from "../../../object/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { type AddonSnapshot, hasInvalidFiles } from "../candidates/pipeline.ts";
 import type { Moves } from "./coverage.ts";
@@ -52,7 +53,17 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
   // another add-on, can make an object count as moved, which changes the `input` digest. Without `declared`, a rejected
   // version would then look like a new one.
   const declared = moves.size === 0 ? undefined : digestsOf(addon, directory, renameOf(addon, moves))?.input;
-  return { ...progress, digests: digests && { ...digests, declared } };
+  return { ...progress, digests: digests && { ...digests, declared }, isMoving: isMoving(record, directory) };
+}
+
+/** See `Candidate.isMoving`. */
+function isMoving({ addon, pin }: AddonRecord, { packages, addons }: AddonSnapshot): boolean {
+  const coming = packages.filter(({ name, rendered, input }) => name !== addon && rendered !== input);
+  if (pin?.rejected === undefined || coming.length === 0) return false;
+  const declared = new Set(addons.input.declared.map(({ manifest }) => `${manifest.kind} ${manifest.name}`));
+  return (pin.objects ?? [])
+    .map(parseRefKey)
+    .some((ref) => !declared.has(`${ref.kind} ${ref.name}`) && coming.some(({ mayDeclare }) => mayDeclare?.(ref)));
 }
 
 /** See `Candidate.keys`. A package whose post hook has failed is ready, but has an error and therefore no `digests`. */

@@ -67,6 +67,8 @@ export interface Candidate {
   readonly isAway?: boolean | undefined;
   /** True if the rolled-back add-on has become a package with another name, which changes all of its digests. */
   readonly isRepackaged?: boolean;
+  /** True if one of the add-on's objects is missing from the source, and may be in a package that is not rendered yet. */
+  readonly isMoving?: boolean;
   /** True if the add-on is a chart or kustomization that a user has paused. */
   readonly isPaused?: boolean | undefined;
 }
@@ -92,11 +94,9 @@ interface CandidateDigests {
   /**
    * Short digests of objects' contents, used to detect that objects have only moved; undefined for a chart.
    * - `members`: the add-on's objects.
-   * - `moved`: its objects that have moved into a package.
-   * - `others`: all other moved objects. The add-on's files may have declared one of them when a version was rejected,
-   *   although its rollback does not cover that object.
+   * - `moved`: the objects that have moved into or out of any rolled-back add-on.
    */
-  readonly objects?: Readonly<Record<"members" | "moved" | "others", readonly string[]>> | undefined;
+  readonly objects?: Readonly<Record<"members" | "moved", readonly string[]>> | undefined;
 }
 
 /** The inputs of {@link decide} that are the same for all add-ons. */
@@ -233,12 +233,14 @@ function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick
 }
 
 /** Whether the source differs from one of the rejected versions only in that objects have moved to other add-ons. */
-function hasOnlyMoved(rejected: Rejections["members"] = [], { digests, isRepackaged }: Candidate): boolean {
-  const { members = [], moved = [], others = [] } = digests?.objects ?? {};
-  const own = [...members, ...moved];
-  const isSame = (before: readonly string[]): boolean =>
-    own.every((each) => before.includes(each)) && before.every((each) => own.includes(each) || others.includes(each));
-  return (moved.length > 0 || (isRepackaged === true && members.length > 0)) && rejected.some(isSame);
+function hasOnlyMoved(rejected: Rejections["members"] = [], { digests, isRepackaged, isMoving }: Candidate): boolean {
+  const [members, moved] = [new Set(digests?.objects?.members), new Set(digests?.objects?.moved)];
+  return rejected.some((before) => {
+    const left = before.filter((each) => !members.has(each));
+    const hasNew = [...members].some((each) => !moved.has(each) && !before.includes(each));
+    const areAllFound = isMoving === true || left.every((each) => moved.has(each));
+    return !hasNew && areAllFound && (left.length > 0 || (isRepackaged === true && members.size > 0));
+  });
 }
 
 /**

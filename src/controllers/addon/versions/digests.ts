@@ -5,7 +5,7 @@ import { addonOf, type ManifestObject, namespaceOf, treeOf } from "../../../mani
 import { type Digest, digestOf, MODE_LABEL, memoizeByText, PACKAGE_LABEL } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
-import type { Moves } from "./coverage.ts";
+import type { Move, Moves } from "./coverage.ts";
 import type { Candidate } from "./decide.ts";
 
 const SHORT_DIGEST = 12;
@@ -104,13 +104,11 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   const parts = view === undefined ? own.map(({ manifest }) => manifest.digest).sort() : [view.rendered ?? "", version];
   const overridden = own.filter(({ manifest }) => manifest.overridden).map(({ manifest }) => manifest.digest);
   const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);
-  const away = [...(moves ?? [])].flatMap(([each, move]) =>
-    move.addon === addon && move.isMerged !== true && ownerOf(each) !== addon ? each : [],
-  );
   const bodiesOf = (all: readonly Declared[]): readonly string[] =>
     all.filter((each) => isVersioned(memberOf(each))).map(({ manifest }) => bodyDigestOf(manifest));
-  const others = [...(moves?.keys() ?? [])].filter((each) => ownerOf(each) !== addon && !away.includes(each));
-  const objects =
-    view?.chart === undefined ? { members: bodiesOf(own), moved: bodiesOf(away), others: bodiesOf(others) } : undefined;
+  const hasMoved = ([each, { isRenamed }]: readonly [Declared, Move]): boolean =>
+    isRenamed !== true || ownerOf(each) !== addon;
+  const moved = [...(moves ?? [])].filter(hasMoved).map(([each]) => each);
+  const objects = view?.chart === undefined ? { members: bodiesOf(own), moved: bodiesOf(moved) } : undefined;
   return { input: digestOf(parts), version, key: view?.keys?.rendered, render, objects };
 }
