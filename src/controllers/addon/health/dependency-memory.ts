@@ -13,7 +13,7 @@ import type { OrderedAddon } from "../state/saved-state.ts";
 export class DependencyMemory implements RemovalOrder {
   readonly #inventory: Pick<Inventory, "addonOf" | "setAddon">;
   #addons: ReadonlyMap<string, OrderedAddon> = new Map();
-  /** The add-ons of the directory. */
+  /** See {@link installedAddons}. */
   #present: ReadonlySet<string> = new Set();
   /** The dependencies that the directory declares. An add-on with an invalid file keeps its last known dependencies. */
   #declared: ReadonlyMap<string, readonly string[]> = new Map();
@@ -42,9 +42,8 @@ export class DependencyMemory implements RemovalOrder {
    *   not known yet, omit it: all existing records are then kept.
    */
   take(directory: AddonSnapshot, desired: DesiredSet, remaining?: ReadonlyMap<string, string | undefined>): void {
-    const { snapshot, packages, rules } = directory;
-    if (rules.dependencies.length === 0 && this.isEmpty) return;
-    this.#present = addonsOfSnapshot(snapshot, packages);
+    if (directory.rules.dependencies.length === 0 && this.isEmpty) return;
+    this.#present = installedAddons(directory, desired);
     this.#declared = this.#declaredBy(directory);
     const unfinished = remaining && new Set(remaining.values());
     const edges = new Map(this.#declared);
@@ -103,4 +102,9 @@ export class DependencyMemory implements RemovalOrder {
       );
     return edges;
   }
+}
+
+/** The add-ons that stay installed: those of the directory, and those that are pinned to a revision. */
+function installedAddons({ snapshot, packages }: AddonSnapshot, { policies }: DesiredSet): ReadonlySet<string> {
+  return new Set([...addonsOfSnapshot(snapshot, packages), ...(policies?.pinned ?? [])]);
 }
