@@ -98,13 +98,13 @@ export class PruneMemory {
    * confirmation, because only the leader's results are reported to the user.
    */
   noteKept(kept: readonly Kept[], isExecuting: boolean): void {
-    const { source, clock, inventory } = this.#situation;
+    const { source, clock, inventory, objects } = this.#situation;
     for (const { live, isHidden } of kept)
       if (isHidden === true && this.#isDoubted(live.key)) this.#doubted.add(live.key);
     for (const { live, findings = [] } of kept.filter(({ isHidden }) => isHidden !== true)) {
-      // Do not set `needsConfirmation` while the files are still changing: the object may be missing only because a user is
-      // still copying files.
-      const isSettled = (source?.settlesAt(live.ref) ?? 0) <= clock.monotonic();
+      // Do not set `needsConfirmation` while the files are still changing or the directory is empty. The finding may then
+      // exist only because files are missing for a moment.
+      const isSettled = !objects.desired.isEmpty && (source?.settlesAt(live.ref) ?? 0) <= clock.monotonic();
       const isPromised = isExecuting && isSettled && findings.some(promisesConfirmation);
       inventory.note(live.key, { isRemoved: true, ...(isPromised && { needsConfirmation: true }) });
     }
