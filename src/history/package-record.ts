@@ -107,8 +107,8 @@ export interface RenderDetails {
   /** Like `input`, but computed after the chart values from all sources are merged. Default: `input`. */
   readonly merged?: Digest | undefined;
   /**
-   * The id by which revisions refer to this render: the digest of the objects when they were first rendered. The id stays
-   * the same until the next upgrade, even if the objects change before then.
+   * The id by which revisions refer to this render: the digest of the objects when they were first rendered, without their
+   * `keelson.dev/masked` annotations. The id stays the same until the next upgrade, even if the objects change before then.
    */
   readonly id?: Digest | undefined;
   /** The digest of the secret values that were masked in the rendered objects. */

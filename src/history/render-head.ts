@@ -2,7 +2,17 @@
 // pack (the compressed objects) of each render. Fields that were added later must be optional, because earlier Keelson
 // releases drop unknown fields when they write the Secret.
 import * as v from "valibot";
-import { type Digest, digestOf, equalJson, fieldOf, type KubeObject } from "../object/index.ts";
+import { inPackage, type ManifestObject } from "../manifest/index.ts";
+import {
+  type Digest,
+  digestOf,
+  equalJson,
+  fieldOf,
+  isMaskAnnotation,
+  type KubeObject,
+  parseJson,
+  withoutMasks,
+} from "../object/index.ts";
 import type { EarlierRender, PackageRecord, Render } from "./package-record.ts";
 import { CHART } from "./revision-secrets.ts";
 
@@ -146,5 +156,12 @@ function isRestored({ metadata: { managedFields = [], creationTimestamp } }: Kub
 
 /** See `RenderDetails.id`. */
 export function renderId({ id, objects }: Pick<Render, "id" | "objects">): Digest {
-  return id ?? digestOf(objects.map(({ digest }) => digest).sort());
+  return id ?? digestOf(objects.map(unmaskedDigest).sort());
+}
+
+/** The digest that a package's object would have if none of its values were secret. */
+function unmaskedDigest(object: ManifestObject): Digest {
+  if (object.package === undefined || !Object.keys(object.annotations).some(isMaskAnnotation)) return object.digest;
+  return inPackage({ ...object, digest: digestOf(withoutMasks(parseJson(object.body) as KubeObject)) }, object.package)
+    .digest;
 }

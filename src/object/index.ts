@@ -78,6 +78,7 @@ export {
   maskedLeaves,
   maskFields,
   withMaskedLeaves,
+  withoutMasks,
 } from "./masked-fields.ts";
 export { memoizeByText } from "./memoize.ts";
 export { parseObjectHead } from "./object-head.ts";

@@ -28,6 +28,16 @@ export function isMaskAnnotation(key: string): boolean {
   return key === MASKED_ANNOTATION || key.startsWith(`${MASKED_ANNOTATION}-`);
 }
 
+/**
+ * An object without its `keelson.dev/masked` annotations. They depend on Keelson's version and on where the values come
+ * from, so a difference in them is not a change of the object.
+ */
+export function withoutMasks(object: KubeObject): KubeObject {
+  const { annotations = {}, ...metadata } = object.metadata;
+  const kept = Object.entries(annotations ?? {}).filter(([key]) => !isMaskAnnotation(key));
+  return { ...object, metadata: kept.length === 0 ? metadata : { ...metadata, annotations: Object.fromEntries(kept) } };
+}
+
 /** The field paths that an object's `keelson.dev/masked` annotations list. */
 export function maskedPaths(annotations: unknown): readonly string[] {
   return Object.entries(isJsonObject(annotations) ? annotations : {})

@@ -6,10 +6,10 @@ import {
   fieldOf,
   isJsonObject,
   type KubeObject,
-  MASKED_ANNOTATION,
   parseApiVersion,
   parseJson,
   stringifyJson,
+  withoutMasks,
 } from "../object/index.ts";
 import { isFromCrds } from "../source/index.ts";
 
@@ -113,15 +113,4 @@ function changedFields(before: ManifestObject | undefined, after: ManifestObject
   return fieldDiff(a && withoutMasks(a), b && withoutMasks(b), { ignore: ["metadata.namespace"] }).map(
     ({ path }) => path,
   );
-}
-
-/**
- * Removes the `keelson.dev/masked` annotation before a comparison. The annotation depends on Keelson's version and on where
- * the values come from, so a difference in it does not mean that the chart changed.
- */
-function withoutMasks(object: KubeObject): KubeObject {
-  const { [MASKED_ANNOTATION]: masked, ...annotations } = object.metadata.annotations ?? {};
-  const { annotations: _, ...metadata } = object.metadata;
-  if (masked === undefined && Object.keys(annotations).length > 0) return object;
-  return { ...object, metadata: Object.keys(annotations).length === 0 ? metadata : { ...metadata, annotations } };
 }
