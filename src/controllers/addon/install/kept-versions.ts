@@ -1,6 +1,13 @@
 // Keeps earlier versions in a package's record. If the files are reverted to such a version, its render and hook progress
 // are reused. Does no I/O.
-import { type EarlierRender, type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
+import {
+  type EarlierRender,
+  type HookRun,
+  type PackageRecord,
+  type Render,
+  type Revision,
+  renderId,
+} from "../../../history/index.ts";
 import { passwordsLeftBy } from "./passwords.ts";
 import { isRemoval, newRun } from "./records.ts";
 
@@ -51,6 +58,20 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
     earlier: earlier.length === 0 ? undefined : earlier,
     attempts: attempts.length === 0 ? undefined : attempts.slice(-MAX_ATTEMPTS),
   };
+}
+
+/**
+ * A revision of an earlier Keelson release names no render. Returns it with the id of the record's render that has the same
+ * objects, if there is one. The input cannot tell, because two renders of the same files can differ in generated values.
+ */
+export function withRenderId(revision: Revision, { name, active, earlier = [] }: PackageRecord): Revision {
+  if (active?.chart === undefined || revision.renders?.[name] !== undefined) return revision;
+  const objects = revision.contents.flatMap(({ manifest }) =>
+    manifest.package?.name === name && manifest.package.isChart ? [manifest] : [],
+  );
+  const id = renderId({ objects });
+  const isKept = [active, ...earlier].some((each) => each.id === id);
+  return isKept ? { ...revision, renders: { ...revision.renders, [name]: id } } : revision;
 }
 
 /** Whether two renders have the same objects and the same input. */

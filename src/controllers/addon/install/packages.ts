@@ -20,6 +20,7 @@ import { ChangingPackages } from "./changing-packages.ts";
 import { ClusterValues, type ClusterValuesPorts } from "./cluster-values.ts";
 import type { HookPorts } from "./hook-steps.ts";
 import { Installer, type InstallerPorts } from "./installer.ts";
+import { withRenderId } from "./kept-versions.ts";
 import type { LiveObjects } from "./live-objects.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
 import { isOrphaned, type PackageStep, type Situation } from "./next-step.ts";
@@ -370,8 +371,10 @@ export class Packages {
     const found = written && this.#aliased(written);
     const { record, noReturnTo } = this.#installers.get(name) ?? {};
     const namespace = record?.active?.namespace;
+    const { running, ...version } = this.#ports.versionOf(name);
     return {
-      ...this.#ports.versionOf(name),
+      ...version,
+      running: running && record ? withRenderId(running, record) : running,
       found,
       isBeingWritten: found !== undefined && this.#changing.isBeingWritten(found, record && latestOf(record)),
       isArriving: this.#changing.isArriving(name),
