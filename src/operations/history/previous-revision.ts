@@ -2,7 +2,7 @@
 import type { Settings } from "../../config/index.ts";
 import { namesOf, readOwn, unrecordedOf, unrecordedSince } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { equalJson, type KubeObject, MASKED_ANNOTATION, parseJson } from "../../object/index.ts";
+import { equalJson, type KubeObject, parseJson, withoutMasks } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { addonsIn } from "../status/addon-status.ts";
@@ -11,7 +11,7 @@ import { unappliedOfAddon } from "./addon-history.ts";
 import { type AddonInRevision, hasOtherInput, readLineage } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
-import { maySkipVersion, rollbackTarget } from "./rollback-target.ts";
+import { maySkipVersion, rollbackTarget, type TargetFacts } from "./rollback-target.ts";
 import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
 const MAX_ATTEMPTS = 10;
@@ -49,19 +49,16 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
     const message = `${addon} was already rolled back to revision ${pin.revision}: fix its files, or name an older revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message);
   }
-  const latestIn = (stored: readonly AddonInRevision[]): number =>
-    stored.findLast(({ change, summary }) => change !== undefined && summary.revision <= (pin?.revision ?? Infinity))
-      ?.summary.revision ?? 0;
+  const until = pin?.revision ?? Infinity;
   const newest = all.at(-1)?.revision;
-  const hasNewer = pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn: latestIn(lineage) }));
+  const hasNewer =
+    pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn: latestIn(lineage, until) }));
   // Start over if the leader has stored a revision since `all` was read. If that revision records the add-on's newer
   // version, both `all` and `hasNewer` may have missed the version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
   const rejectedVersions = [...new Set(lineage.flatMap(({ name }) => rejected?.get(name) ?? []))];
-  const targetIn = (stored: readonly AddonInRevision[]): number | undefined =>
-    rollbackTarget(stored, { latest: latestIn(stored), hasNewer, rejected: rejectedVersions });
-  const stored = await withoutEmptyChanges(ports, lineage, targetIn);
-  const [latest, target] = [latestIn(stored), targetIn(stored)];
+  const { stored, target } = await findTarget(ports, lineage, { until, hasNewer, rejected: rejectedVersions });
+  const latest = latestIn(stored, until);
   if (target !== undefined && maySkipVersion(stored, target, latest, await isUninstalled(ports, stored))) {
     const message = `the previous version of ${addon} may have expired: name a revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message);
@@ -69,6 +66,34 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   if (target !== undefined) return afterPrunes(stored, target);
   const advice = pin === undefined ? "fix or restore its files" : `it is already pinned to revision ${pin.revision}`;
   throw new KeelsonError("Refused", `the history has no earlier version of ${addon} to return to: ${advice}`);
+}
+
+/** The last revision up to `until` that changed the add-on; 0 if there is none. */
+function latestIn(stored: readonly AddonInRevision[], until: number): number {
+  return stored.findLast(({ change, summary }) => change && summary.revision <= until)?.summary.revision ?? 0;
+}
+
+/**
+ * Runs `rollbackTarget` on the revisions up to `until`. That function compares digests, which also change when values are
+ * encrypted. If its result differs from the latest version only in that way, the search goes on from there.
+ */
+async function findTarget(
+  ports: HistoryPorts,
+  lineage: readonly AddonInRevision[],
+  { until, ...facts }: Omit<TargetFacts, "latest"> & { readonly until: number },
+): Promise<{ readonly stored: readonly AddonInRevision[]; readonly target: number | undefined }> {
+  const targetIn = (stored: readonly AddonInRevision[]): number | undefined =>
+    rollbackTarget(stored, { ...facts, latest: latestIn(stored, until) });
+  const stored = await withoutEmptyChanges(ports, lineage, targetIn);
+  const target = targetIn(stored);
+  if (target === undefined || facts.hasNewer) return { stored, target };
+  const [found, latest] = [afterPrunes(stored, target), latestIn(stored, until)].map((revision) =>
+    stored.find(({ summary }) => summary.revision === revision),
+  );
+  const hasSameKeys = equalJson([...(found?.members.keys() ?? [])].sort(), [...(latest?.members.keys() ?? [])].sort());
+  return hasSameKeys && (await isSameVersion(ports, found, latest))
+    ? findTarget(ports, stored, { ...facts, until: target })
+    : { stored, target };
 }
 
 /**
@@ -93,7 +118,9 @@ async function withoutEmptyChanges(
   let stored = lineage;
   for (const [at, each] of [...lineage.entries()].toReversed()) {
     if (each.summary.revision < (targetIn(stored) ?? 0)) break;
-    if (await isSameVersion(ports, lineage[at - 1], each)) stored = stored.with(at, { ...each, change: undefined });
+    const hasSameKeys = each.change?.added === 0 && each.change.removed.length === 0;
+    if (hasSameKeys && (await isSameVersion(ports, lineage[at - 1], each)))
+      stored = stored.with(at, { ...each, change: undefined });
   }
   return stored;
 }
@@ -119,28 +146,23 @@ function afterPrunes(stored: readonly AddonInRevision[], revision: number): numb
 }
 
 /**
- * Whether two revisions contain the same version of an add-on, for the purpose of a rollback. Two kinds of change create a
- * revision but leave nothing to undo:
+ * Whether the add-on's objects that are in both revisions are the same, for the purpose of a rollback. Two kinds of change
+ * create a revision but leave nothing to undo:
  * - Encrypting values. This only marks their fields as secret.
  * - Moving an object between packages. This only changes its labels.
  */
 async function isSameVersion(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
-  if (before === undefined || after?.change?.added !== 0 || after.change.removed.length > 0) return false;
-  if (hasOtherInput(after.name, before.summary, after.summary)) return false;
+  if (before === undefined || after === undefined || hasOtherInput(after.name, before.summary, after.summary))
+    return false;
+  const contentOf = (body: string): KubeObject => withoutMasks(parseJson(body) as KubeObject);
   const [first, second] = await Promise.all(
     [before, after].map(async ({ summary }) => {
       const stored = await storeOf(ports).load(summary.revision, ports.signal).catch(ifUnreadable);
       const own = stored?.contents.filter(({ key }) => before.members.has(key) && after.members.has(key));
-      return own && Object.fromEntries(own.map(({ key, mode, manifest }) => [key, [mode, withoutMask(manifest.body)]]));
+      return own && Object.fromEntries(own.map(({ key, mode, manifest }) => [key, [mode, contentOf(manifest.body)]]));
     }),
   );
   return first !== undefined && equalJson(first, second);
-}
-
-function withoutMask(body: string): KubeObject {
-  const object = parseJson(body) as KubeObject;
-  const kept = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => !key.startsWith(MASKED_ANNOTATION));
-  return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } };
 }
 
 /**
