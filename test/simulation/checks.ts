@@ -243,9 +243,11 @@ export function checkEffects(simulation: Simulation): void {
 
 function noteNames({ addons, source, beliefs }: Simulation, world: World, status: StatusReport | undefined): void {
   for (const addon of addons) {
-    const isUnlisted = source.addons[addon.id]!.isRemoved || beliefs.isSetPinned;
+    const { isRemoved, hasTypo } = source.addons[addon.id]!;
+    // While a renamed folder does not parse, commands know its pin only by its former name: see docs/reference/laws.md.
+    const isUnlisted = isRemoved || beliefs.isSetPinned || (hasTypo && !isPackage(addon));
     if (!isUnlisted) world.removedAs.delete(addon.id);
-    const name = isUnlisted ? entryOf(status, world, addon, source.addons[addon.id]!.isRemoved)?.name : undefined;
+    const name = isUnlisted ? entryOf(status, world, addon, isRemoved)?.name : undefined;
     if (name !== undefined) world.removedAs.set(addon.id, shortAddonName(name));
   }
 }

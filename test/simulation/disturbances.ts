@@ -220,13 +220,16 @@ async function savePlan(world: World, machine: Machine): Promise<{ path: string;
 
 function isRevert({ sources, published, source }: Simulation): boolean {
   const earlier = [...sources.slice(0, -1), ...[...published].filter((each) => each !== source)];
-  // A revision keeps the objects that a typo hides, so files with a typo can match a revision from before the typo.
-  const withoutTypos = (of: Source): Source =>
-    Object.keys(of.addons).reduce((all, id) => changed(all, id, { hasTypo: false }), of);
-  const isEdit = !isSameSource(withoutTypos(source), withoutTypos(sources.at(-2) ?? source));
-  return earlier.some(
-    (each) => isSameSource(each, source) || (isEdit && isSameSource(withoutTypos(each), withoutTypos(source))),
-  );
+  // A revision keeps the objects that a typo hides, so files with a typo can match a revision from before the typo. So can
+  // files that lack an add-on, if the overrides are those of that revision.
+  const visible = (of: Source): Source =>
+    Object.entries(source.addons).reduce((all, [id, { isRemoved }]) => {
+      const { replicas, hasSecondOverride, ...own } = of.addons[id]!;
+      const hasOverride = !own.isRemoved && (replicas !== 1 || hasSecondOverride);
+      return changed(all, id, { hasTypo: false, ...(isRemoved && !hasOverride && { isRemoved }) });
+    }, of);
+  const isEdit = !isSameSource(visible(source), visible(sources.at(-2) ?? source));
+  return earlier.some((each) => isSameSource(each, source) || (isEdit && isSameSource(visible(each), visible(source))));
 }
 
 /**
