@@ -48,6 +48,8 @@ export interface PackageView extends PackageContent {
    * add-on may then have moved to this package.
    */
   readonly isGrowing?: boolean;
+  /** True if a plan previews an upgrade that waits for the end of a pause. Prunes must still wait for that upgrade. */
+  readonly isDeferred?: boolean | undefined;
   /** See `PendingVersion.mayDeclare`. */
   readonly mayDeclare?: ((ref: ObjectRef) => boolean) | undefined;
   /** See `RemovalPolicy.isHook`. */

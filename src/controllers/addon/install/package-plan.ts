@@ -5,6 +5,7 @@ import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
 import { inputKey } from "../versions/digests.ts";
 import { isSameRender } from "./kept-versions.ts";
+import { obstacleOf } from "./next-step.ts";
 import { identityOf, missingFrom } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
 import { passwordsLeftBy } from "./passwords.ts";
@@ -126,7 +127,12 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
   // would. Otherwise the revert would look unfinished, and the plan would keep the pinned revision.
   const earlier = previewed.earlier?.filter((each) => !isSameRender(each, active));
   const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);
-  return { ...state, record: { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords } };
+  const record = { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords };
+  return {
+    ...state,
+    record,
+    ...(obstacleOf(state.record, state.situation) === "pause" && { duringPause: state.record }),
+  };
 }
 
 /** The objects that the previewed upgrade of a paused chart or kustomization drops. Pure. */

@@ -52,6 +52,8 @@ export interface PackageState {
    * stored render still matches the files.
    */
   readonly warning: string | undefined;
+  /** For a plan: the stored record, if `record` previews an upgrade that the daemon renders only after a pause. */
+  readonly duringPause?: PackageRecord | undefined;
 }
 
 /** The view of a package that is in the directory. Pure. */
@@ -97,8 +99,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     chart: (active ?? record.next)?.chart,
     nextChart: (active && record.next?.chart) ?? (active?.input === input ? undefined : chartOfPackage(found)),
     annotations: found.kind === "valid" ? found.annotations : undefined,
-    isGrowing: mayGrow(found, record),
-    mayDeclare: (ref: ObjectRef) => mayDeclare(found, record, ref),
+    ...pendingObjectsOf(found, state),
     isHook: (ref: ObjectRef) => isHookOf(active, ref),
     blank: active?.blank,
     expiresAt: active?.expiry?.at,
@@ -111,6 +112,19 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     return { ...view, state: "failed", problems, message: `${place}: ${first.message}` };
   }
   return { ...view, ...progressOf(found, state) };
+}
+
+/** What the prune rules know about the objects of a version that is not applied yet. */
+function pendingObjectsOf(
+  found: FoundPackage,
+  { record, duringPause }: PackageState,
+): Pick<PackageView, "isDeferred" | "isGrowing" | "mayDeclare"> {
+  const stored = duringPause ?? record;
+  return {
+    isDeferred: duringPause && true,
+    isGrowing: mayGrow(found, stored),
+    mayDeclare: (ref) => mayDeclare(found, stored, ref),
+  };
 }
 
 function keysOf(found: FoundPackage, active: Render | undefined): NonNullable<PackageView["keys"]> {

@@ -34,6 +34,7 @@ export interface RemovalGuards {
 }
 
 const NOTHING: DesiredInput = { declared: [], mentioned: [], broken: [], isMissing: false, reduced: new Map() };
+const DEFERRED = { state: "progressing", message: "waiting for the end of its pause" } as const;
 const PROGRESS = { rendering: "soon", progressing: "waiting", failed: "failed" } as const;
 
 /** Builds the engine's input. */
@@ -165,7 +166,8 @@ function policyOfRevision({ revision, isAutomatic, covers }: RevisionVersion, st
 }
 
 function pendingOf(view: PackageView, { version, stage, reason: why }: Decision): readonly PendingVersion[] {
-  const { name: addon, input: digest, state, message = "it is being rendered", waitsFor, mayDeclare } = view;
+  const { name: addon, input: digest, waitsFor, mayDeclare } = view;
+  const { state, message = "it is being rendered" } = view.isDeferred ? DEFERRED : view;
   if (state === "current" || state === "unmanaged" || waitsFor === "orphaning") return [];
   // If the package's new version is not rendered yet, assume that it has new objects: any object may have moved into it.
   const isNew =
