@@ -64,6 +64,8 @@ export class Changes {
    * ends, the object counts as removed by those changes again.
    */
   #restored: Map<string, readonly number[]> = new Map();
+  /** See {@link takeOver}. */
+  #wereRestored: Set<string> = new Set();
   #inputs: Inputs | undefined;
   /** The ids of earlier source changes whose prunes must also wait for the current change. See {@link takeInputs}. */
   #replaced: readonly number[] = [];
@@ -78,14 +80,24 @@ export class Changes {
     this.#addonOf = addonOf;
   }
 
-  /** Starts a new change. `state` is the pending work of earlier changes, which may have been stored by another process. */
+  /**
+   * Continues from the state that another process has stored. `isKnown` returns whether an object was already removed then, or
+   * is desired now. Any other object of the state had been restored by a rollback that may have ended since. It then counts
+   * as removed by the current change too, as in {@link ofRemoval}.
+   */
+  takeOver(state: ChangesState | undefined, isKnown: (key: string) => boolean): void {
+    this.begin(state);
+    this.#wereRestored = new Set(this.restored.filter((key) => !isKnown(key)));
+  }
+
+  /** Starts a new change. `state` is the pending work of earlier changes. */
   begin(state: ChangesState | undefined): void {
     const { removed, unapplied, joined } = state ?? NOTHING;
     const byKey = new Map<string, number[]>();
     for (const [change, keys] of removed.toSorted(([a], [b]) => b - a))
       for (const key of keys) byKey.set(key, [...(byKey.get(key) ?? []), change]);
     this.#inventory.setChanges(byKey);
-    this.#restored = byKey;
+    [this.#restored, this.#wereRestored] = [byKey, new Set()];
     const removing = removed.map(([change]) => change);
     const [earlier, byAddon] = [
       new Map<string, Earlier>(),
@@ -202,9 +214,9 @@ export class Changes {
    * pass the new set to the inventory. `isRestored` returns whether an object comes from a pinned revision.
    */
   follow(removed: readonly string[], isRestored: (key: string) => boolean, advance: () => void): void {
-    const restored = [...removed, ...this.restored]
-      .filter(isRestored)
-      .map((key) => [key, this.thatRemoved(key)] as const);
+    const keys = [...removed, ...this.restored].filter(isRestored);
+    for (const key of keys) this.#wereRestored.delete(key);
+    const restored = keys.map((key) => [key, this.thatRemoved(key)] as const);
     advance();
     this.#restored = new Map(restored);
   }
@@ -212,8 +224,9 @@ export class Changes {
   /** The ids of the source changes that removed an object, newest first. */
   thatRemoved(key: string): readonly number[] {
     const { changes } = this.#inventory.of(key);
-    if (changes.length > 0) return changes;
-    return union(this.#restored.get(key) ?? [this.#current], this.#waitingIn(this.#addonOf(key)));
+    if (changes.length > 0 && !this.#wereRestored.has(key)) return changes;
+    const recorded = changes.length > 0 ? [...changes, this.#current] : this.#restored.get(key);
+    return union(recorded ?? [this.#current], this.#waitingIn(this.#addonOf(key)));
   }
 
   /**

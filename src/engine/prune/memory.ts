@@ -45,11 +45,11 @@ export class PruneMemory {
   #suspended: readonly Pending[] = [];
 
   constructor(situation: Situation, state: EngineState | undefined, isInitialSearch: boolean) {
-    const { inventory, changes, prune } = situation;
+    const { inventory, prune } = situation;
     this.#situation = situation;
     inventory.open(state?.missing, { isPruned: (key) => isPrunable(prune, parseRefKey(key)), isInitialSearch });
     inventory.requireConfirmation(state?.passedOver);
-    changes.begin(state?.changes);
+    this.#takeOverChanges(state);
     this.confirmations = new Confirmations(inventory, state?.confirmed, state?.confirmedFindings);
   }
 
@@ -111,8 +111,9 @@ export class PruneMemory {
   }
 
   /** Merges the state that another leader has stored in the meantime, so that held prunes stay held. */
-  remember({ missing, changes, passedOver }: EngineState): void {
-    this.#situation.changes.begin(changes);
+  remember(state: EngineState): void {
+    const { missing, passedOver } = state;
+    this.#takeOverChanges(state);
     this.#situation.changes.takeErrors(new Set(this.#errors), true);
     this.#isFirstChange = true;
     this.#undoubted = new Set();
@@ -167,6 +168,12 @@ export class PruneMemory {
     const [before = [], now = []] = [objects.desired.policies?.pinned, policies?.pinned];
     const changed = [...before, ...now].find((addon) => before.includes(addon) !== now.includes(addon));
     return changed !== undefined && source.settlesAt(packageRef(changed)) <= clock.monotonic();
+  }
+
+  #takeOverChanges(state: EngineState | undefined): void {
+    const { changes, objects } = this.#situation;
+    const missing = new Set(state?.missing.missing.map(({ key }) => key));
+    changes.takeOver(state?.changes, (key) => missing.has(key) || objects.desired.objects.has(key));
   }
 
   #isDoubted(key: string): boolean {
