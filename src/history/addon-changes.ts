@@ -173,8 +173,8 @@ interface AddonVersion {
 
 /**
  * Finds the last `VERSIONS_PER_ADDON` versions of each add-on, and returns the numbers of the revisions in which they became
- * active or finished their prunes. Removing an add-on does not count as a version. If two consecutive versions have the same content, only the later
- * one counts. Add-ons that never changed are skipped.
+ * active or finished their prunes. Removing an add-on does not count as a version. If two consecutive versions have the same
+ * content, only the later one counts. Add-ons that never changed are skipped.
  */
 export function revisionsOfVersions(
   history: readonly RevisionChanges[],
