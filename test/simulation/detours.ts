@@ -161,8 +161,7 @@ async function packageJob(simulation: Simulation): Promise<void> {
   simulation.touch(TASK);
   const run = Math.floor(simulation.machine.now());
   for (const world of simulation.worlds) world.neighbours.set(TASK, taskFiles(run, false));
-  await simulation.both((world) => simulation.publish(world));
-  await simulation.settle();
+  await simulation.publishToBoth();
   disturbed.neighbours.set(TASK, taskFiles(run, true));
   await simulation.publish(disturbed);
   await simulation.settle();

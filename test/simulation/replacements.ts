@@ -22,17 +22,13 @@ async function replaceWithErrors(simulation: Simulation, addon: Addon, { how, n 
   const write = (text: string): void => {
     for (const world of worlds) world.neighbours.set(SUCCESSOR, { [`addons/${SUCCESSOR}.yaml`]: text });
   };
-  const publish = async (): Promise<void> => {
-    await simulation.both((world) => simulation.publish(world));
-    await simulation.settle();
-  };
   if (how === "paused") await simulation.command(["pause", "ADDON"], addon);
   write(`${valid}typo: [\n`);
   await change(simulation, changed(source, addon.id, { release: edited(simulation, addon, "objects") }), addon);
   await simulation.settle();
   for (let attempt = 0; attempt <= n % 3; attempt += 1) {
     write(valid.replace("{value:", `{"invalid key ${attempt}":`));
-    await publish();
+    await simulation.publishToBoth();
   }
   if (how === "paused") await simulation.command(["unpause", "ADDON"], addon);
   await simulation.settle();
@@ -41,9 +37,9 @@ async function replaceWithErrors(simulation: Simulation, addon: Addon, { how, n 
     simulation.require(cluster.effects.live(old) !== undefined, "Truth/replacement", message);
   }
   write(valid);
-  await publish();
+  await simulation.publishToBoth();
   for (const world of worlds) world.neighbours.delete(SUCCESSOR);
-  await publish();
+  await simulation.publishToBoth();
 }
 
 export const REPLACEMENTS: Readonly<Record<string, StepKind>> = {

@@ -86,8 +86,7 @@ async function returnWhileHeld(simulation: Simulation, addon: Addon, how: string
   const hadToken = hasToken();
   simulation.touch(CONSUMER);
   for (const world of worlds) world.neighbours.set(CONSUMER, consumerFiles(`${id}-config`));
-  await simulation.both((world) => simulation.publish(world));
-  await simulation.settle();
+  await simulation.publishToBoth();
   await change(simulation, changed(source, id, { isRemoved: true }), addon);
   await simulation.settle();
   simulation.require(hasToken() === hadToken, "Truth/hook-objects", `the hook Secret of ${id} was deleted too early`);

@@ -156,6 +156,12 @@ export class Simulation {
     world.deliver();
   }
 
+  /** Writes the source's files to both clusters, and waits until the change has taken effect. */
+  async publishToBoth(): Promise<void> {
+    await this.both((world) => this.publish(world));
+    await this.settle();
+  }
+
   /**
    * Runs a Keelson command in both clusters, and asserts that the exit codes match. The argument `ADDON` is replaced with
    * the add-on's name.

@@ -109,8 +109,7 @@ async function editHookAndRollBack(simulation: Simulation, addon: Addon): Promis
   simulation.touch(addon.id);
   const layouts = worlds.map((world) => world.layoutOf(addon));
   for (const [at, world] of worlds.entries()) world.layouts.set(addon.id, { ...layouts[at]!, hasOtherHook: true });
-  await simulation.both((world) => simulation.publish(world));
-  await simulation.settle();
+  await simulation.publishToBoth();
   await simulation.command(["rollback", "ADDON", "--yes"], addon);
   await simulation.settle();
   const message = `rollback ${addon.id} must go to ${running}, but went to ${simulation.running(addon)}`;
