@@ -205,7 +205,7 @@ export class RevisionRecorder {
   #hasBeenApplied(): boolean {
     const { unapplied = [] } = this.#newest ?? {};
     if (unapplied.length === 0) return false;
-    const waiting = waitingAddons(stuckObjectsOf(this.#ports.engine));
+    const waiting = waitingAddons(stuckObjectsOf(this.#ports.engine, this.#hiddenObjects));
     return unapplied.some((addon) => !waiting.has(addon));
   }
 
@@ -350,7 +350,7 @@ export class RevisionRecorder {
       objects,
       now: clock.now(),
       instance,
-      ...stuckObjectsOf(engine),
+      ...stuckObjectsOf(engine, this.#hiddenObjects),
       unpruned: unprunedIn(objects, desired, this.#ports.evidence),
       journal: journal?.state.tail,
     };

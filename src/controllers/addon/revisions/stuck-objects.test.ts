@@ -18,7 +18,23 @@ it("counts queued, paused and failed changes, but not the repair of drift", () =
     }),
   };
 
-  const { stuck, paused, unfinished } = stuckObjectsOf(engine as never);
+  const { stuck, paused, unfinished } = stuckObjectsOf(engine as never, []);
 
   expect([[...stuck.keys()], paused, unfinished]).toEqual([["failed", "paused"], ["paused"], ["queued.yaml"]]);
+});
+
+it("counts all hidden objects of an add-on, if one of them is not applied", () => {
+  const hidden = (key: string, file: string, digest: string) => ({
+    key,
+    mode: "Reconcile",
+    manifest: { digest, origin: { file } },
+  });
+  const engine = {
+    object: () => ({ live: { applied: "old" } }),
+    plan: () => ({ steps: [] }),
+    status: () => ({ failures: new Map(), paused: [] }),
+  };
+  const copies = [hidden("edited", "a.yaml", "new"), hidden("same", "a.yaml", "old"), hidden("other", "b.yaml", "old")];
+
+  expect([...stuckObjectsOf(engine as never, copies as never).stuck.keys()]).toEqual(["edited", "same"]);
 });
