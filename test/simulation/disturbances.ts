@@ -74,6 +74,12 @@ function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) 
   return simulation.publish(disturbed);
 }
 
+/** The source that each node had when it went down. */
+const lastSources = new WeakMap<Node, Source>();
+
+const withoutTypos = (of: Source): Source =>
+  Object.keys(of.addons).reduce((all, id) => changed(all, id, { hasTypo: false }), of);
+
 const followers = (world: World): Node[] => world.nodes.filter((node) => node !== world.leader && !node.isDown);
 
 /** Kills and restarts the leader. If `n` is odd and a follower is up, that follower becomes the leader. */
@@ -108,9 +114,14 @@ async function lag(simulation: Simulation, n: number): Promise<void> {
   if (node === undefined) {
     const follower = followers(world)[0]!;
     follower.isDown = true;
+    lastSources.set(follower, simulation.source);
     return world.stop(follower);
   }
   const held = await heldIn(world);
+  // A node that has missed only a typo does not lag, and would make the prunes that the typo holds. Give it the files first.
+  const last = lastSources.get(node) ?? simulation.source;
+  if (held.length > 0 && !isSameSource(last, simulation.source) && isSameSource(last, withoutTypos(simulation.source)))
+    world.copy(node, leader.files);
   // An error that returns with the files counts as new, and so holds more prunes: see docs/reference/prune.md.
   const losesFiles = n === 5 && !simulation.addons.some(({ id }) => simulation.source.addons[id]!.hasTypo);
   if (losesFiles) {
