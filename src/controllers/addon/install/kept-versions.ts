@@ -64,7 +64,8 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
  * A revision of an earlier Keelson release names no render. Returns it with the id of the record's render that has the same
  * objects, if there is one. The input cannot tell, because two renders of the same files can differ in generated values.
  */
-export function withRenderId(revision: Revision, { name, active, earlier = [] }: PackageRecord): Revision {
+export function withRenderId(revision: Revision, record: PackageRecord | undefined): Revision {
+  const { name = "", active, earlier = [] } = record ?? {};
   if (active?.chart === undefined || revision.renders?.[name] !== undefined) return revision;
   const objects = revision.contents.flatMap(({ manifest }) =>
     manifest.package?.name === name && manifest.package.isChart ? [manifest] : [],

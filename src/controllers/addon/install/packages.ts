@@ -371,10 +371,10 @@ export class Packages {
     const found = written && this.#aliased(written);
     const { record, noReturnTo } = this.#installers.get(name) ?? {};
     const namespace = record?.active?.namespace;
-    const { running, ...version } = this.#ports.versionOf(name);
+    const version = this.#ports.versionOf(name);
     return {
       ...version,
-      running: running && record ? withRenderId(running, record) : running,
+      running: version.running && withRenderId(version.running, record),
       found,
       isBeingWritten: found !== undefined && this.#changing.isBeingWritten(found, record && latestOf(record)),
       isArriving: this.#changing.isArriving(name),
