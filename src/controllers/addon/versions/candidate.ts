@@ -56,14 +56,18 @@ export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves
   return { ...progress, digests: digests && { ...digests, declared }, isMoving: isMoving(record, directory) };
 }
 
-/** See `Candidate.isMoving`. */
-function isMoving({ addon, pin }: AddonRecord, { packages, addons }: AddonSnapshot): boolean {
-  const coming = packages.filter(({ name, rendered, input }) => name !== addon && rendered !== input);
-  if (pin?.rejected === undefined || coming.length === 0) return false;
-  const declared = new Set(addons.input.declared.map(({ manifest }) => `${manifest.kind} ${manifest.name}`));
-  return (pin.objects ?? [])
-    .map(parseRefKey)
-    .some((ref) => !declared.has(`${ref.kind} ${ref.name}`) && coming.some(({ mayDeclare }) => mayDeclare?.(ref)));
+/**
+ * See `Candidate.isMoving`. A package that has failed or waits does not count. It may wait for this very add-on, and must not
+ * keep a fix from being applied.
+ */
+function isMoving({ addon, pin }: AddonRecord, { packages }: AddonSnapshot): boolean {
+  return packages.some(({ name, state, waitsFor, rendered, input, mayDeclare }) => {
+    if (name === addon || rendered === input) return false;
+    const runsPreHooks = state === "progressing" && waitsFor === undefined;
+    return (
+      state === "rendering" || (runsPreHooks && (pin?.objects ?? []).some((key) => mayDeclare?.(parseRefKey(key))))
+    );
+  });
 }
 
 /** See `Candidate.keys`. A package whose post hook has failed is ready, but has an error and therefore no `digests`. */

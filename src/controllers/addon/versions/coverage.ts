@@ -259,10 +259,14 @@ export function keysOf(
   { defaultNamespace }: Pick<Objects, "defaultNamespace">,
 ): readonly [string, string] {
   const { group, kind } = groupVersionKindOf(manifest);
-  const isClusterScoped = kind === "Namespace" || kind === "CustomResourceDefinition" || kind.startsWith("ClusterRole");
-  const namespace = isClusterScoped ? "" : (namespaceOf(manifest) ?? defaultNamespace);
+  const namespace = isClusterScoped(kind) ? "" : (namespaceOf(manifest) ?? defaultNamespace);
   const { name } = manifest;
   return [refKey({ group, kind, namespace, name }), refKey({ group, kind, namespace: "", name })];
+}
+
+/** Whether a kind is one of the common cluster-scoped kinds. Others cannot be recognized without discovery. */
+export function isClusterScoped(kind: string): boolean {
+  return kind === "Namespace" || kind === "CustomResourceDefinition" || kind.startsWith("ClusterRole");
 }
 
 function byKey(declared: readonly Declared[], objects: Objects): ReadonlyMap<string, Declared> {

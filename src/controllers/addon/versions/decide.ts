@@ -67,7 +67,7 @@ export interface Candidate {
   readonly isAway?: boolean | undefined;
   /** True if the rolled-back add-on has become a package with another name, which changes all of its digests. */
   readonly isRepackaged?: boolean;
-  /** True if one of the add-on's objects is missing from the source, and may be in a package that is not rendered yet. */
+  /** True if an object that the add-on has lost may be in another package, whose new version is about to become active. */
   readonly isMoving?: boolean;
   /** True if the add-on is a chart or kustomization that a user has paused. */
   readonly isPaused?: boolean | undefined;

@@ -5,7 +5,7 @@ import { addonOf, type ManifestObject, namespaceOf, treeOf } from "../../../mani
 import { type Digest, digestOf, MODE_LABEL, memoizeByText, PACKAGE_LABEL } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
-import type { Move, Moves } from "./coverage.ts";
+import { isClusterScoped, type Move, type Moves } from "./coverage.ts";
 import type { Candidate } from "./decide.ts";
 
 const SHORT_DIGEST = 12;
@@ -48,10 +48,17 @@ function bodyDigestOf(manifest: ManifestObject): string {
   if (known !== undefined) return known;
   const { metadata, ...rest } = treeOf(manifest);
   const { [MODE_LABEL]: _, [PACKAGE_LABEL]: __, ...labels } = metadata.labels ?? {};
-  const content = { ...rest, metadata: { ...metadata, labels, namespace: namespaceOf(manifest) ?? "" } };
+  const namespace = isClusterScoped(manifest.kind) ? "" : (namespaceOf(manifest) ?? "");
+  const content = { ...rest, metadata: { ...metadata, labels, namespace } };
   const digest = digestOf(content).slice(-SHORT_DIGEST);
   bodyDigests.set(manifest, digest);
   return digest;
+}
+
+/** Omits the Namespaces that are only ensured to exist, because a package adds its own to its objects. */
+function bodiesOf(objects: readonly Declared[]): readonly string[] {
+  const own = objects.filter(({ manifest, mode }) => manifest.kind !== "Namespace" || mode !== "EnsureExists");
+  return own.map(({ manifest }) => bodyDigestOf(manifest));
 }
 
 /** The {@link versionDigest} of each add-on. */
@@ -104,8 +111,6 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   const parts = view === undefined ? own.map(({ manifest }) => manifest.digest).sort() : [view.rendered ?? "", version];
   const overridden = own.filter(({ manifest }) => manifest.overridden).map(({ manifest }) => manifest.digest);
   const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);
-  const bodiesOf = (all: readonly Declared[]): readonly string[] =>
-    all.filter((each) => isVersioned(memberOf(each))).map(({ manifest }) => bodyDigestOf(manifest));
   const hasMoved = ([each, { isRenamed }]: readonly [Declared, Move]): boolean =>
     isRenamed !== true || ownerOf(each) !== addon;
   const moved = [...(moves ?? [])].filter(hasMoved).map(([each]) => each);
