@@ -53,14 +53,17 @@ export class ChangingPackages {
 
   /**
    * Whether a package may still be incomplete. It normally counts as complete once its files and values have been unchanged
-   * for `settleMs`. An input that matches the last `render` needs no such wait. A `valuesFrom` object that is missing
-   * meanwhile is no error yet, because it may still arrive. `found` must include the values of `valuesFrom`.
+   * for `settleMs`. A `valuesFrom` object that is missing meanwhile is no error yet, because it may still arrive. `found`
+   * must include the values of `valuesFrom`.
+   *
+   * An input that matches the last `render` needs no such wait, unless a rollback has replaced that render. The match may be
+   * an accident, for example of new files and old values, and would then bring the render back.
    */
-  isBeingWritten(found: FoundPackage, render: RenderDetails | undefined): boolean {
+  isBeingWritten(found: FoundPackage, render: RenderDetails | undefined, isRolledBack = false): boolean {
     const seen = this.#withInput(found);
     if (this.#hasUnsettledFiles(found)) return true;
     if (seen?.files === undefined) return false;
-    if (render?.input === found.input || this.#clock.monotonic() >= seen.settlesAt) return false;
+    if ((render?.input === found.input && !isRolledBack) || this.#clock.monotonic() >= seen.settlesAt) return false;
     // At startup, it is unknown when the files last changed. Wait only if the package has fewer files than at its last
     // render, which suggests an unfinished copy. Also wait for missing values, because the directory may declare them.
     return !seen.isInitial || found.kind !== "valid" || seen.files < (render?.files ?? 0);

@@ -139,7 +139,9 @@ function isReplaced({ record, situation }: PackageState): boolean {
   // changing any object, so it does not count as replaced.
   const [{ name, active, next }, { running, found }] = [record, situation];
   if (running === undefined || (active?.id !== undefined && active.id === running.renders?.[name])) return false;
-  return isRefreshed(record, situation) || (next !== undefined && next.input === found?.input);
+  return (
+    situation.isBeingWritten || isRefreshed(record, situation) || (next !== undefined && next.input === found?.input)
+  );
 }
 
 /** A render's id. For a chart it is computed, because a plan's render is not stored and so has no id yet. */
@@ -149,8 +151,9 @@ function idOf(render: Render | undefined): PackageView["renderId"] {
 
 function progressOf(
   found: FoundPackage,
-  { record, situation }: PackageState,
+  state: PackageState,
 ): Pick<PackageView, "state" | "message" | "waitsFor" | "isWaitBrief"> {
+  const { record, situation } = state;
   const { active, run, isMigrating } = record;
   const waitsFor = obstacleOf(record, situation);
   if (waitsFor !== undefined) {
@@ -165,6 +168,7 @@ function progressOf(
     record.isRestored !== true &&
     active?.folder === found.folder &&
     !(active.legacyInput !== undefined && isBehind(active, found)) &&
+    !isReplaced(state) &&
     !needsRender(record, situation);
   if (isCurrent) return { state: "current" };
   return {

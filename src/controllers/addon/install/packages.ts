@@ -376,7 +376,9 @@ export class Packages {
       ...version,
       running: version.running && withRenderId(version.running, record),
       found,
-      isBeingWritten: found !== undefined && this.#changing.isBeingWritten(found, record && latestOf(record)),
+      isBeingWritten:
+        found !== undefined &&
+        this.#changing.isBeingWritten(found, record && latestOf(record), version.running !== undefined),
       isArriving: this.#changing.isArriving(name),
       isRemoved: found === undefined && this.#ports.isRemoved(name),
       hasSuccessor: found === undefined && this.#ports.live.haveWorkloadsMoved(name, record?.active?.objects),
