@@ -64,7 +64,7 @@ export interface PackageView extends PackageContent {
   /** True if the package is a chart or kustomization that a user has paused. */
   readonly isPaused?: boolean;
   /**
-   * True if the active render is about to be replaced, even if it matches the files. That happens in two cases:
+   * True if the active render is about to be replaced, even if it matches the files. That happens in these cases:
    * - A `keelson refresh` has not finished its `pre-*` hooks yet.
    * - A user has rolled back to an earlier render, and the files match that render.
    * - A rollback runs another render, and the files or values are still changing.
