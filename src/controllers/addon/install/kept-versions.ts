@@ -60,6 +60,13 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
   };
 }
 
+/** The objects that a package's chart has in a revision. */
+export function chartObjectsIn({ contents }: Revision, name: string): Render["objects"] {
+  return contents.flatMap(({ manifest }) =>
+    manifest.package?.name === name && manifest.package.isChart ? [manifest] : [],
+  );
+}
+
 /**
  * A revision of an earlier Keelson release names no render. Returns it with the id of the record's render that has the same
  * objects, if there is one. The input cannot tell, because two renders of the same files can differ in generated values.
@@ -67,10 +74,7 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
 export function withRenderId(revision: Revision, record: PackageRecord | undefined): Revision {
   const { name = "", active, earlier = [] } = record ?? {};
   if (active?.chart === undefined || revision.renders?.[name] !== undefined) return revision;
-  const objects = revision.contents.flatMap(({ manifest }) =>
-    manifest.package?.name === name && manifest.package.isChart ? [manifest] : [],
-  );
-  const id = renderId({ objects });
+  const id = renderId({ objects: chartObjectsIn(revision, name) });
   const isKept = [active, ...earlier].some((each) => each.id === id);
   return isKept ? { ...revision, renders: { ...revision.renders, [name]: id } } : revision;
 }

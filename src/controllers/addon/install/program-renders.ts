@@ -16,6 +16,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
 import { blankGeneratorFiles, rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
+import { chartObjectsIn } from "./kept-versions.ts";
 import { byIdentity, identityOf } from "./object-identity.ts";
 import { generatedSecrets, mayHavePasswords } from "./passwords.ts";
 import { type AliasedPackage, detailsOf } from "./record-sync.ts";
@@ -91,9 +92,7 @@ export class ProgramRenders {
     context: DryRunContext,
     input: "same" | "same-files",
   ): Promise<Render | undefined> {
-    const stored = revision.contents.flatMap(({ manifest }) =>
-      manifest.package?.name === found.name && manifest.package.isChart ? [manifest] : [],
-    );
+    const stored = chartObjectsIn(revision, found.name);
     const rebuilt = async (isUpgrade: boolean): Promise<Render> => {
       const { render } = await this.#render(found, isUpgrade, context);
       const [twins, ran] = [byIdentity((await this.#again(found, isUpgrade, context)).objects), byIdentity(stored)];
