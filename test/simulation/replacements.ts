@@ -12,7 +12,7 @@ const SUCCESSOR = `${NEIGHBOUR}-successor`;
 /**
  * One change drops a package's ConfigMap and adds its replacement in a file with a syntax error. The next edits fix the syntax,
  * but the API server rejects the replacement. The old ConfigMap must stay until the replacement exists. If `how` is "paused",
- * the package is upgraded only after those edits.
+ * the package is upgraded only after those edits. If it is "emptied", the file is empty for a while before them.
  */
 async function replaceWithErrors(simulation: Simulation, addon: Addon, { how, n = 0 }: Step): Promise<void> {
   const { source, worlds } = simulation;
@@ -26,6 +26,10 @@ async function replaceWithErrors(simulation: Simulation, addon: Addon, { how, n 
   write(`${valid}typo: [\n`);
   await change(simulation, changed(source, addon.id, { release: edited(simulation, addon, "objects") }), addon);
   await simulation.settle();
+  if (how === "emptied") {
+    write("");
+    await simulation.publishToBoth();
+  }
   for (let attempt = 0; attempt <= n % 3; attempt += 1) {
     write(valid.replace("{value:", `{"invalid key ${attempt}":`));
     await simulation.publishToBoth();
@@ -45,7 +49,7 @@ async function replaceWithErrors(simulation: Simulation, addon: Addon, { how, n 
 export const REPLACEMENTS: Readonly<Record<string, StepKind>> = {
   "replace-with-errors": {
     weight: 1,
-    variants: ["following", "paused"],
+    variants: ["following", "paused", "emptied"],
     fits: isPackage,
     hasNumber: true,
     play: replaceWithErrors,

@@ -64,7 +64,7 @@ export function doubtsOf(seen: Seen): Doubts {
     return began;
   };
   const lasting = lastingDoubts(seen, note);
-  const unreadable = unreadableDoubts(seen, note);
+  const unreadable = [...emptiedDoubts(seen, note), ...unreadableDoubts(seen, note)];
   const anywhere = [...lasting, newest(unreadable) ?? []].flat().sort((a, b) => b.since - a.since);
   const lastingOnly = anywhere.filter((doubt) => "lasting" in doubt);
   const byFile = new Map(unreadable.map((doubt) => [doubt.file, doubt]));
@@ -129,6 +129,19 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
     since: note(`unreadable ${key}`),
     reason: facts.isMissing ? "the directory cannot be read: restore it first" : describeUnreadable(file),
   }));
+}
+
+/**
+ * Finds the files that were unreadable and are now empty. What they were meant to declare is still unknown, so they count as
+ * unreadable until they have content or are removed.
+ */
+function emptiedDoubts({ facts, before }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
+  return [...facts.blank].flatMap((file) => {
+    // The key of a problem is `FILE@DIGEST`.
+    const prefix = `unreadable ${file}@`;
+    const began = [...before].flatMap(([what, since]) => (what.startsWith(prefix) ? since : []));
+    return began.length === 0 ? [] : { file, ...blankDoubt(file, note(prefix, Math.max(...began))) };
+  });
 }
 
 /**

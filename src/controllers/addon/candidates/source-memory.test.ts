@@ -181,6 +181,28 @@ describe("an object that is missing", () => {
     expect(story.memory.protectedBy(ref("ConfigMap", "dns"))).toContain("no label selects it");
   });
 
+  it("stays held if the unreadable file that may replace it becomes empty, until that file is removed", async () => {
+    const story = await begun();
+    await story.declare({ ...rest, "new.yaml": "a: [" });
+
+    await story.declare({ ...rest, "new.yaml": "" });
+    story.restart(DNS);
+    await story.declare({ ...rest, "new.yaml": "" });
+
+    expect(story.memory.doubtOf(dns)).toContain("new.yaml exists but declares nothing");
+    await story.declare(rest);
+    expect(story.memory.doubtOf(dns)).toBeUndefined();
+  });
+
+  it("is not held if an older error's file becomes empty", async () => {
+    const story = new Story();
+    for (const files of [whole, whole, rest]) await story.declare({ ...files, "old.yaml": "a: [" });
+
+    await story.declare({ ...rest, "old.yaml": "" });
+
+    expect(story.memory.doubtOf(dns)).toBeUndefined();
+  });
+
   it("is held only while a former mount point is not mounted", async () => {
     const story = new Story();
     const mounts = new Set(["site"]);
