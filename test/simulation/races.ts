@@ -64,6 +64,15 @@ function requireRunning(simulation: Simulation, { id }: Addon, source: Source, a
   }
 }
 
+/** Checks that a rollback has deleted what the upgrade added, even if the upgrade had no revision yet. */
+function requireNoNewObjects(simulation: Simulation, { id }: Addon, before: Source): void {
+  const [old, added] = [before, simulation.source].map(
+    ({ addons }) => `ConfigMap/${id}-a${addons[id]!.release.version}-extra`,
+  );
+  for (const { name, cluster } of added === old ? [] : simulation.worlds)
+    simulation.require(cluster.effects.live(added!) === undefined, "Truth/race", `${name}: the rollback kept ${added}`);
+}
+
 /** Checks that the upgrade ran each of its hooks once and generated one password, despite any interruption. */
 function requireOneUpgrade(simulation: Simulation, addon: Addon): void {
   const stamp = stampOf(simulation.source, addon.id);
@@ -91,6 +100,7 @@ const interruptedBy =
       succeed(simulation, world, verb, world.nameOf(addon), flag),
     );
     requireRunning(simulation, addon, verb === "rollback" ? before : simulation.source, `keelson ${verb}`);
+    if (verb === "rollback") requireNoNewObjects(simulation, addon, before);
     await simulation.both((world) => succeed(simulation, world, undo, world.nameOf(addon)));
     simulation.beliefs.commanded(undo, addon.id);
     await simulation.settle();

@@ -1,4 +1,5 @@
 // Follows one add-on through the stored revisions, including renames.
+import { addedSince } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import {
   type AddonChange,
@@ -11,7 +12,7 @@ import {
 } from "../../history/index.ts";
 import { findAddon, requireAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
-import { type HistoryPorts, storeOf } from "./history-ports.ts";
+import { type HistoryPorts, readUnrecorded, storeOf } from "./history-ports.ts";
 import { hasRun, ifUnreadable } from "./stored-version.ts";
 
 /** An add-on in one revision. */
@@ -121,8 +122,8 @@ export interface RollbackScope {
   /** The other names that the add-on has had since the target revision. */
   readonly aliases: readonly string[];
   /**
-   * The keys of the add-on's objects in the target revision or the newest revision. Objects that have moved from or to
-   * another add-on are excluded.
+   * The keys of the add-on's objects in the target revision or the newest revision, and of those added since. Objects that
+   * have moved from or to another add-on are excluded.
    */
   readonly objects: readonly string[];
 }
@@ -133,6 +134,8 @@ export interface RollbackScope {
  */
 export async function readRollbackScope(ports: HistoryPorts, text: string, revision: number): Promise<RollbackScope> {
   const place = `revision ${revision}`;
+  // Read this before the revisions. If a revision is stored in between, that revision has the added objects.
+  const unrecorded = await readUnrecorded(ports);
   const since = (await storeOf(ports).list(ports.signal)).filter((each) => each.revision >= revision);
   const { stored } = await readLineage(ports, since, { text, place });
   const [target, newest] = [stored[0], stored.at(-1)];
@@ -155,7 +158,10 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
     stored.find(({ all }) => all.has(key)),
     stored[stored.findLastIndex(({ all }) => !all.has(key)) + 1],
   ];
-  const undone = [...(newest?.members.keys() ?? [])].filter(
+  const added = addedSince(newest?.summary.revision, unrecorded).flatMap(([name, key]) =>
+    name === newest?.name && !newest.all.has(key) ? key : [],
+  );
+  const undone = [...(newest?.members.keys() ?? []), ...added].filter(
     (key) => !originsOf(key).some((each) => each !== undefined && isOfOther(key, each)),
   );
   const aliases = [...new Set(stored.map(({ name }) => name))].filter((name) => name !== addon);

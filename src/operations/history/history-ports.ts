@@ -1,6 +1,7 @@
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { namesOf, parseControl, readOwn } from "../../controllers/addon/index.ts";
+import { namesOf, parseControl, readOwn, type Unrecorded, unrecordedOf } from "../../controllers/addon/index.ts";
+import { isKeelsonError } from "../../errors/index.ts";
 import { RevisionStore } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
@@ -39,6 +40,14 @@ export async function requestOf(client: KubeClient, io: OperationIo): Promise<Re
 /** The rollbacks, pauses and confirmations in the control ConfigMap. */
 export async function controlOf({ client, set, signal }: HistoryPorts): Promise<ReturnType<typeof parseControl>> {
   return parseControl(await readOwn(client, namesOf(set).controlConfigMap, signal));
+}
+
+/** What has been applied but not stored as a revision. Undefined if there is nothing, or the user may not read the status. */
+export async function readUnrecorded({ client, set, signal }: HistoryPorts): Promise<Unrecorded | undefined> {
+  const status = await readOwn(client, namesOf(set).statusConfigMap, signal).catch((error: unknown): undefined => {
+    if (!isKeelsonError(error, "Forbidden")) throw error;
+  });
+  return unrecordedOf(status);
 }
 
 /** The set's revisions. */

@@ -1,7 +1,7 @@
 // Reads the inputs of `rollbackTarget`, which chooses the revision for `keelson rollback ADDON`.
 import type { Settings } from "../../config/index.ts";
-import { namesOf, readOwn, unrecordedOf, unrecordedSince } from "../../controllers/addon/index.ts";
-import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
+import { unrecordedSince } from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
 import { equalJson, type KubeObject, parseJson, withoutMasks } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
@@ -10,7 +10,7 @@ import { findStatusIfReadable } from "../status/stored-status.ts";
 import { unappliedOfAddon } from "./addon-history.ts";
 import { type AddonInRevision, hasOtherInput, readLineage } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
-import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
+import { controlOf, historyPorts, readUnrecorded, storeOf } from "./history-ports.ts";
 import { maySkipVersion, rollbackTarget, type TargetFacts } from "./rollback-target.ts";
 import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
 
@@ -177,11 +177,5 @@ async function hasNewerVersion(
   // Check for a pending version first, then for a version that is applied but not yet stored as a revision. An upgrade
   // passes through these states in the same order, so we cannot miss it if it advances between the two checks.
   if ((await unappliedOfAddon(ports, addon, changedIn)).pending !== undefined) return true;
-  const status = await readOwn(ports.client, namesOf(ports.set).statusConfigMap, ports.signal).catch(
-    (error: unknown) => {
-      if (!isKeelsonError(error, "Forbidden")) throw error;
-      return undefined;
-    },
-  );
-  return unrecordedSince(newest, unrecordedOf(status)).includes(addon);
+  return unrecordedSince(newest, await readUnrecorded(ports)).includes(addon);
 }

@@ -7,7 +7,7 @@ import { addonOf } from "../../../manifest/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "../state/identity.ts";
-import { type Unrecorded, unrecordedSince, writeUnrecorded } from "../state/unrecorded.ts";
+import { addedSince, type Unrecorded, unrecordedSince, writeUnrecorded } from "../state/unrecorded.ts";
 import { objectsOf } from "./set-digests.ts";
 
 /** The dependencies of {@link UnrecordedVersions}. */
@@ -28,6 +28,8 @@ const WRITE_WITHIN_MS = 2_000;
  * changes more add-ons at once.
  */
 const MAX_NAMED = 2_000;
+/** The maximum number of added objects to store, for the same reason. A rollback keeps any others. */
+const MAX_ADDED = 200;
 
 /**
  * Before changes are applied, stores the names of the add-ons that will differ from the newest revision. One write covers
@@ -44,6 +46,8 @@ export class UnrecordedVersions {
   /** The newest revision that is known in this leadership term. */
   #newest: number | undefined;
   #addons: ReadonlySet<string> = new Set();
+  /** The objects of the newest revision, by key. Undefined while this leader's files are outdated. */
+  #recorded: ReadonlyMap<string, unknown> | undefined;
   #desired: DesiredSet | undefined;
 
   constructor(ports: UnrecordedPorts) {
@@ -67,15 +71,18 @@ export class UnrecordedVersions {
 
   /** Compares the desired objects with the newest revision. Call it before the first write of a leadership term. */
   begin(term: Term, desired: DesiredSet, isLagging: boolean): Promise<void> {
-    [this.#term, this.#desired, this.#newest] = [term, desired, undefined];
+    [this.#term, this.#desired, this.#newest, this.#recorded] = [term, desired, undefined, undefined];
     return this.#update(async (signal) => {
       const { store } = this.#ports;
       const newest = (await store.list(signal)).at(-1);
       if (newest === undefined) return;
       this.#newest = newest.revision;
       this.#addons = new Set(unrecordedSince(newest.revision, this.#stored));
-      if (isLagging || desired.isEmpty || newest.digest === setDigest(objectsOf(desired))) return;
+      if (isLagging || desired.isEmpty) return;
+      this.#recorded = desired.objects;
+      if (newest.digest === setDigest(objectsOf(desired))) return;
       const members = await store.members(newest.revision, signal);
+      this.#recorded = members;
       this.#add(changedAddons(members, desired, addonOfEntry));
     });
   }
@@ -98,13 +105,22 @@ export class UnrecordedVersions {
   /** Called once the desired set `recorded` is stored as the newest revision. */
   onRecorded(revision: number, recorded: DesiredSet): Promise<void> {
     return this.#update(async () => {
-      this.#newest = revision;
+      [this.#newest, this.#recorded] = [revision, recorded.objects];
       this.#addons = changedAddons(recorded.objects, this.#desired ?? recorded, ({ manifest }) => addonOf(manifest));
     });
   }
 
   #add(addons: Iterable<string>): void {
     this.#addons = new Set([...this.#addons, ...addons]);
+  }
+
+  /** See `Unrecorded.added`. Keeps the stored list if this leader cannot compare its files with revision `after`. */
+  #addedSince(after: number): NonNullable<Unrecorded["added"]> {
+    if (this.#recorded === undefined) return addedSince(after, this.#stored);
+    const added: [addon: string, key: string][] = [];
+    for (const [key, { manifest }] of this.#addons.size === 0 ? [] : (this.#desired?.objects ?? []))
+      if (!this.#recorded.has(key) && added.length < MAX_ADDED) added.push([addonOf(manifest), key]);
+    return added;
   }
 
   async #update(change: (signal: AbortSignal) => Promise<void>): Promise<void> {
@@ -114,9 +130,12 @@ export class UnrecordedVersions {
       const signal = withTimeout(term.signal, WRITE_WITHIN_MS);
       await change(signal);
       const [after, addons] = [this.#newest, [...this.#addons].sort().slice(0, MAX_NAMED)];
-      if (after === undefined || equalJson(addons, unrecordedSince(after, this.#stored))) return;
+      if (after === undefined) return;
+      const added = this.#addedSince(after);
+      if (equalJson([addons, added], [unrecordedSince(after, this.#stored), addedSince(after, this.#stored)])) return;
       const digest = node === undefined ? this.#ports.files?.() : undefined;
-      const value = { after, addons, node, ...(digest !== undefined && { files: { digest, at: clock.now() } }) };
+      const files = digest === undefined ? undefined : { digest, at: clock.now() };
+      const value = { after, addons, node, files, ...(added.length > 0 && { added }) };
       await writeUnrecorded({ client: term.client, signal }, names, value);
       this.#stored = value;
       changeLog.clear("unrecorded");

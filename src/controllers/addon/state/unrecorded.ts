@@ -9,6 +9,8 @@ import { type OwnConfigMap, writeOwn } from "./own-config-map.ts";
 export interface Unrecorded {
   readonly after: number;
   readonly addons: readonly string[];
+  /** The objects that the changed add-ons have, and that the revision lacks. A rollback of such an add-on deletes them. */
+  readonly added?: readonly (readonly [addon: string, key: string])[] | undefined;
   /** The node whose directory the changed add-ons were read from. */
   readonly node?: string | undefined;
   /**
@@ -25,6 +27,7 @@ const SCHEMA = v.pipe(
   v.object({
     after: v.number(),
     addons: v.array(v.string()),
+    added: v.optional(v.array(v.tuple([v.string(), v.string()]))),
     node: v.optional(v.string()),
     files: v.optional(v.object({ digest: v.string(), at: v.number() })),
   }),
@@ -39,6 +42,14 @@ export function unrecordedOf(status: OwnConfigMap | undefined): Unrecorded | und
 /** The add-ons that have changed since the newest revision. */
 export function unrecordedSince(newest: number | undefined, stored: Unrecorded | undefined): readonly string[] {
   return stored !== undefined && stored.after === newest ? stored.addons : [];
+}
+
+/** The objects that have been added since the newest revision. */
+export function addedSince(
+  newest: number | undefined,
+  stored: Unrecorded | undefined,
+): NonNullable<Unrecorded["added"]> {
+  return (stored?.after === newest ? stored?.added : undefined) ?? [];
 }
 
 /** Records in the status ConfigMap which add-ons have changes that are not yet stored as a revision. */
