@@ -1,5 +1,5 @@
 import type { StatusReport } from "../../src/controllers/addon/index.ts";
-import { defineResource, type KubeClient } from "../../src/kube/index.ts";
+import { type ApiResource, defineResource, type KubeClient } from "../../src/kube/index.ts";
 import type { Live } from "../integration/addon-fixture/admin.ts";
 import { Effects } from "./effects.ts";
 import { NAMESPACE } from "./files.ts";
@@ -54,7 +54,9 @@ export class Cluster {
     const status = { conditions: [{ type: "Ready", status: "True" }] };
     await cluster.create("/api/v1/nodes", { apiVersion: "v1", kind: "Node", metadata: { name: "worker" } });
     await cluster.patch("/api/v1/nodes/worker/status", { status });
-    for (const kind of Object.keys(RESOURCES)) cluster.#watch(kind as Kind);
+    for (const [kind, [apiVersion, plural]] of Object.entries(RESOURCES))
+      cluster.#watch(defineResource(apiVersion, kind, plural, { namespaced: true }));
+    cluster.#watch(defineResource("storage.k8s.io/v1", "StorageClass", "storageclasses", { namespaced: false }));
     return cluster;
   }
 
@@ -102,12 +104,11 @@ export class Cluster {
     return text && JSON.parse(text);
   }
 
-  #watch(kind: Kind): void {
-    const [apiVersion, plural] = RESOURCES[kind];
+  #watch(resource: ApiResource): void {
     const { signal } = this.#stop;
-    const watching = this.#client.watch(defineResource(apiVersion, kind, plural, { namespaced: true }), {
+    const watching = this.#client.watch(resource, {
       // Watch workloads in all namespaces. Watch `v1` kinds, such as ConfigMaps, only in the add-ons' namespace.
-      ...(apiVersion === "v1" && { namespace: NAMESPACE }),
+      ...(resource.group === "" && { namespace: NAMESPACE }),
       resourceVersion: "",
       timeoutSeconds: 1_000_000,
       silenceMs: () => Number.POSITIVE_INFINITY,
@@ -115,7 +116,8 @@ export class Cluster {
       onEvent: (event) => {
         if (event.type === "BOOKMARK") return;
         const object = event.object as unknown as Live;
-        if (object.metadata.namespace === NAMESPACE) this.effects.observe(object, event.type === "DELETED");
+        if ((object.metadata.namespace ?? NAMESPACE) === NAMESPACE)
+          this.effects.observe(object, event.type === "DELETED");
         this.kubelet.observe(object, event.type === "DELETED");
       },
     });

@@ -89,7 +89,7 @@ export class Effects {
 
   #contentOf(key: string, { kind, data, spec }: Live): string {
     if (kind === "Deployment") return `${spec.template.spec.containers[0].image} x${spec.replicas}`;
-    if (kind !== "Secret") return JSON.stringify(data ?? spec.resources);
+    if (kind !== "Secret") return JSON.stringify(data ?? spec?.resources ?? {});
     const known = this.#passwords.get(key) ?? [];
     if (!known.includes(data.password)) this.#passwords.set(key, [...known, data.password]);
     return `password #${this.#passwords.get(key)!.indexOf(data.password) + 1}`;

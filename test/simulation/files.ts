@@ -78,6 +78,9 @@ function manifestsOf(addon: Addon, source: Source): string {
       (name) => `${head(addon, "v1 ConfigMap", `${id}-${name}${version}-extra`, marks.slice(0, 1))}data: {a: b}\n`,
     ),
     owned.includes("settings") && `${head(addon, "v1 ConfigMap", "settings")}data: {a: b}\n`,
+    owned.includes("settings") &&
+      source.hasStorageClass &&
+      `${head(addon, "storage.k8s.io/v1 StorageClass", "settings").replace(/^ {2}namespace: .*\n/m, "")}provisioner: example.test\n`,
     owned.includes("claim") &&
       `${head(addon, "v1 PersistentVolumeClaim", "claim")}spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}\n`,
   ]
@@ -183,12 +186,13 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   return { files, configMaps, spec };
 }
 
-/** The files of a package that has one manifest of another add-on. */
-function hostOf(manifest: string, { lendsExtra }: Layout): Delivery["files"] {
+/** The files of a package that has some manifests of another add-on. */
+function hostOf(manifests: readonly string[], { lendsExtra }: Layout): Delivery["files"] {
+  if (manifests.length === 0) return {};
   const spec = lendsExtra === "kustomize" ? "kustomize: ." : "manifests: [objects.yaml]";
   return {
     "addons/other-host/keelson.yaml": `${descriptorHead("other-host")}  namespace: ${NAMESPACE}\nspec:\n  ${spec}\n`,
-    "addons/other-host/objects.yaml": manifest.replace(/^ {2}labels: .*\n/m, ""),
+    "addons/other-host/objects.yaml": manifests.join("---\n").replace(/^ {2}labels: .*\n/gm, ""),
     ...(lendsExtra === "kustomize" && { "addons/other-host/kustomization.yaml": "resources: [objects.yaml]\n" }),
   };
 }
@@ -206,9 +210,10 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
   if (layout.mistake === "override") files[`overrides/${id}.yaml`] = `${override}typo: [\n`;
   const documents = manifestsOf(addon, source).split("---\n");
   if (layout.mistake === "label") documents[0] = documents[0]!.replace("Reconcile", "reconcile");
-  const extra = documents.find((each) => layout.lendsExtra && each.includes(`name: ${id}-extra`));
-  if (extra !== undefined) Object.assign(files, hostOf(extra, layout));
-  const manifests = documents.filter((each) => each !== extra).join("---\n");
+  const isLent = (text: string): boolean => text.includes(`name: ${id}-extra`) || text.includes("kind: StorageClass");
+  const lent = layout.lendsExtra ? documents.filter(isLent) : [];
+  Object.assign(files, hostOf(lent, layout));
+  const manifests = documents.filter((each) => !lent.includes(each)).join("---\n");
   if (!isPackage(addon)) {
     // Put the typo into every YAML document. Keelson still applies the valid documents of a plain file, and the typo must
     // block the whole add-on.

@@ -30,6 +30,8 @@ export interface History {
   readonly revisions: number;
   /** Set if the overrides are stored in environments: see environments.ts. */
   readonly hasEnvironments?: true;
+  /** See `Source.hasStorageClass`. */
+  readonly hasStorageClass?: boolean;
   readonly addons: readonly Addon[];
   readonly steps: readonly Step[];
 }
@@ -99,7 +101,14 @@ export function generate(seed: number, choices: Readonly<Record<string, Choice>>
       ...(changesSource && random.chance(0.4) && { probe: random.pick(["plan", "wait"] as const) }),
     });
   }
-  return { seed, nodes: 2 + random.below(2), revisions: random.pick([3, 3, 5, 20]), addons, steps };
+  return {
+    seed,
+    nodes: 2 + random.below(2),
+    revisions: random.pick([3, 3, 5, 20]),
+    hasStorageClass: random.chance(0.5),
+    addons,
+    steps,
+  };
 }
 
 function generateAddons(random: Random): Addon[] {

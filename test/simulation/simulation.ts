@@ -81,7 +81,8 @@ export class Simulation {
     this.worlds = [calm, disturbed];
     const owner = (at: number): string => this.addons[at % this.addons.length]!.id;
     const addons = Object.fromEntries(this.addons.map(({ id }) => [id, FIRST]));
-    this.sources = [{ addons, owners: { claim: owner(1), settings: owner(2) } }];
+    const { hasStorageClass } = options.history;
+    this.sources = [{ addons, owners: { claim: owner(1), settings: owner(2) }, hasStorageClass }];
   }
 
   static async start(options: SimulationOptions): Promise<Simulation> {

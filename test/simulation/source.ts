@@ -75,6 +75,8 @@ export type Movable = (typeof MOVABLES)[number];
 export interface Source {
   readonly addons: Readonly<Record<string, AddonSource>>;
   readonly owners: Readonly<Record<Movable, string>>;
+  /** If true, a cluster-scoped object moves together with the ConfigMap `settings`: the StorageClass of that name. */
+  readonly hasStorageClass?: boolean | undefined;
 }
 
 /**
@@ -117,7 +119,7 @@ export interface Layout {
   readonly mistake?: "name" | "namespace" | "mode" | "override" | "moved-values" | "label" | undefined;
   /** If true, the chart has one more pre-upgrade hook. Unlike the other layout fields, this changes the chart's content. */
   readonly hasOtherHook?: boolean;
-  /** If set, the add-on's extra ConfigMap is in another package, of this kind. Not for charts. */
+  /** If set, the add-on's extra ConfigMap and any StorageClass are in another package, of this kind. Not for charts. */
   readonly lendsExtra?: "manifests" | "kustomize" | undefined;
   /** The name of a file that a tool has left in the chart's folder. */
   readonly strayFile?: string | undefined;

@@ -30,9 +30,13 @@ const pinned = (revision: unknown, at = "2030-01-01T00:00:00Z") =>
  */
 function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: LagCheckPorts["nodes"]) {
   const [inputs, changes, clock] = [[] as DesiredInput[], [] as string[], new ManualClock()];
+  const contentsOf = (names: readonly string[]) =>
+    filesOf(...names).addons.input.declared.map((each) => ({
+      ...each,
+      key: `ConfigMap/default/${each.manifest.name}`,
+    }));
   const revisions = Object.entries(stored).map(
-    ([revision, names]) =>
-      ({ revision: Number(revision), contents: filesOf(...names).addons.input.declared }) as unknown as Revision,
+    ([revision, names]) => ({ revision: Number(revision), contents: contentsOf(names) }) as unknown as Revision,
   );
   const load = async (number: number) =>
     revisions.find(({ revision }) => revision === number) ?? Promise.reject(new KeelsonError("NotFound", "not there"));

@@ -31,6 +31,7 @@ import { type Decided, desiredInput, type RemovalGuards } from "./versions/desir
 import { digestsOf } from "./versions/digests.ts";
 import type { AddonRecords } from "./versions/records.ts";
 import { RunningObjects } from "./versions/running.ts";
+import { KnownScopes } from "./versions/scopes.ts";
 
 /** The dependencies of {@link ActiveVersions}. */
 export interface ActiveVersionsPorts {
@@ -69,6 +70,7 @@ export class ActiveVersions {
   readonly #loads: Limiter = new Limiter(1);
   readonly #writes: Limiter = new Limiter(1);
   readonly #byInput: WeakMap<DesiredInput, Decided> = new WeakMap();
+  readonly #scopes: KnownScopes = new KnownScopes();
   #directory: AddonSnapshot | undefined;
   /** The active revisions in the status ConfigMap; undefined until it is read. */
   #stored: readonly ActiveRevision[] | undefined;
@@ -240,7 +242,8 @@ export class ActiveVersions {
     const { revision, storedAs = addon, formerNames = [] } = healthy.get(addon) ?? {};
     if (action !== "pin" || revision === undefined) return undefined;
     const view = directory.packages.find(({ name }) => name === addon);
-    const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory);
+    const digests =
+      view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory, undefined, this.#clusterScoped);
     const keysOf = (name: string): readonly string[] =>
       [...engine.desired.objects].flatMap(([key, { manifest }]) => (addonOf(manifest) === name ? key : []));
     return {
@@ -256,23 +259,35 @@ export class ActiveVersions {
     };
   }
 
+  get #clusterScoped(): ReadonlySet<string> {
+    const { engine, records, lag } = this.#ports;
+    const pins = [...records.pins.values(), ...records.previewed.values()];
+    return this.#scopes.learn([
+      engine.desired.objects,
+      records.ranBefore,
+      lag.lag?.revision?.contents,
+      ...pins.flatMap(({ pin, revision }) => [pin.objects, revision?.contents]),
+    ]);
+  }
+
   /**
    * Returns the source's objects and the running objects. If this node's files are older than those applied to the cluster
    * ("lagging"), the newest revision takes the place of the source. Add-ons that have changed since that revision are then
    * left out of `source`.
    */
-  #objectsOf(directory: AddonSnapshot): Objects {
+  #objectsOf(directory: AddonSnapshot): Required<Objects> {
     const { records, lag, defaultNamespace } = this.#ports;
+    const clusterScoped = this.#clusterScoped;
     if (overrule(records.recordOf("", false), lag)?.stage === "lagging") {
       const { revision, unrecorded = [] } = lag.lag ?? {};
       const newest = revision?.contents.filter(({ manifest }) => !unrecorded.includes(addonOf(manifest))) ?? [];
-      return { source: newest, running: revision?.contents ?? [], defaultNamespace };
+      return { source: newest, running: revision?.contents ?? [], defaultNamespace, clusterScoped };
     }
     const running = (this.#isStale ? records.ranBefore : undefined) ?? this.running.all;
-    return { source: directory.addons.input.declared, running, defaultNamespace };
+    return { source: directory.addons.input.declared, running, defaultNamespace, clusterScoped };
   }
 
-  #decide(directory: AddonSnapshot, objects: Objects): Required<Pick<Decided, "decisions" | "moves">> {
+  #decide(directory: AddonSnapshot, objects: Required<Objects>): Required<Pick<Decided, "decisions" | "moves">> {
     const { records, lag, isSettled } = this.#ports;
     const facts = { lag: lag.lag, isSettled: isSettled() };
     const packages = new Set(directory.packages.map(({ name }) => name));
@@ -299,7 +314,8 @@ export class ActiveVersions {
       all.map(([addon, record]) => {
         const away = packages.has(addon) ? undefined : installed.get(addon);
         const isAway = record.active.kind === "revision" && away !== undefined;
-        return [addon, decide(record, { ...candidateOf(record, directory, moves), ...away, isAway }, facts)];
+        const candidate = candidateOf(record, directory, moves, objects.clusterScoped);
+        return [addon, decide(record, { ...candidate, ...away, isAway }, facts)];
       }),
     );
     // A pinned add-on may have been replaced by a package with another name. If a user set the pin, treat that package as
@@ -323,7 +339,7 @@ export class ActiveVersions {
       covers,
       aliases,
     ]);
-    const [inputs, last] = [[objects.source, objects.running, ...rollbacks], this.#moves];
+    const [inputs, last] = [[objects.source, objects.running, objects.clusterScoped, ...rollbacks], this.#moves];
     if (last?.inputs.length === inputs.length && inputs.every((each, at) => each === last.inputs[at]))
       return last.moves;
     this.#moves = { inputs, moves: movesOf(versions, objects) };

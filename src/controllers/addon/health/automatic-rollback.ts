@@ -9,6 +9,7 @@ import { writeAutomaticPin } from "../state/control-writes.ts";
 import type { SetNames } from "../state/identity.ts";
 import type { HealthyVersion, SavedState } from "../state/saved-state.ts";
 import { digestsOf, rejectedBy } from "../versions/digests.ts";
+import { clusterScopedIn } from "../versions/scopes.ts";
 import type { DesiredRow, Unready } from "./addon-rows.ts";
 import { delayedAddons, incompleteAddons, isRestorable, isSettled, rowsByAddon } from "./addon-rows.ts";
 import { CrashWatch, type CrashWatchPorts } from "./crash-watch.ts";
@@ -350,7 +351,8 @@ export class AutomaticRollback {
     const isSame =
       this.#observe().some((each) => each.timer === timer) &&
       engine.desired.snapshot === pipeline.current?.snapshot.sequence;
-    const digests = pipeline.current && digestsOf(addon, pipeline.current);
+    const objects = rows.map(({ key }) => key);
+    const digests = pipeline.current && digestsOf(addon, pipeline.current, undefined, clusterScopedIn(objects));
     if (!isSame || !isDue() || digests === undefined) return;
     const cause = [
       timer.crash ?? unready?.reason ?? [],
@@ -370,7 +372,7 @@ export class AutomaticRollback {
         inputs: rejectedBy(digests, healthy),
         version: digests.version,
         members: digests.objects?.members,
-        objects: rows.map(({ key }) => key),
+        objects,
         at: new Date(clock.now()).toISOString(),
       })
     )

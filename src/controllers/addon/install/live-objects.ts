@@ -139,7 +139,7 @@ function hasMovedOut(ref: ObjectRef, name: string, moves: Decided["moves"] = new
       addon !== name &&
       manifest.kind === ref.kind &&
       manifest.name === ref.name &&
-      (namespaceOf(manifest) ?? ref.namespace) === ref.namespace,
+      (ref.namespace === "" || (namespaceOf(manifest) ?? ref.namespace) === ref.namespace),
   );
 }
 

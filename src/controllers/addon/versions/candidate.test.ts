@@ -10,13 +10,13 @@ const KEPT = { "web/kept.yaml": reconciled("kept") };
 
 /** The action for `web/`, which was rolled back with the files `rejected`, and now has `files`. */
 function actionFor(rejected: Record<string, string>, files: Record<string, string>, chart: object) {
-  const digests = digestsOf("web/", directoryOf(rejected))!;
+  const digests = digestsOf("web/", directoryOf(rejected), undefined, new Set())!;
   const version = { kind: "revision", revision: { revision: 1, contents: [] }, isAutomatic: true };
   const pin = { addon: "web/", version, rejected: rejectedBy(digests, undefined), objects: ["ConfigMap/default/left"] };
   const record = { addon: "web/", active: SOURCE, pin, rejected: [], members: [digests.objects!.members] } as never;
   const packages = [{ name: "chart", folder: "chart", input: "new", mayDeclare: () => true, ...chart }] as never;
   const directory = { ...directoryOf(files), packages };
-  return decide(record, candidateOf(record, directory, new Map()), { isSettled: true }).action;
+  return decide(record, candidateOf(record, directory, new Map(), new Set()), { isSettled: true }).action;
 }
 
 it.each([

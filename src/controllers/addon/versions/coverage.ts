@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import type { Declared } from "../../../engine/index.ts";
 import type { Revision } from "../../../history/index.ts";
 import { addonOf, namespaceOf } from "../../../manifest/index.ts";
-import { groupVersionKindOf, refKey } from "../../../object/index.ts";
+import { groupKindKey, groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { Decisions, RevisionVersion } from "./decide.ts";
 import { successorsOf } from "./successors.ts";
 
@@ -13,6 +13,8 @@ export interface Objects {
   readonly source: readonly Declared[];
   readonly running: readonly Declared[];
   readonly defaultNamespace: string;
+  /** The kinds that are known to be cluster-scoped: see `KnownScopes`. Default: none. */
+  readonly clusterScoped?: ReadonlySet<string>;
 }
 
 /** An object whose manifest was moved into or out of an add-on's files while that add-on is rolled back. */
@@ -250,23 +252,17 @@ function isCrd({ manifest }: Declared): boolean {
 }
 
 /**
- * Returns two possible keys for an object, because without discovery it is unknown whether its kind is namespaced. The first
- * key has the namespace, and the second is cluster-scoped. Use the first to check whether two manifests declare the same
- * object.
+ * Returns the two possible keys of an object, with and without a namespace. The first is right as far as the scope of its kind
+ * is known: use it to check whether two manifests declare the same object. A stored key may be either.
  */
 export function keysOf(
   { manifest }: Declared,
-  { defaultNamespace }: Pick<Objects, "defaultNamespace">,
+  { defaultNamespace, clusterScoped }: Pick<Objects, "defaultNamespace" | "clusterScoped">,
 ): readonly [string, string] {
-  const { group, kind } = groupVersionKindOf(manifest);
-  const namespace = isClusterScoped(kind) ? "" : (namespaceOf(manifest) ?? defaultNamespace);
-  const { name } = manifest;
-  return [refKey({ group, kind, namespace, name }), refKey({ group, kind, namespace: "", name })];
-}
-
-/** Whether a kind is one of the common cluster-scoped kinds. Others cannot be recognized without discovery. */
-export function isClusterScoped(kind: string): boolean {
-  return kind === "Namespace" || kind === "CustomResourceDefinition" || kind.startsWith("ClusterRole");
+  const [{ group, kind }, { name }] = [groupVersionKindOf(manifest), manifest];
+  const namespaced = refKey({ group, kind, namespace: namespaceOf(manifest) ?? defaultNamespace, name });
+  const bare = refKey({ group, kind, namespace: "", name });
+  return clusterScoped?.has(groupKindKey({ group, kind })) ? [bare, namespaced] : [namespaced, bare];
 }
 
 function byKey(declared: readonly Declared[], objects: Objects): ReadonlyMap<string, Declared> {

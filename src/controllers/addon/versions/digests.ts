@@ -2,14 +2,22 @@
 // a retry after a rollback. Pure.
 import type { Declared } from "../../../engine/index.ts";
 import { addonOf, type ManifestObject, namespaceOf, treeOf } from "../../../manifest/index.ts";
-import { type Digest, digestOf, MODE_LABEL, memoizeByText, PACKAGE_LABEL } from "../../../object/index.ts";
+import {
+  type Digest,
+  digestOf,
+  groupKindKey,
+  groupVersionKindOf,
+  MODE_LABEL,
+  memoizeByText,
+  PACKAGE_LABEL,
+} from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
-import { isClusterScoped, type Move, type Moves } from "./coverage.ts";
+import type { Move, Moves } from "./coverage.ts";
 import type { Candidate } from "./decide.ts";
 
 const SHORT_DIGEST = 12;
-const bodyDigests = new WeakMap<ManifestObject, string>();
+const bodyDigests = new WeakMap<ManifestObject, { readonly namespace: string; readonly digest: string }>();
 
 /** The parts of an object that count towards its add-on's version. */
 export interface VersionMember {
@@ -43,22 +51,22 @@ function memberOf({ manifest: { kind, digest }, mode }: Declared): VersionMember
  * A short digest of an object's content. It stays the same if the object moves into a package, where it needs neither a mode
  * label nor a namespace of its own.
  */
-function bodyDigestOf(manifest: ManifestObject): string {
+function bodyDigestOf(manifest: ManifestObject, clusterScoped: ReadonlySet<string>): string {
+  const namespace = clusterScoped.has(groupKindKey(groupVersionKindOf(manifest))) ? "" : (namespaceOf(manifest) ?? "");
   const known = bodyDigests.get(manifest);
-  if (known !== undefined) return known;
+  if (known?.namespace === namespace) return known.digest;
   const { metadata, ...rest } = treeOf(manifest);
   const { [MODE_LABEL]: _, [PACKAGE_LABEL]: __, ...labels } = metadata.labels ?? {};
-  const namespace = isClusterScoped(manifest.kind) ? "" : (namespaceOf(manifest) ?? "");
   const content = { ...rest, metadata: { ...metadata, labels, namespace } };
   const digest = digestOf(content).slice(-SHORT_DIGEST);
-  bodyDigests.set(manifest, digest);
+  bodyDigests.set(manifest, { namespace, digest });
   return digest;
 }
 
 /** Omits the Namespaces that are only ensured to exist, because a package adds its own to its objects. */
-function bodiesOf(objects: readonly Declared[]): readonly string[] {
+function bodiesOf(objects: readonly Declared[], clusterScoped: ReadonlySet<string>): readonly string[] {
   const own = objects.filter(({ manifest, mode }) => manifest.kind !== "Namespace" || mode !== "EnsureExists");
-  return own.map(({ manifest }) => bodyDigestOf(manifest));
+  return own.map(({ manifest }) => bodyDigestOf(manifest, clusterScoped));
 }
 
 /** The {@link versionDigest} of each add-on. */
@@ -92,8 +100,16 @@ export function rejectedBy(
   return [input, render ?? [], key === undefined || key === healthy?.key ? [] : key].flat();
 }
 
-/** The digests of the source's version of an add-on; undefined if the source has none. */
-export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, moves?: Moves): Candidate["digests"] {
+/**
+ * The digests of the source's version of an add-on; undefined if the source has none. The digests of its single objects
+ * (`objects`) are included only if `clusterScoped` is given, because they depend on the scope of each kind.
+ */
+export function digestsOf(
+  addon: string,
+  { addons, packages }: AddonSnapshot,
+  moves?: Moves,
+  clusterScoped?: ReadonlySet<string>,
+): Candidate["digests"] {
   const view = packages.find(({ name }) => name === addon);
   // Returns the add-on whose version includes an object. If the object moved between plain manifest files during a rollback,
   // `moves` names that add-on. `moves` is ignored for packages: a package always consists of its rendered objects, and an
@@ -114,6 +130,9 @@ export function digestsOf(addon: string, { addons, packages }: AddonSnapshot, mo
   const hasMoved = ([each, { isRenamed }]: readonly [Declared, Move]): boolean =>
     isRenamed !== true || ownerOf(each) !== addon;
   const moved = [...(moves ?? [])].filter(hasMoved).map(([each]) => each);
-  const objects = view?.chart === undefined ? { members: bodiesOf(own), moved: bodiesOf(moved) } : undefined;
+  const objects =
+    view?.chart === undefined && clusterScoped !== undefined
+      ? { members: bodiesOf(own, clusterScoped), moved: bodiesOf(moved, clusterScoped) }
+      : undefined;
   return { input: digestOf(parts), version, key: view?.keys?.rendered, render, objects };
 }
