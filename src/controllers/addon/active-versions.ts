@@ -263,10 +263,10 @@ export class ActiveVersions {
     const { engine, records, lag } = this.#ports;
     const pins = [...records.pins.values(), ...records.previewed.values()];
     return this.#scopes.learn([
-      engine.desired.objects,
+      ...pins.flatMap(({ pin, revision }) => [revision?.contents, pin.objects]),
       records.ranBefore,
       lag.lag?.revision?.contents,
-      ...pins.flatMap(({ pin, revision }) => [pin.objects, revision?.contents]),
+      engine.desired.objects,
     ]);
   }
 

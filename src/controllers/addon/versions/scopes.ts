@@ -5,7 +5,7 @@ type Listing = readonly (string | { readonly key: string })[] | ReadonlyMap<stri
 
 /** The cluster-scoped kinds among the objects with these keys, each as its `groupKindKey`. */
 export function clusterScopedIn(keys: readonly string[]): ReadonlySet<string> {
-  return new Set(keys.filter((key) => key.includes("//")).map((key) => groupKindKey(parseRefKey(key))));
+  return new KnownScopes().learn([keys]);
 }
 
 /**
@@ -14,19 +14,28 @@ export function clusterScopedIn(keys: readonly string[]): ReadonlySet<string> {
  * a move into or out of a package.
  */
 export class KnownScopes {
-  readonly #seen: WeakSet<Listing> = new WeakSet();
+  #listings: readonly (Listing | undefined)[] = [];
   #clusterScoped: ReadonlySet<string> = new Set();
 
-  /** Returns all cluster-scoped kinds that are known so far. The same set is returned until a kind is added. */
+  /**
+   * Returns all cluster-scoped kinds that are known so far; the same set until one changes. The last listing that has a kind
+   * decides, because a CRD can be recreated with another scope.
+   */
   learn(listings: readonly (Listing | undefined)[]): ReadonlySet<string> {
-    for (const listing of listings) {
-      if (listing === undefined || this.#seen.has(listing)) continue;
-      this.#seen.add(listing);
-      const keys =
-        "has" in listing ? [...listing.keys()] : listing.map((each) => (typeof each === "string" ? each : each.key));
-      const all = new Set([...this.#clusterScoped, ...clusterScopedIn(keys)]);
-      if (all.size > this.#clusterScoped.size) this.#clusterScoped = all;
+    if (listings.length === this.#listings.length && listings.every((each, at) => each === this.#listings[at]))
+      return this.#clusterScoped;
+    this.#listings = listings;
+    const [before, kinds] = [this.#clusterScoped, new Set(this.#clusterScoped)];
+    for (const key of listings.flatMap((listing = []) => keysIn(listing))) {
+      const ref = parseRefKey(key);
+      if (ref.namespace === "") kinds.add(groupKindKey(ref));
+      else kinds.delete(groupKindKey(ref));
     }
+    if (kinds.size !== before.size || [...kinds].some((kind) => !before.has(kind))) this.#clusterScoped = kinds;
     return this.#clusterScoped;
   }
+}
+
+function keysIn(listing: Listing): readonly string[] {
+  return "has" in listing ? [...listing.keys()] : listing.map((each) => (typeof each === "string" ? each : each.key));
 }
