@@ -132,14 +132,17 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
 }
 
 /**
- * Finds the files that were unreadable and are now empty. What they were meant to declare is still unknown, so they count as
+ * Finds the files that had an error and are now empty. What they were meant to declare is still unknown, so they count as
  * unreadable until they have content or are removed.
  */
-function emptiedDoubts({ facts, before }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
+function emptiedDoubts({ facts, before, set }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
   return [...facts.blank].flatMap((file) => {
     // The key of a problem is `FILE@DIGEST`.
     const prefix = `unreadable ${file}@`;
-    const began = [...before].flatMap(([what, since]) => (what.startsWith(prefix) ? since : []));
+    // An invalid document has protected the object that it named, whenever that was removed. So its doubt begins now.
+    const began = [...before].flatMap(([what, since]) =>
+      what.startsWith(prefix) ? since : what.startsWith(`unresolved ${file} `) ? set : [],
+    );
     return began.length === 0 ? [] : { file, ...blankDoubt(file, note(prefix, Math.max(...began))) };
   });
 }

@@ -181,9 +181,12 @@ describe("an object that is missing", () => {
     expect(story.memory.protectedBy(ref("ConfigMap", "dns"))).toContain("no label selects it");
   });
 
-  it("stays held if the unreadable file that may replace it becomes empty, until that file is removed", async () => {
+  it.each([
+    ["does not parse", "a: ["],
+    ["has a mistyped label", manifest("Deployment", "dns").replace("mode: Reconcile", "mode: Reconcil")],
+  ])("stays held if a new file that %s becomes empty, until that file is removed", async (_, text) => {
     const story = await begun();
-    await story.declare({ ...rest, "new.yaml": "a: [" });
+    await story.declare({ ...rest, "new.yaml": text });
 
     await story.declare({ ...rest, "new.yaml": "" });
     story.restart(DNS);
