@@ -63,11 +63,15 @@ const NO_DRIFT: readonly DriftedField[] = [];
  * object is unchanged since our last apply (the baseline).
  */
 export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
-  const of = given.desired?.mode === "Reconcile" ? given.desired.manifest.package : packageOf(object, given.identity);
+  const applied = packageOf(object, given.identity);
+  const of = given.desired?.mode === "Reconcile" ? given.desired.manifest.package : applied;
   const context = { ...given, identity: identityFor(given.identity, of !== undefined) };
   const { identity, desired, baseline } = context;
   const entry = entryOf(object, identity.manager, "Apply");
-  const record = notCompared(object, entry, context);
+  // An object that is moving into or out of a package still has the entry of the other field manager. That proves ownership
+  // too. The record is not built again if the object stops being desired before the move is applied.
+  const proof = entry ?? entryOf(object, identityFor(given.identity, applied !== undefined).manager, "Apply");
+  const record = notCompared(object, proof, context);
   if (desired === undefined || desired.mode !== "Reconcile" || context.isPartial === true) return record;
   const expected = (): KubeObject => {
     const tree = treeOnto(object, desired, { identity, isAdopted: record.isAdopted });
