@@ -94,9 +94,9 @@ export class SourceMemory {
       this.#beforeChange = Math.max(this.#beforeChange, this.#since.get(lasting) ?? 0);
     this.#mounts = new Set([...this.#mounts, ...facts.mounts]);
     this.#source = facts.source;
-    const previous = this.#last?.desired;
+    const [previous, wereInvalid] = [this.#last?.desired, this.invalidFiles];
     this.#last = { desired, facts };
-    if (previous !== undefined) this.#followRenames(previous, desired);
+    if (previous !== undefined) this.#followRenames(previous, desired, wereInvalid);
     for (const key of before.keys()) if (!this.#since.has(key)) return true;
     return false;
   }
@@ -284,13 +284,17 @@ export class SourceMemory {
 
   /**
    * When an add-on is renamed, records the new file paths for the objects that were removed from it. The old paths stay on
-   * record too, because the rename may turn out to be an unfinished copy.
+   * record too, because the rename may turn out to be an unfinished copy. The objects of the files that `wereInvalid`
+   * before also show a rename, because the same change may have fixed those files.
    */
-  #followRenames(before: DesiredSet, desired: DesiredSet): void {
+  #followRenames(before: DesiredSet, desired: DesiredSet, wereInvalid: ReadonlySet<string>): void {
     const keys = this.#inventory.withOrigin();
     if (keys.length === 0) return;
     const placed = plainPlacement(desired.objects.values(), this.invalidFiles);
-    const renamed = renamedAddons(plainPlacement(before.objects.values()), placed);
+    const hidden = keys.flatMap((key) =>
+      this.#inventory.of(key).files.flatMap((file) => (wereInvalid.has(file) ? [[key, { file }] as const] : [])),
+    );
+    const renamed = renamedAddons(new Map([...hidden, ...plainPlacement(before.objects.values())]), placed);
     for (const key of renamed.size === 0 ? [] : keys) {
       const { files, set } = this.#inventory.of(key);
       const moved = files.map((file) => fileAfterRename(file, renamed));
