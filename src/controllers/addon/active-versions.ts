@@ -25,7 +25,7 @@ import {
 import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
 import { candidateOf, packageSucceeding } from "./versions/candidate.ts";
-import { type Moves, movesOf, type Objects } from "./versions/coverage.ts";
+import { type Moves, movesOf, type Objects, type Scopes } from "./versions/coverage.ts";
 import { type Candidate, Decisions, decide, overrule, type RevisionVersion } from "./versions/decide.ts";
 import { type Decided, desiredInput, type RemovalGuards } from "./versions/desired.ts";
 import { digestsOf } from "./versions/digests.ts";
@@ -70,7 +70,7 @@ export class ActiveVersions {
   readonly #loads: Limiter = new Limiter(1);
   readonly #writes: Limiter = new Limiter(1);
   readonly #byInput: WeakMap<DesiredInput, Decided> = new WeakMap();
-  readonly #scopes: KnownScopes = new KnownScopes();
+  readonly #knownScopes: KnownScopes = new KnownScopes();
   #directory: AddonSnapshot | undefined;
   /** The active revisions in the status ConfigMap; undefined until it is read. */
   #stored: readonly ActiveRevision[] | undefined;
@@ -242,8 +242,7 @@ export class ActiveVersions {
     const { revision, storedAs = addon, formerNames = [] } = healthy.get(addon) ?? {};
     if (action !== "pin" || revision === undefined) return undefined;
     const view = directory.packages.find(({ name }) => name === addon);
-    const digests =
-      view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory, undefined, this.#clusterScoped);
+    const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory, undefined, this.#scopes);
     const keysOf = (name: string): readonly string[] =>
       [...engine.desired.objects].flatMap(([key, { manifest }]) => (addonOf(manifest) === name ? key : []));
     return {
@@ -259,15 +258,16 @@ export class ActiveVersions {
     };
   }
 
-  get #clusterScoped(): ReadonlySet<string> {
-    const { engine, records, lag } = this.#ports;
+  get #scopes(): Scopes {
+    const { engine, records, lag, defaultNamespace } = this.#ports;
     const pins = [...records.pins.values(), ...records.previewed.values()];
-    return this.#scopes.learn([
+    const clusterScoped = this.#knownScopes.learn([
       ...pins.flatMap(({ pin, revision }) => [revision?.contents, pin.objects]),
       records.ranBefore,
       lag.lag?.revision?.contents,
       engine.desired.objects,
     ]);
+    return { defaultNamespace, clusterScoped };
   }
 
   /**
@@ -275,19 +275,18 @@ export class ActiveVersions {
    * ("lagging"), the newest revision takes the place of the source. Add-ons that have changed since that revision are then
    * left out of `source`.
    */
-  #objectsOf(directory: AddonSnapshot): Required<Objects> {
-    const { records, lag, defaultNamespace } = this.#ports;
-    const clusterScoped = this.#clusterScoped;
+  #objectsOf(directory: AddonSnapshot): Objects {
+    const { records, lag } = this.#ports;
     if (overrule(records.recordOf("", false), lag)?.stage === "lagging") {
       const { revision, unrecorded = [] } = lag.lag ?? {};
       const newest = revision?.contents.filter(({ manifest }) => !unrecorded.includes(addonOf(manifest))) ?? [];
-      return { source: newest, running: revision?.contents ?? [], defaultNamespace, clusterScoped };
+      return { source: newest, running: revision?.contents ?? [], ...this.#scopes };
     }
     const running = (this.#isStale ? records.ranBefore : undefined) ?? this.running.all;
-    return { source: directory.addons.input.declared, running, defaultNamespace, clusterScoped };
+    return { source: directory.addons.input.declared, running, ...this.#scopes };
   }
 
-  #decide(directory: AddonSnapshot, objects: Required<Objects>): Required<Pick<Decided, "decisions" | "moves">> {
+  #decide(directory: AddonSnapshot, objects: Objects): Required<Pick<Decided, "decisions" | "moves">> {
     const { records, lag, isSettled } = this.#ports;
     const facts = { lag: lag.lag, isSettled: isSettled() };
     const packages = new Set(directory.packages.map(({ name }) => name));
@@ -314,8 +313,7 @@ export class ActiveVersions {
       all.map(([addon, record]) => {
         const away = packages.has(addon) ? undefined : installed.get(addon);
         const isAway = record.active.kind === "revision" && away !== undefined;
-        const candidate = candidateOf(record, directory, moves, objects.clusterScoped);
-        return [addon, decide(record, { ...candidate, ...away, isAway }, facts)];
+        return [addon, decide(record, { ...candidateOf(record, directory, moves, objects), ...away, isAway }, facts)];
       }),
     );
     // A pinned add-on may have been replaced by a package with another name. If a user set the pin, treat that package as

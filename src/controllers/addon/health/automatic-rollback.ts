@@ -352,7 +352,8 @@ export class AutomaticRollback {
       this.#observe().some((each) => each.timer === timer) &&
       engine.desired.snapshot === pipeline.current?.snapshot.sequence;
     const objects = rows.map(({ key }) => key);
-    const digests = pipeline.current && digestsOf(addon, pipeline.current, undefined, clusterScopedIn(objects));
+    const scopes = { defaultNamespace: term.client.defaultNamespace, clusterScoped: clusterScopedIn(objects) };
+    const digests = pipeline.current && digestsOf(addon, pipeline.current, undefined, scopes);
     if (!isSame || !isDue() || digests === undefined) return;
     const cause = [
       timer.crash ?? unready?.reason ?? [],

@@ -3,7 +3,7 @@ import { addonOf } from "../../../manifest/index.ts";
 import { parseRefKey } from "../../../object/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { type AddonSnapshot, hasInvalidFiles } from "../candidates/pipeline.ts";
-import type { Moves } from "./coverage.ts";
+import type { Moves, Scopes } from "./coverage.ts";
 import type { AddonRecord, Candidate } from "./decide.ts";
 import { digestsOf, isVersioned } from "./digests.ts";
 
@@ -13,16 +13,11 @@ const WAITS = { rejected: "waiting", dependency: "waiting", pause: "paused", orp
  * Describes the source's version of an add-on. Computing its digests iterates over all objects, so they are included only if
  * they are needed: if the add-on is pinned, or has versions that were rolled back automatically.
  */
-export function candidateOf(
-  record: AddonRecord,
-  directory: AddonSnapshot,
-  moves: Moves,
-  clusterScoped: ReadonlySet<string>,
-): Candidate {
+export function candidateOf(record: AddonRecord, directory: AddonSnapshot, moves: Moves, scopes: Scopes): Candidate {
   const { addon = "", pin, rejected } = record;
   const successor = packageSucceeding(addon, moves);
   if (successor !== undefined)
-    return { ...candidateOf({ ...record, addon: successor }, directory, new Map(), clusterScoped), isRepackaged: true };
+    return { ...candidateOf({ ...record, addon: successor }, directory, new Map(), scopes), isRepackaged: true };
   const view = directory.packages.find(({ name }) => name === addon);
   const progress = {
     ...progressOf(view),
@@ -53,7 +48,7 @@ export function candidateOf(
     moved.some((each) => moves.get(each)?.isRenamed) ||
     directory.addons.input.declared.some(({ manifest }) => addonOf(manifest) === addon);
   if (!isDeclared && 2 * moved.length <= pinned.length) return progress;
-  const digests = digestsOf(addon, directory, moves, clusterScoped);
+  const digests = digestsOf(addon, directory, moves, scopes);
   // Also compute the input digest as if no object had moved between add-ons (`declared`). Merely setting a pin, also of
   // another add-on, can make an object count as moved, which changes the `input` digest. Without `declared`, a rejected
   // version would then look like a new one.

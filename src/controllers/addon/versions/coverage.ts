@@ -8,13 +8,17 @@ import { groupKindKey, groupVersionKindOf, refKey } from "../../../object/index.
 import type { Decisions, RevisionVersion } from "./decide.ts";
 import { successorsOf } from "./successors.ts";
 
-/** The objects that the source declares, and the objects that are currently applied (`running`). */
-export interface Objects {
-  readonly source: readonly Declared[];
-  readonly running: readonly Declared[];
+/** What decides the namespace of an object, apart from its manifest. */
+export interface Scopes {
   readonly defaultNamespace: string;
   /** The kinds that are known to be cluster-scoped: see `KnownScopes`. Default: none. */
   readonly clusterScoped?: ReadonlySet<string>;
+}
+
+/** The objects that the source declares, and the objects that are currently applied (`running`). */
+export interface Objects extends Scopes {
+  readonly source: readonly Declared[];
+  readonly running: readonly Declared[];
 }
 
 /** An object whose manifest was moved into or out of an add-on's files while that add-on is rolled back. */
@@ -255,10 +259,7 @@ function isCrd({ manifest }: Declared): boolean {
  * Returns the two possible keys of an object, with and without a namespace. The first is right as far as the scope of its kind
  * is known: use it to check whether two manifests declare the same object. A stored key may be either.
  */
-export function keysOf(
-  { manifest }: Declared,
-  { defaultNamespace, clusterScoped }: Pick<Objects, "defaultNamespace" | "clusterScoped">,
-): readonly [string, string] {
+export function keysOf({ manifest }: Declared, { defaultNamespace, clusterScoped }: Scopes): readonly [string, string] {
   const [{ group, kind }, { name }] = [groupVersionKindOf(manifest), manifest];
   const namespaced = refKey({ group, kind, namespace: namespaceOf(manifest) ?? defaultNamespace, name });
   const bare = refKey({ group, kind, namespace: "", name });

@@ -1,19 +1,11 @@
 // Computes the digests that identify an add-on's version. They are stored in the cluster, and used to detect an upgrade, or
 // a retry after a rollback. Pure.
 import type { Declared } from "../../../engine/index.ts";
-import { addonOf, type ManifestObject, namespaceOf, treeOf } from "../../../manifest/index.ts";
-import {
-  type Digest,
-  digestOf,
-  groupKindKey,
-  groupVersionKindOf,
-  MODE_LABEL,
-  memoizeByText,
-  PACKAGE_LABEL,
-} from "../../../object/index.ts";
+import { addonOf, type ManifestObject, treeOf } from "../../../manifest/index.ts";
+import { type Digest, digestOf, MODE_LABEL, memoizeByText, PACKAGE_LABEL, parseRefKey } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
-import type { Move, Moves } from "./coverage.ts";
+import { keysOf, type Move, type Moves, type Scopes } from "./coverage.ts";
 import type { Candidate } from "./decide.ts";
 
 const SHORT_DIGEST = 12;
@@ -51,8 +43,8 @@ function memberOf({ manifest: { kind, digest }, mode }: Declared): VersionMember
  * A short digest of an object's content. It stays the same if the object moves into a package, where it needs neither a mode
  * label nor a namespace of its own.
  */
-function bodyDigestOf(manifest: ManifestObject, clusterScoped: ReadonlySet<string>): string {
-  const namespace = clusterScoped.has(groupKindKey(groupVersionKindOf(manifest))) ? "" : (namespaceOf(manifest) ?? "");
+function bodyDigestOf(declared: Declared, scopes: Scopes): string {
+  const [{ manifest }, { namespace }] = [declared, parseRefKey(keysOf(declared, scopes)[0])];
   const known = bodyDigests.get(manifest);
   if (known?.namespace === namespace) return known.digest;
   const { metadata, ...rest } = treeOf(manifest);
@@ -64,9 +56,9 @@ function bodyDigestOf(manifest: ManifestObject, clusterScoped: ReadonlySet<strin
 }
 
 /** Omits the Namespaces that are only ensured to exist, because a package adds its own to its objects. */
-function bodiesOf(objects: readonly Declared[], clusterScoped: ReadonlySet<string>): readonly string[] {
+function bodiesOf(objects: readonly Declared[], scopes: Scopes): readonly string[] {
   const own = objects.filter(({ manifest, mode }) => manifest.kind !== "Namespace" || mode !== "EnsureExists");
-  return own.map(({ manifest }) => bodyDigestOf(manifest, clusterScoped));
+  return own.map((each) => bodyDigestOf(each, scopes));
 }
 
 /** The {@link versionDigest} of each add-on. */
@@ -102,13 +94,13 @@ export function rejectedBy(
 
 /**
  * The digests of the source's version of an add-on; undefined if the source has none. The digests of its single objects
- * (`objects`) are included only if `clusterScoped` is given, because they depend on the scope of each kind.
+ * (`objects`) are included only if `scopes` is given, because they depend on the namespace of each object.
  */
 export function digestsOf(
   addon: string,
   { addons, packages }: AddonSnapshot,
   moves?: Moves,
-  clusterScoped?: ReadonlySet<string>,
+  scopes?: Scopes,
 ): Candidate["digests"] {
   const view = packages.find(({ name }) => name === addon);
   // Returns the add-on whose version includes an object. If the object moved between plain manifest files during a rollback,
@@ -131,8 +123,8 @@ export function digestsOf(
     isRenamed !== true || ownerOf(each) !== addon;
   const moved = [...(moves ?? [])].filter(hasMoved).map(([each]) => each);
   const objects =
-    view?.chart === undefined && clusterScoped !== undefined
-      ? { members: bodiesOf(own, clusterScoped), moved: bodiesOf(moved, clusterScoped) }
+    view?.chart === undefined && scopes !== undefined
+      ? { members: bodiesOf(own, scopes), moved: bodiesOf(moved, scopes) }
       : undefined;
   return { input: digestOf(parts), version, key: view?.keys?.rendered, render, objects };
 }

@@ -1,13 +1,13 @@
 import { type Change, type Declared, isEmptySource } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { hasInvalidFiles } from "../candidates/pipeline.ts";
-import { keysOf, type Objects } from "./coverage.ts";
+import { keysOf, type Objects, type Scopes } from "./coverage.ts";
 import { isAwaitingPin } from "./decide.ts";
 import type { Decided } from "./desired.ts";
 
 /** Tracks the objects that run in the cluster. A rollback keeps those that it does not undo as they are. */
 export class RunningObjects {
-  readonly #namespace: Pick<Objects, "defaultNamespace">;
+  readonly #namespace: Scopes;
   #applied: readonly Declared[] = [];
   /** The objects that ran before, and may only seem to be removed from the source. See {@link update}. */
   #kept: readonly Declared[] = [];
