@@ -12,6 +12,10 @@ const offered = (input: string, version = input): Candidate => ({
   isReady: true,
   digests: { input, version },
 });
+const withObjects = (objects: { members: string[]; moved: string[] }): Candidate => ({
+  ...offered("new"),
+  digests: { input: "new", version: "new", objects },
+});
 const stuck = (stage: Candidate["stage"]): Candidate => ({ stage, reason: "why", isReady: false });
 
 interface Row {
@@ -90,6 +94,18 @@ const ROWS: readonly Row[] = [
     record: { pin: AUTOMATIC },
     facts: { isSettled: false },
     result: [at(3, true), "rolled-back", "activates"],
+  },
+  {
+    name: "5: nor is an object that has moved in",
+    record: { pin: AUTOMATIC, members: [["a"]] },
+    candidate: withObjects({ members: ["a", "b"], moved: ["b"] }),
+    result: [at(3, true), "rolled-back", "activates"],
+  },
+  {
+    name: "9: a new object is, even beside one that has moved in",
+    record: { pin: AUTOMATIC, members: [["a"]] },
+    candidate: withObjects({ members: ["a", "b", "c"], moved: ["b"] }),
+    result: [SOURCE, "current", "activates", "unpin"],
   },
   {
     name: "5: a pending fix blocks the rejected version",

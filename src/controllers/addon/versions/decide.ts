@@ -232,14 +232,15 @@ function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick
   return isOutdated ? { action: "retarget", retried: all.filter((each) => own.includes(each)) } : {};
 }
 
-/** Whether the source differs from one of the rejected versions only in that objects have moved to other add-ons. */
+/** Whether the source differs from one of the rejected versions only in that objects have moved between add-ons. */
 function hasOnlyMoved(rejected: Rejections["members"] = [], { digests, isRepackaged, isMoving }: Candidate): boolean {
   const [members, moved] = [new Set(digests?.objects?.members), new Set(digests?.objects?.moved)];
   return rejected.some((before) => {
     const left = before.filter((each) => !members.has(each));
-    const hasNew = [...members].some((each) => !moved.has(each) && !before.includes(each));
-    const areAllFound = isMoving === true || left.every((each) => moved.has(each));
-    return !hasNew && areAllFound && (left.length > 0 || (isRepackaged === true && members.size > 0));
+    const added = [...members].filter((each) => !before.includes(each));
+    const isMoved = (each: string): boolean => moved.has(each);
+    const areAllFound = added.every(isMoved) && (isMoving === true || left.every(isMoved));
+    return areAllFound && (left.length + added.length > 0 || (isRepackaged === true && members.size > 0));
   });
 }
 
