@@ -1,10 +1,10 @@
-// A simulation step in which another add-on replaces an object that a package drops.
+// Simulation steps in which one add-on drops an object, and another adds its replacement.
 import { NEIGHBOUR } from "./effects.ts";
-import { tinyAddon } from "./files.ts";
+import { ADDON, TASK, tinyAddon } from "./files.ts";
 import type { Step } from "./history.ts";
-import { isIdle } from "./round-trips.ts";
+import { isIdle, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed, isPackage } from "./source.ts";
+import { type Addon, changed, has, isPackage } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 
 const SUCCESSOR = `${NEIGHBOUR}-successor`;
@@ -46,7 +46,34 @@ async function replaceWithErrors(simulation: Simulation, addon: Addon, { how, n 
   await simulation.publishToBoth();
 }
 
+/**
+ * One change removes another add-on, and fixes an add-on that was rolled back automatically. The fix adds objects, which may
+ * be the replacement. They must exist before anything of the removed add-on is deleted.
+ */
+async function replaceWithFix(simulation: Simulation, addon: Addon): Promise<void> {
+  if (!isIdle(simulation)) return;
+  const { worlds } = simulation;
+  const text = tinyAddon("replaced", "1").replace(`${ADDON}: other`, `${ADDON}: ${TASK}`);
+  simulation.touch(TASK);
+  for (const world of worlds) world.neighbours.set("replaced", { "addons/replaced.yaml": text });
+  await simulation.publishToBoth();
+  await upgrade(simulation, addon, "image");
+  for (const world of worlds) world.neighbours.delete("replaced");
+  await upgrade(simulation, addon, "version");
+  const added = `ConfigMap/${addon.id}-a${simulation.source.addons[addon.id]!.release.version}-extra`;
+  for (const { name, cluster } of worlds) {
+    const last = cluster.effects.all.findLast(({ key }) => key === added || key === "ConfigMap/replaced");
+    const message = `${name}: ConfigMap/replaced must be deleted after ${added} is created`;
+    simulation.require(last?.what === "deleted", "Truth/replacement", message);
+  }
+}
+
 export const REPLACEMENTS: Readonly<Record<string, StepKind>> = {
+  "replace-with-fix": {
+    weight: 1,
+    fits: (addon) => has(addon, "auto-rollback") && has(addon, "versioned") && addon.after === undefined,
+    play: replaceWithFix,
+  },
   "replace-with-errors": {
     weight: 1,
     variants: ["following", "paused", "emptied"],

@@ -141,6 +141,8 @@ export interface Decision {
   readonly activates?: true | undefined;
   /** The change that the leader writes to the control ConfigMap. */
   readonly action?: "pin" | "unpin" | "retarget" | undefined;
+  /** True if an automatic rollback ends as soon as the files have stopped changing. */
+  readonly isEnding?: boolean;
   /** For `retarget`: if the source contains a rejected version, its digests. `keelson resume` will retry that version. */
   readonly retried?: readonly Digest[];
 }
@@ -172,10 +174,12 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   // A package with `mode: Unmanaged` has no objects. Count it as a new version anyway, because it is a deliberate change and
   // so should end an automatic rollback.
   const isVersion = candidate.digests !== undefined || stage === "orphaning" || stage === "unmanaged";
-  if (pin !== undefined && (!isReady || isRejected || !isVersion || !facts.isSettled)) {
+  const isFix = isReady && !isRejected && isVersion;
+  if (pin !== undefined && !(isFix && facts.isSettled)) {
     return {
       version: pin.version,
       activates: true,
+      isEnding: isFix,
       stage: "rolled-back",
       reason: `rolled back to revision ${pin.revision}: ${adviceFor(pin, isDeferred ? PAUSED : candidate)}`,
       ...retargeting(record, candidate),

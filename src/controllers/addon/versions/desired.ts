@@ -140,11 +140,18 @@ function policiesOf(
     keepsData: decisions.some(({ version }) => version.kind === "revision" && version.isAutomatic),
     keep: [...decisions.all.values()].find(({ stage }) => stage === "control-error")?.reason,
   });
+  const ofPackages = packages.flatMap((view) => pendingOf(view, decisions.of(view.name)));
+  // A fix ends an automatic rollback at the moment at which the prunes of the same change are due. They must wait for it.
+  const fixes = [...decisions.all].flatMap(([addon, { isEnding }]): readonly PendingVersion[] => {
+    const digest = isEnding && !ofPackages.some((each) => each.addon === addon) ? of(addon).input : undefined;
+    const reason = `the new version of ${addon} is being applied`;
+    return digest === undefined ? [] : [{ addon, digest, isNew: true, isDelayed: false, state: "soon", reason }];
+  });
   return {
     of: (addon) => (addon === undefined ? ofAny() : of(addon)),
     isSuspended: !isFollowing,
     kinds: guards.removedKinds?.(),
-    pending: isFollowing ? packages.flatMap((view) => pendingOf(view, decisions.of(view.name))) : [],
+    pending: isFollowing ? [...ofPackages, ...fixes] : [],
     pinned: isFollowing ? [...pinned.keys()] : [],
   };
 }
