@@ -74,7 +74,7 @@ export class ActiveVersions {
   #directory: AddonSnapshot | undefined;
   /** The active revisions in the status ConfigMap; undefined until it is read. */
   #stored: readonly ActiveRevision[] | undefined;
-  #latest: (Decided & { readonly declared: Promise<void> }) | undefined;
+  #latest: (Decided & Pick<Scopes, "clusterScoped"> & { readonly declared: Promise<void> }) | undefined;
   #enforced: Decided | undefined;
   /** True if the active revisions were read again after the add-on versions were last chosen. */
   #isStale = false;
@@ -170,7 +170,8 @@ export class ActiveVersions {
     const objects = this.#objectsOf(directory);
     const { decisions, moves } = this.#decide(directory, objects);
     const { stage, reason } = decisions.of();
-    if (!this.#isStale && last?.directory === directory && isSame(last.decisions, decisions)) return last.declared;
+    const isOutdated = this.#isStale || (records.pins.size > 0 && last?.clusterScoped !== objects.clusterScoped);
+    if (!isOutdated && last?.directory === directory && isSame(last.decisions, decisions)) return last.declared;
     this.#isStale = false;
     records.activate(decisions);
     evidence.suspend(stage === "lagging" ? reason : undefined);
@@ -183,7 +184,7 @@ export class ActiveVersions {
     const input = { ...desiredInput(decided, objects, facts), cause: stage === "lagging" ? reason : cause };
     this.running.update(input.declared, objects, decided);
     this.#byInput.set(input, decided);
-    this.#latest = { ...decided, declared: this.#enforce(input, decisions) };
+    this.#latest = { ...decided, clusterScoped: objects.clusterScoped, declared: this.#enforce(input, decisions) };
     return this.#latest.declared;
   }
 
@@ -261,13 +262,9 @@ export class ActiveVersions {
   get #scopes(): Scopes {
     const { engine, records, lag, defaultNamespace } = this.#ports;
     const pins = [...records.pins.values(), ...records.previewed.values()];
-    const clusterScoped = this.#knownScopes.learn([
-      ...pins.flatMap(({ pin, revision }) => [revision?.contents, pin.objects]),
-      records.ranBefore,
-      lag.lag?.revision?.contents,
-      engine.desired.objects,
-    ]);
-    return { defaultNamespace, clusterScoped };
+    const pinned = pins.flatMap(({ pin, revision }) => [revision?.contents, pin.objects]);
+    const stored = [...pinned, records.ranBefore, lag.lag?.revision?.contents];
+    return { defaultNamespace, clusterScoped: this.#knownScopes.learn(stored, engine.desired.objects) };
   }
 
   /**

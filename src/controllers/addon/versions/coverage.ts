@@ -12,7 +12,7 @@ import { successorsOf } from "./successors.ts";
 export interface Scopes {
   readonly defaultNamespace: string;
   /** The kinds that are known to be cluster-scoped: see `KnownScopes`. Default: none. */
-  readonly clusterScoped?: ReadonlySet<string>;
+  readonly clusterScoped?: ReadonlySet<string> | undefined;
 }
 
 /** The objects that the source declares, and the objects that are currently applied (`running`). */

@@ -1,11 +1,16 @@
+import type { DesiredObject } from "../../../engine/index.ts";
 import { groupKindKey, parseRefKey } from "../../../object/index.ts";
 
-/** Something that lists objects by the keys that discovery has given them: the keys, a revision's contents or a desired set. */
-type Listing = readonly (string | { readonly key: string })[] | ReadonlyMap<string, unknown>;
+/** Stored objects with the keys that discovery gave them: a revision's contents, or the keys in a pin. */
+type Stored = readonly (string | { readonly key: string })[];
 
-/** The cluster-scoped kinds among the objects with these keys, each as its `groupKindKey`. */
-export function clusterScopedIn(keys: readonly string[]): ReadonlySet<string> {
-  return new KnownScopes().learn([keys]);
+/**
+ * The cluster-scoped kinds among these objects, each as its `groupKindKey`. A key with a namespace proves nothing, because an
+ * object whose apiVersion is not served has one too.
+ */
+export function clusterScopedIn(objects: Stored): ReadonlySet<string> {
+  const refs = objects.map((each) => parseRefKey(typeof each === "string" ? each : each.key));
+  return new Set(refs.filter(({ namespace }) => namespace === "").map(groupKindKey));
 }
 
 /**
@@ -14,28 +19,24 @@ export function clusterScopedIn(keys: readonly string[]): ReadonlySet<string> {
  * a move into or out of a package.
  */
 export class KnownScopes {
-  #listings: readonly (Listing | undefined)[] = [];
+  #inputs: readonly unknown[] = [];
   #clusterScoped: ReadonlySet<string> = new Set();
 
   /**
-   * Returns all cluster-scoped kinds that are known so far; the same set until one changes. The last listing that has a kind
-   * decides, because a CRD can be recreated with another scope.
+   * Returns all cluster-scoped kinds that are known so far; the same set until one changes. The served kinds of `desired`
+   * overrule the rest, because a CRD can be recreated with another scope.
    */
-  learn(listings: readonly (Listing | undefined)[]): ReadonlySet<string> {
-    if (listings.length === this.#listings.length && listings.every((each, at) => each === this.#listings[at]))
-      return this.#clusterScoped;
-    this.#listings = listings;
-    const [before, kinds] = [this.#clusterScoped, new Set(this.#clusterScoped)];
-    for (const key of listings.flatMap((listing = []) => keysIn(listing))) {
-      const ref = parseRefKey(key);
-      if (ref.namespace === "") kinds.add(groupKindKey(ref));
-      else kinds.delete(groupKindKey(ref));
-    }
+  learn(
+    stored: readonly (Stored | undefined)[],
+    desired: ReadonlyMap<string, Pick<DesiredObject, "resource">>,
+  ): ReadonlySet<string> {
+    const [inputs, before] = [[desired, ...stored], this.#clusterScoped];
+    if (inputs.length === this.#inputs.length && inputs.every((each, at) => each === this.#inputs[at])) return before;
+    this.#inputs = inputs;
+    const kinds = new Set([...before, ...clusterScopedIn(stored.flatMap((each) => each ?? []))]);
+    for (const { resource } of desired.values())
+      if (resource !== undefined) kinds[resource.namespaced ? "delete" : "add"](groupKindKey(resource));
     if (kinds.size !== before.size || [...kinds].some((kind) => !before.has(kind))) this.#clusterScoped = kinds;
     return this.#clusterScoped;
   }
-}
-
-function keysIn(listing: Listing): readonly string[] {
-  return "has" in listing ? [...listing.keys()] : listing.map((each) => (typeof each === "string" ? each : each.key));
 }
