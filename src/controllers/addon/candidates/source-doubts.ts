@@ -139,10 +139,10 @@ function emptiedDoubts({ facts, before, set }: Seen, note: Note): readonly (Doub
   return [...facts.blank].flatMap((file) => {
     // The key of a problem is `FILE@DIGEST`.
     const prefix = `unreadable ${file}@`;
+    const began = [...before].flatMap(([what, since]) => (what.startsWith(prefix) ? since : []));
     // An invalid document has protected the object that it named, whenever that was removed. So its doubt begins now.
-    const began = [...before].flatMap(([what, since]) =>
-      what.startsWith(prefix) ? since : what.startsWith(`unresolved ${file} `) ? set : [],
-    );
+    if (began.length === 0 && [...before.keys()].some((what) => what.startsWith(`unresolved ${file} `)))
+      began.push(set);
     return began.length === 0 ? [] : { file, ...blankDoubt(file, note(prefix, Math.max(...began))) };
   });
 }
