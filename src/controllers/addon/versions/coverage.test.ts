@@ -39,7 +39,8 @@ function pinned({
   const enforced = declaredOf(decisions, moves, objects).map(
     ({ manifest }) => `${manifest.name}=${manifest.labels.version}`,
   );
-  return { enforced: enforced.sort().join(" "), digest: digestsOf("db/", files, moves)?.input };
+  const digests = digestsOf("db/", files, moves, objects);
+  return { enforced: enforced.sort().join(" "), digest: digests?.input, moved: digests?.objects?.moved };
 }
 
 const UPGRADED = { target: "base/k=1 db/a=1", covers: "a new", running: "base/k=1 db/a=1" };
@@ -87,6 +88,13 @@ describe("the pin of an add-on", () => {
     expect(pinned({ ...old, source: "base/k=1 base/a=2 db/claim=1 db/new=2" }).enforced).toBe("a=1 claim=1 k=1");
   });
 
+  it("compares an object that has moved in with its version in the revision, so that an edit counts", () => {
+    const [same, edited] = ["db/k=1", "db/k=2"].map((k) => pinned({ ...UPGRADED, source: `${k} db/a=2` }).moved);
+
+    expect(same).toHaveLength(1);
+    expect(edited).toEqual(same);
+  });
+
   it("sees the rejected version in every layout, and a fix in a renamed folder", () => {
     const digestOf = (source: string) => pinned({ ...UPGRADED, source }).digest;
     const rejected = digestOf("base/k=1 db/a=2 db/new=2");
@@ -99,6 +107,7 @@ describe("the pin of an add-on", () => {
 
 it("merging a pinned folder with another one changes neither the objects nor its version", () => {
   const [before, merged] = ["base/k=1 db/a=2 db/new=2", "all/k=1 all/a=2 all/new=2"];
+  const { enforced, digest } = pinned({ ...UPGRADED, source: before });
 
-  expect(pinned({ ...UPGRADED, source: merged })).toEqual(pinned({ ...UPGRADED, source: before }));
+  expect(pinned({ ...UPGRADED, source: merged })).toMatchObject({ enforced, digest });
 });

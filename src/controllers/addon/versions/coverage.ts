@@ -34,6 +34,8 @@ export interface Move {
   readonly isRenamed?: true;
   /** True if the object came to the renamed add-on from another one. It is then no part of the add-on's version. */
   readonly isMerged?: boolean;
+  /** For an object that moved in (no `addon`): its manifest in the pinned revision, if it has one there. */
+  readonly before?: Declared | undefined;
 }
 
 /** The source's objects that a rollback assigns to a different add-on than the one that declares them. */
@@ -76,8 +78,10 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     for (const each of objects.source)
       if (renamed.includes(addonOf(each.manifest)))
         moves.set(each, { addon, isKept: !isCovered(each), isRenamed: true, isMerged: hasMovedIn(each) });
-    for (const each of own)
-      if (hasMovedIn(each) && !moves.has(each)) moves.set(each, { addon: undefined, isKept: true });
+    const movedIn = own.filter((each) => hasMovedIn(each) && !moves.has(each));
+    const all = byKey(movedIn.length === 0 ? [] : revision.contents, objects);
+    for (const each of movedIn)
+      moves.set(each, { addon: undefined, isKept: true, before: all.get(keysOf(each, objects)[0]) });
   }
   // Ignore a move if the object's new add-on is rolled back too, and that rollback lists the object. Example: `a` was
   // renamed to `b`, and an old revision of `a` is still active. A rollback of `b` then wins.

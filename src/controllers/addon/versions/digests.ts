@@ -121,7 +121,10 @@ export function digestsOf(
   const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);
   const hasMoved = ([each, { isRenamed }]: readonly [Declared, Move]): boolean =>
     isRenamed !== true || ownerOf(each) !== addon;
-  const moved = [...(moves ?? [])].filter(hasMoved).map(([each]) => each);
+  // Take an object that moved in as it was before. If it has also been edited, that edit may be the fix.
+  const moved = [...(moves ?? [])]
+    .filter(hasMoved)
+    .flatMap(([each, move]) => (move.addon === undefined ? (move.before ?? []) : each));
   const objects =
     view?.chart === undefined && scopes !== undefined
       ? { members: bodiesOf(own, scopes), moved: bodiesOf(moved, scopes) }
