@@ -5,7 +5,7 @@ import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
 import { inputKey } from "../versions/digests.ts";
 import { isSameRender } from "./kept-versions.ts";
-import { obstacleOf } from "./next-step.ts";
+import { isSuperseded, obstacleOf } from "./next-step.ts";
 import { identityOf, missingFrom } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
 import { passwordsLeftBy } from "./passwords.ts";
@@ -49,6 +49,8 @@ export function planOf(state: PackageState, previewed: PackageRecord): PackagePl
   // No hook runs while the package is pinned.
   if (!isFollowing || render?.chart === undefined) return undefined;
   if (found === undefined ? !isRemoval(run) : isUnchanged(record, previewed)) return undefined;
+  // The files have changed but were not rendered, for example because they are rejected. The remaining hooks will not run.
+  if (previewed === record && found !== undefined && isSuperseded(record, situation)) return undefined;
   const events = eventsOf(previewed);
   return {
     name,
