@@ -3,6 +3,7 @@ import { isPlain } from "./backups.ts";
 import { describeEffect } from "./effects.ts";
 import { MISTYPED_NAMESPACE, TASK, taskFiles } from "./files.ts";
 import { fitsFlaw, type Step } from "./history.ts";
+import { isIdle, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
@@ -152,6 +153,20 @@ async function lend(simulation: Simulation, addon: Addon, { how = "manifests" }:
 }
 
 /**
+ * Upgrades an add-on and rolls it back. The disturbed run then moves an object that the upgrade changed into another package
+ * for a while. The object must stay at the pinned version.
+ */
+async function lendUnderPin(simulation: Simulation, addon: Addon, { how = "manifests" }: Step): Promise<void> {
+  if (!isIdle(simulation)) return;
+  await upgrade(simulation, addon, "version");
+  await simulation.command(["rollback", "ADDON", "--yes"], addon);
+  simulation.beliefs.commanded("rollback", addon.id);
+  await simulation.settle();
+  const edit = { lendsExtra: how as Layout["lendsExtra"], lendsConfig: true };
+  await withLayout(simulation, addon, edit, () => simulation.machine.sleep(9_000));
+}
+
+/**
  * Temporarily adds a Job with a TTL, as a plain manifest, to both runs of the simulation. After the Job has finished, the
  * disturbed run turns the Job's folder into a package. That must not run the Job again.
  */
@@ -267,5 +282,11 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
     variants: ["manifests", "kustomize"],
     fits: (addon) => !isPackage(addon),
     play: lend,
+  },
+  "lend-under-pin": {
+    weight: 1,
+    variants: ["manifests", "kustomize"],
+    fits: ({ kind }) => kind !== "chart",
+    play: lendUnderPin,
   },
 };

@@ -186,6 +186,12 @@ function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (te
   return { files, configMaps, spec };
 }
 
+/** Those of an add-on's manifests that `layout` puts into another package. */
+function lentBy({ id }: Addon, { lendsExtra, lendsConfig }: Layout, documents: readonly string[]): readonly string[] {
+  const marks = [`name: ${id}-extra`, "kind: StorageClass", ...(lendsConfig ? [`name: ${id}-config`] : [])];
+  return lendsExtra ? documents.filter((text) => marks.some((mark) => text.includes(mark))) : [];
+}
+
 /** The files of a package that has some manifests of another add-on. */
 function hostOf(manifests: readonly string[], { lendsExtra }: Layout): Delivery["files"] {
   if (manifests.length === 0) return {};
@@ -210,8 +216,7 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
   if (layout.mistake === "override") files[`overrides/${id}.yaml`] = `${override}typo: [\n`;
   const documents = manifestsOf(addon, source).split("---\n");
   if (layout.mistake === "label") documents[0] = documents[0]!.replace("Reconcile", "reconcile");
-  const isLent = (text: string): boolean => text.includes(`name: ${id}-extra`) || text.includes("kind: StorageClass");
-  const lent = layout.lendsExtra ? documents.filter(isLent) : [];
+  const lent = lentBy(addon, layout, documents);
   Object.assign(files, hostOf(lent, layout));
   const manifests = documents.filter((each) => !lent.includes(each)).join("---\n");
   if (!isPackage(addon)) {

@@ -121,6 +121,8 @@ export interface Layout {
   readonly hasOtherHook?: boolean;
   /** If set, the add-on's extra ConfigMap and any StorageClass are in another package, of this kind. Not for charts. */
   readonly lendsExtra?: "manifests" | "kustomize" | undefined;
+  /** If true, the ConfigMap that shows the add-on's version is in that other package too. */
+  readonly lendsConfig?: boolean;
   /** The name of a file that a tool has left in the chart's folder. */
   readonly strayFile?: string | undefined;
 }

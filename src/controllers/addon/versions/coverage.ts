@@ -70,9 +70,15 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
       const [key] = keysOf(each, objects);
       return !isCovered(each) && !stored.has(key) && running.has(key);
     };
-    // Find the objects that the rollback applies to and that have moved out of the add-on. An object that the add-on still
-    // declares has not moved, even if another add-on declares it too.
-    const left = objects.source.filter((each) => isCovered(each) && !declared.has(keysOf(each, objects)[0]));
+    // An object that the add-on still declares has not moved, even if another add-on declares it too. But a package's objects
+    // may come from an outdated render, so they do not count for an object that the rollback lists and changes.
+    const isStillOwn = (each: Declared): boolean => {
+      const copy = declared.get(keysOf(each, objects)[0]);
+      const isRolledBack = listed !== undefined && each.mode === "Reconcile" && !isCrd(each);
+      return copy !== undefined && (isOwn(each) || copy.manifest.package === undefined || !isRolledBack);
+    };
+    // Find the objects that the rollback applies to and that have moved out of the add-on.
+    const left = objects.source.filter((each) => isCovered(each) && !isStillOwn(each));
     const renamed = own.length === 0 ? newNamesOf(left, { ...objects, revision, size: stored.size }, aliases) : [];
     for (const each of left) moves.set(each, { addon, isKept: true });
     for (const each of objects.source)
