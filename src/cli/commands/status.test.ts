@@ -70,6 +70,26 @@ describe("keelson wait", () => {
       text: "1 delete held: see keelson status",
     },
     {
+      what: "a waiting deletion",
+      status: {
+        ...report,
+        asDeclared: false,
+        summary: { desired: 2, converged: 2 },
+        held: {
+          objects: [],
+          waiting: [
+            {
+              object: { group: "", kind: "Namespace", namespace: "", name: "x" },
+              uid: "1",
+              reason: "why",
+              confirmable: false,
+            },
+          ],
+        },
+      },
+      text: "the deletion of Namespace x waits: why",
+    },
+    {
       what: "how many objects are as declared",
       status: { ...report, asDeclared: false, phase: "progressing", summary: { desired: 2, converged: 1 } },
       text: "1 of 2 are in sync",

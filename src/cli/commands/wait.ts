@@ -2,7 +2,7 @@ import { withTimeout } from "../../async/index.ts";
 import type { StatusReport } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
-import type { ObjectRef } from "../../object/index.ts";
+import { describeRef, type ObjectRef } from "../../object/index.ts";
 import { despiteFailedCheck, lackOfArtifact, parseDigest, rejectionOf, rejectionOfSource } from "../artifact.ts";
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { Delivered } from "../delivered.ts";
@@ -292,6 +292,8 @@ function whyNotInSync(report: StatusReport): string {
   const skipped = objects.find(({ state }) => state === "omitted");
   if (phase === "degraded" && skipped !== undefined) return `${formatPlace(skipped)}: ${skipped.message}`;
   if (count("desired") === 0) return objects[0]?.message ?? report.message ?? "no objects have been applied";
+  const [removed] = count("converged") === count("desired") ? (report.held?.waiting ?? []) : [];
+  if (removed !== undefined) return `the deletion of ${describeRef(removed.object)} waits: ${removed.reason}`;
   return `${count("converged")} of ${count("desired")} are in sync`;
 }
 
