@@ -25,7 +25,7 @@ import {
 import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
 import { candidateOf, packageSucceeding } from "./versions/candidate.ts";
-import { type Moves, movesOf, type Objects, type Scopes } from "./versions/coverage.ts";
+import { isDroppedIn, type Moves, movesOf, type Objects, type Scopes } from "./versions/coverage.ts";
 import { type Candidate, Decisions, decide, overrule, type RevisionVersion } from "./versions/decide.ts";
 import { type Decided, desiredInput, type RemovalGuards } from "./versions/desired.ts";
 import { digestsOf } from "./versions/digests.ts";
@@ -280,7 +280,8 @@ export class ActiveVersions {
       return { source: newest, running: revision?.contents ?? [], ...this.#scopes };
     }
     const running = (this.#isStale ? records.ranBefore : undefined) ?? this.running.all;
-    return { source: directory.addons.input.declared, running, ...this.#scopes };
+    const isDropped = isDroppedIn(directory.packages);
+    return { source: directory.addons.input.declared, running, isDropped, ...this.#scopes };
   }
 
   #decide(directory: AddonSnapshot, objects: Objects): Required<Pick<Decided, "decisions" | "moves">> {
@@ -334,7 +335,10 @@ export class ActiveVersions {
       covers,
       aliases,
     ]);
-    const [inputs, last] = [[objects.source, objects.running, objects.clusterScoped, ...rollbacks], this.#moves];
+    const [inputs, last] = [
+      [this.#directory, objects.source, objects.running, objects.clusterScoped, ...rollbacks],
+      this.#moves,
+    ];
     if (last?.inputs.length === inputs.length && inputs.every((each, at) => each === last.inputs[at]))
       return last.moves;
     this.#moves = { inputs, moves: movesOf(versions, objects) };

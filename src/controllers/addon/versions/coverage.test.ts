@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Revision } from "../../../history/index.ts";
 import { configMap, directoryOf } from "../samples.case.ts";
-import { declaredOf, movesOf } from "./coverage.ts";
+import { declaredOf, isDroppedIn, movesOf } from "./coverage.ts";
 import { Decisions, SOURCE } from "./decide.ts";
 import { digestsOf } from "./digests.ts";
 
@@ -110,4 +110,17 @@ it("merging a pinned folder with another one changes neither the objects nor its
   const { enforced, digest } = pinned({ ...UPGRADED, source: before });
 
   expect(pinned({ ...UPGRADED, source: merged })).toMatchObject({ enforced, digest });
+});
+
+it.each([
+  ["its changed files do not name", {}, true],
+  ["its changed files still name", { mayDeclare: () => true }, false],
+  ["is in its current render", { rendered: "new" }, false],
+  ["is in the last render of an invalid package", { keys: {} }, false],
+])("tells whether a package has dropped an object that %s", (_, parts, isDropped) => {
+  const view = { name: "db", input: "new", rendered: "old", keys: { files: "new" }, mayDeclare: () => false, ...parts };
+  const [object] = declared("db/a=1");
+  const manifest = { ...object!.manifest, package: { name: "db" } };
+
+  expect(isDroppedIn([view] as never)({ ...object, manifest } as never)).toBe(isDropped);
 });

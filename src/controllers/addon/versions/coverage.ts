@@ -3,8 +3,9 @@
 import { basename } from "node:path";
 import type { Declared } from "../../../engine/index.ts";
 import type { Revision } from "../../../history/index.ts";
-import { addonOf, namespaceOf } from "../../../manifest/index.ts";
+import { addonOf, namespaceOf, refOfManifest } from "../../../manifest/index.ts";
 import { groupKindKey, groupVersionKindOf, refKey } from "../../../object/index.ts";
+import type { PackageView } from "../candidates/package-view.ts";
 import type { Decisions, RevisionVersion } from "./decide.ts";
 import { successorsOf } from "./successors.ts";
 
@@ -19,6 +20,20 @@ export interface Scopes {
 export interface Objects extends Scopes {
   readonly source: readonly Declared[];
   readonly running: readonly Declared[];
+  /** See {@link isDroppedIn}. Default: false for every object. */
+  readonly isDropped?: (declared: Declared) => boolean;
+}
+
+/**
+ * Returns a test for objects that a package's last render has, but its files no longer name. That can last, because a pinned
+ * package is not rendered. A Namespace never counts, because a package has one without naming it.
+ */
+export function isDroppedIn(packages: readonly PackageView[]): (declared: Declared) => boolean {
+  return ({ manifest }) => {
+    const view = packages.find(({ name }) => name === manifest.package?.name);
+    if (view?.keys?.files === undefined || view.rendered === view.input || manifest.kind === "Namespace") return false;
+    return view.mayDeclare?.(refOfManifest(manifest)) === false;
+  };
 }
 
 /** An object whose manifest was moved into or out of an add-on's files while that add-on is rolled back. */
@@ -70,12 +85,10 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
       const [key] = keysOf(each, objects);
       return !isCovered(each) && !stored.has(key) && running.has(key);
     };
-    // An object that the add-on still declares has not moved, even if another add-on declares it too. But a package's objects
-    // may come from an outdated render, so they do not count for an object that the rollback lists and changes.
+    // An object that the add-on still declares has not moved, even if another add-on declares it too.
     const isStillOwn = (each: Declared): boolean => {
       const copy = declared.get(keysOf(each, objects)[0]);
-      const isRolledBack = listed !== undefined && each.mode === "Reconcile" && !isCrd(each);
-      return copy !== undefined && (isOwn(each) || copy.manifest.package === undefined || !isRolledBack);
+      return copy !== undefined && (isOwn(each) || listed === undefined || objects.isDropped?.(copy) !== true);
     };
     // Find the objects that the rollback applies to and that have moved out of the add-on.
     const left = objects.source.filter((each) => isCovered(each) && !isStillOwn(each));
