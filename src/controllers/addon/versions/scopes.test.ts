@@ -18,10 +18,16 @@ it("remembers a kind whose objects are no longer listed, in the same set", () =>
   expect(known.size).toBe(1);
 });
 
-it("learns nothing from an object whose apiVersion is not served", () => {
-  const unserved = new Map([[NAMESPACED, { resource: undefined }]]);
+it("is not misled by an object whose apiVersion is not served", () => {
+  const [scopes, unserved] = [new KnownScopes(), new Map([[NAMESPACED, { resource: undefined }]])];
 
-  expect(new KnownScopes().learn([[{ key: BARE }], [NAMESPACED]], unserved).size).toBe(1);
+  expect(scopes.learn([[{ key: BARE }, { key: NAMESPACED }]], unserved).size).toBe(1);
+  scopes.learn([], served(false));
+  expect(scopes.learn([[NAMESPACED]], unserved).size).toBe(1);
+});
+
+it("takes the scope from the newest revision in a new process", () => {
+  expect(new KnownScopes().learn([[BARE], [NAMESPACED]], new Map()).size).toBe(0);
 });
 
 it("follows a CRD that is recreated as namespaced, even if a revision has the former scope", () => {

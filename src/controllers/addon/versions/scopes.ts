@@ -5,12 +5,21 @@ import { groupKindKey, parseRefKey } from "../../../object/index.ts";
 type Stored = readonly (string | { readonly key: string })[];
 
 /**
- * The cluster-scoped kinds among these objects, each as its `groupKindKey`. A key with a namespace proves nothing, because an
- * object whose apiVersion is not served has one too.
+ * For each kind among these objects, by `groupKindKey`: whether it is cluster-scoped. One key without a namespace is enough,
+ * because an object whose apiVersion is not served always has a namespace in its key.
  */
+function scopesIn(objects: Stored = []): ReadonlyMap<string, boolean> {
+  const scopes = new Map<string, boolean>();
+  for (const each of objects) {
+    const ref = parseRefKey(typeof each === "string" ? each : each.key);
+    scopes.set(groupKindKey(ref), ref.namespace === "" || scopes.get(groupKindKey(ref)) === true);
+  }
+  return scopes;
+}
+
+/** The cluster-scoped kinds among these objects. */
 export function clusterScopedIn(objects: Stored): ReadonlySet<string> {
-  const refs = objects.map((each) => parseRefKey(typeof each === "string" ? each : each.key));
-  return new Set(refs.filter(({ namespace }) => namespace === "").map(groupKindKey));
+  return new KnownScopes().learn([objects], new Map());
 }
 
 /**
@@ -19,12 +28,14 @@ export function clusterScopedIn(objects: Stored): ReadonlySet<string> {
  * a move into or out of a package.
  */
 export class KnownScopes {
+  /** For each kind that this process has found served: whether it is cluster-scoped. */
+  readonly #discovered: Map<string, boolean> = new Map();
   #inputs: readonly unknown[] = [];
   #clusterScoped: ReadonlySet<string> = new Set();
 
   /**
-   * Returns all cluster-scoped kinds that are known so far; the same set until one changes. The served kinds of `desired`
-   * overrule the rest, because a CRD can be recreated with another scope.
+   * Returns all cluster-scoped kinds that are known so far; the same set until one changes. A CRD can be recreated with
+   * another scope, so the newest knowledge decides: `stored` is oldest first, and discovery overrules it.
    */
   learn(
     stored: readonly (Stored | undefined)[],
@@ -33,9 +44,10 @@ export class KnownScopes {
     const [inputs, before] = [[desired, ...stored], this.#clusterScoped];
     if (inputs.length === this.#inputs.length && inputs.every((each, at) => each === this.#inputs[at])) return before;
     this.#inputs = inputs;
-    const kinds = new Set([...before, ...clusterScopedIn(stored.flatMap((each) => each ?? []))]);
     for (const { resource } of desired.values())
-      if (resource !== undefined) kinds[resource.namespaced ? "delete" : "add"](groupKindKey(resource));
+      if (resource !== undefined) this.#discovered.set(groupKindKey(resource), !resource.namespaced);
+    const scopes = new Map([...stored.map(scopesIn), this.#discovered].flatMap((each) => [...each]));
+    const kinds = new Set([...scopes].flatMap(([kind, isClusterScoped]) => (isClusterScoped ? kind : [])));
     if (kinds.size !== before.size || [...kinds].some((kind) => !before.has(kind))) this.#clusterScoped = kinds;
     return this.#clusterScoped;
   }
