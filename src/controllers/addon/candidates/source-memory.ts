@@ -70,11 +70,11 @@ export class SourceMemory {
     const restored = restoredIn(desired);
     const behind = [...restored, ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
     const hidden = this.#hiddenSince(desired, restored);
-    // Returns the last desired set in which an add-on was up to date. An add-on without its own entry uses the entry "",
-    // which stands for a pin of the whole set. If that pin ends and the add-on is still out of date, it has been so since
-    // the pin began.
+    // A new entry may continue one that ends now: a pin of the whole set replaces the pins of single add-ons, a package can
+    // outlast such a pin, and a second rollback can pin an add-on under another name.
+    const ended = [...this.#behind].flatMap(([addon, set]) => (addon === "" || !behind.includes(addon) ? set : []));
     const setOf = (addon: string): number =>
-      Math.min(this.#behind.get(addon) ?? this.#behind.get("") ?? this.#beforeChange, hidden.get(addon) ?? Infinity);
+      Math.min(this.#behind.get(addon) ?? Math.min(this.#beforeChange, ...ended), hidden.get(addon) ?? Infinity);
     this.#behind = new Map(behind.map((addon) => [addon, setOf(addon)]));
     for (const [name, file] of this.#last?.facts.packages ?? [])
       if (!facts.packages?.has(name))
