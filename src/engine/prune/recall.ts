@@ -38,7 +38,9 @@ export class Recall {
    */
   readonly #isDue = ({ key, ref, hasApplyEntry, package: of }: LiveRecord): boolean => {
     const { source, inventory } = this.#situation;
-    if (!hasApplyEntry || this.#asked.has(key) || inventory.of(key).files.length > 0) return false;
+    const { files, sinceMs } = inventory.of(key);
+    // A file from the stored state may have been renamed since.
+    if (!hasApplyEntry || this.#asked.has(key) || (files.length > 0 && Number.isFinite(sinceMs))) return false;
     return of === undefined || (source?.doubtOf(ref) ?? source?.protectedBy(ref)) !== undefined;
   };
 

@@ -109,8 +109,8 @@ export class DirectoryEvidence implements RemovalSource {
   }
 
   /**
-   * Looks up in the newest revision which file declared each of these objects. A failed read is ignored. That is safe,
-   * because the prune checks are stricter for an object whose file is unknown.
+   * Looks up in the newest revision which file declared each of these objects, and whether its add-on has been renamed
+   * since. A failed read is ignored. That is safe, because the prune checks are stricter for an object whose file is unknown.
    */
   async recall(keys: readonly string[], signal: AbortSignal): Promise<void> {
     const members = await this.#ports.newestMembers?.(signal).catch((error: unknown): undefined => {
@@ -121,6 +121,7 @@ export class DirectoryEvidence implements RemovalSource {
       if (file !== undefined && this.inventory.of(key).files.length === 0)
         this.inventory.setOrigin(key, { files: [file] });
     }
+    if (members !== undefined) this.#memory.followRenames(() => members);
   }
 
   /** Whether a package was really removed: it is missing, and no error in the source could hide it. */

@@ -96,7 +96,11 @@ export class SourceMemory {
     this.#source = facts.source;
     const [previous, wereInvalid] = [this.#last?.desired, this.invalidFiles];
     this.#last = { desired, facts };
-    if (previous !== undefined) this.#followRenames(previous, desired, wereInvalid);
+    // The objects of invalid files also show a rename, because the same change may have fixed those files.
+    if (previous !== undefined)
+      this.followRenames(
+        () => new Map([...this.#declaredIn(wereInvalid), ...plainPlacement(previous.objects.values())]),
+      );
     for (const key of before.keys()) if (!this.#since.has(key)) return true;
     return false;
   }
@@ -282,19 +286,24 @@ export class SourceMemory {
     else for (const key of this.#lost) if (desired.objects.has(key)) this.#lost.delete(key);
   }
 
+  /** The missing objects that one of `files` has last declared, each with that file. */
+  #declaredIn(files: ReadonlySet<string>): readonly (readonly [key: string, { readonly file: string }])[] {
+    return this.#inventory
+      .withOrigin()
+      .flatMap((key) =>
+        this.#inventory.of(key).files.flatMap((file) => (files.has(file) ? [[key, { file }] as const] : [])),
+      );
+  }
+
   /**
    * When an add-on is renamed, records the new file paths for the objects that were removed from it. The old paths stay on
-   * record too, because the rename may turn out to be an unfinished copy. The objects of the files that `wereInvalid`
-   * before also show a rename, because the same change may have fixed those files.
+   * record too, because the rename may turn out to be an unfinished copy. `before` returns the files that declared the
+   * objects before the current desired set.
    */
-  #followRenames(before: DesiredSet, desired: DesiredSet, wereInvalid: ReadonlySet<string>): void {
+  followRenames(before: () => ReadonlyMap<string, { readonly file: string }>): void {
     const keys = this.#inventory.withOrigin();
-    if (keys.length === 0) return;
-    const placed = plainPlacement(desired.objects.values(), this.invalidFiles);
-    const hidden = keys.flatMap((key) =>
-      this.#inventory.of(key).files.flatMap((file) => (wereInvalid.has(file) ? [[key, { file }] as const] : [])),
-    );
-    const renamed = renamedAddons(new Map([...hidden, ...plainPlacement(before.objects.values())]), placed);
+    if (keys.length === 0 || this.#last === undefined) return;
+    const renamed = renamedAddons(before(), plainPlacement(this.#last.desired.objects.values(), this.invalidFiles));
     for (const key of renamed.size === 0 ? [] : keys) {
       const { files, set } = this.#inventory.of(key);
       const moved = files.map((file) => fileAfterRename(file, renamed));
