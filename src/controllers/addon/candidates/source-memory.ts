@@ -70,11 +70,13 @@ export class SourceMemory {
     const restored = restoredIn(desired);
     const behind = [...restored, ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
     const hidden = this.#hiddenSince(desired, restored);
-    // A new entry may continue one that ends now: a pin of the whole set replaces the pins of single add-ons, a package can
-    // outlast such a pin, and a second rollback can pin an add-on under another name.
+    // A new entry may continue one that ends now. A package can outlast a pin of the whole set (the entry ""). And a pin can
+    // replace other pins: that of the whole set does, and so does a second rollback that uses the add-on's former name.
     const ended = [...this.#behind].flatMap(([addon, set]) => (addon === "" || !behind.includes(addon) ? set : []));
+    const startOf = (addon: string): number =>
+      Math.min(this.#beforeChange, ...(restored.includes(addon) ? ended : [this.#behind.get("") ?? Infinity]));
     const setOf = (addon: string): number =>
-      Math.min(this.#behind.get(addon) ?? Math.min(this.#beforeChange, ...ended), hidden.get(addon) ?? Infinity);
+      Math.min(this.#behind.get(addon) ?? startOf(addon), hidden.get(addon) ?? Infinity);
     this.#behind = new Map(behind.map((addon) => [addon, setOf(addon)]));
     for (const [name, file] of this.#last?.facts.packages ?? [])
       if (!facts.packages?.has(name))
