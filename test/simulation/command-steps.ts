@@ -135,7 +135,10 @@ async function checkRetry(simulation: Simulation, addon: Addon, how: string): Pr
  */
 function hasLostName({ source, beliefs, disturbed }: Simulation, addon: Addon): boolean {
   const isRolledBack = beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id);
-  return source.addons[addon.id]!.hasTypo === true && isRolledBack && disturbed.nameOf(addon) !== addon.id;
+  // `nameOf` alone is not enough, because it returns the former name after a rollback to a revision with that name.
+  const isRenamed =
+    !isPackage(addon) && [disturbed.nameOf(addon), disturbed.layoutOf(addon).folder].some((name) => name !== addon.id);
+  return source.addons[addon.id]!.hasTypo === true && isRolledBack && isRenamed;
 }
 
 /** Whether an add-on was renamed and then removed. Its pause then has only its original name: see docs/guides/history.md. */

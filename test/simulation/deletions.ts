@@ -75,7 +75,7 @@ export class Deletions {
       const isEdited = (source: Source): boolean =>
         addon === "" ? source !== reported.source : source.addons[addon] !== reported.source.addons[addon];
       if (simulation.sources.slice(simulation.sources.lastIndexOf(reported.source)).some(isEdited)) continue;
-      const named = new RegExp(`^Confirmed;.* ${key.replace("/", " \\S+/")}$`, "ms");
+      const named = new RegExp(`^Confirmed;.* ${key.replace("/", " (\\S+/)?")}$`, "ms");
       const isConfirmed = reported.outcome !== "stays" && world.prunes.some((out) => named.test(out));
       const message = `${world.name}: ${key} ${reported.outcome} (${reported.rules.join(", ")}), but was deleted`;
       simulation.require(isConfirmed, "Truth/deletion", message);
