@@ -169,6 +169,10 @@ async function followAdvice(simulation: Simulation, addon: Addon, pick: number):
   });
   const chosen = advice[0]![pick % advice[0]!.length];
   if (chosen === undefined) return;
+  // A new leader does not render a paused chart, so it has no advice for the render error that the former one reported.
+  const hidesError =
+    simulation.beliefs.paused.has(addon.id) && simulation.source.addons[addon.id]!.release.flaw === "render";
+  if (hidesError && !advice[1]!.some(({ purpose }) => purpose === chosen.purpose)) return;
   const [verb = ""] = chosen.args;
   const codes = await simulation.both(async (world) => {
     const own = advice[simulation.worlds.indexOf(world)]!.find(
