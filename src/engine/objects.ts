@@ -119,7 +119,7 @@ export class Objects {
     for (const key of before.objects.keys()) if (!desired.objects.has(key)) this.#declare(key, undefined);
     for (const object of changed) this.#declare(object.key, object);
     // Recompute the decisions for finished Jobs: a chart upgrade may rerun them even if their manifests are unchanged.
-    for (const { key } of this.#ports.jobs.state) this.reconsider(key);
+    for (const { key } of this.#ports.jobs.state()) this.reconsider(key);
     this.#generation += 1;
   }
 

@@ -46,7 +46,7 @@ export function savedState(
     missing,
     kinds: [...kinds].sort(),
     ...judged,
-    finished: jobs.state,
+    finished: jobs.state((key) => objects.desired.objects.has(key)),
     ...(verified.length > 0 && { verified }),
   };
   return isSearched ? { ...state, isSearched } : state;

@@ -53,7 +53,7 @@ describe("FinishedJobs", () => {
     jobs.seen(desired(of), live(of, { expires }));
 
     expect(jobs.isDone(desired(of))).toBe(isDone);
-    expect(jobs.state).toHaveLength(isDone ? 1 : 0);
+    expect(jobs.state()).toHaveLength(isDone ? 1 : 0);
   });
 
   it("runs a changed manifest, whether it changed before or after the Job was removed", () => {
@@ -79,7 +79,7 @@ describe("FinishedJobs", () => {
     const minutes: number[] = [];
     for (const uid of "abcdefgh") {
       jobs.seen(desired(of), live(of, { uid, expires: undefined }));
-      jobs = new FinishedJobs(clock, JSON.parse(JSON.stringify(jobs.state)));
+      jobs = new FinishedJobs(clock, JSON.parse(JSON.stringify(jobs.state())));
       for (const expires of [soon, 0]) jobs.seen(desired(of), live(of, { uid, expires, hasFailed: true }));
       expect(jobs.isDone(desired(of))).toBe(false);
       minutes.push(((jobs.backoffOf(desired(of))?.untilMs ?? 0) - clock.monotonic()) / 60_000);
@@ -106,7 +106,7 @@ describe("FinishedJobs", () => {
       const before = new FinishedJobs(clock);
       before.seen(ofChart, live(of, seen), first);
 
-      const jobs = new FinishedJobs(clock, JSON.parse(JSON.stringify(before.state)));
+      const jobs = new FinishedJobs(clock, JSON.parse(JSON.stringify(before.state())));
 
       expect([jobs.isDone(ofChart, first), jobs.isDone(ofChart, second)]).toEqual([isDone, false]);
     });
@@ -132,11 +132,11 @@ describe("FinishedJobs", () => {
   it("resumes from the stored state, and forgets Jobs that no manifest declares", () => {
     const before = new FinishedJobs(clock);
     before.seen(desired(of), live(of, { expires: 0 }));
-    const jobs = new FinishedJobs(clock, before.state);
+    const jobs = new FinishedJobs(clock, before.state());
     expect(jobs.isDone(desired(of))).toBe(true);
 
     jobs.retain(() => false);
 
-    expect(jobs.state).toEqual([]);
+    expect(jobs.state()).toEqual([]);
   });
 });

@@ -205,8 +205,12 @@ export class FinishedJobs {
       for (const job of jobs.values()) if (!isMeant(job)) jobs.delete(job.key);
   }
 
-  /** The state that must survive a restart. */
-  get state(): readonly FinishedJob[] {
-    return [...new Map([...this.#running, ...this.#jobs]).values()].sort((a, b) => (a.key < b.key ? -1 : 1));
+  /**
+   * The state that must survive a restart. While a Job is not desired, no manifest shows which of two records is current. The
+   * one that the other process has stored is then kept, because a follower can miss a short run.
+   */
+  state(isDesired: (key: string) => boolean = () => true): readonly FinishedJob[] {
+    const stored = [...this.#others].filter(([key]) => !isDesired(key));
+    return [...new Map([...this.#running, ...this.#jobs, ...stored]).values()].sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 }
