@@ -25,6 +25,8 @@ export class Beliefs {
    * revision, because that release keeps only the newest `--revisions` revisions.
    */
   mayLackVersions = false;
+  /** The add-ons of which the previous Keelson release has rejected a version. It knew that version only by its objects. */
+  readonly rejectedByPrevious: Set<string> = new Set();
   /**
    * True if the stored revisions were ever lost while the cluster may have differed from the source, for example during a
    * pause. The version that was running then may be missing from the revisions.

@@ -344,7 +344,12 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     weight: 4,
     variants: VALUE_PLACES,
     fits: (addon) => isPackage(addon) && addon.kind === "chart",
-    play: (simulation, addon, { how }) => relayout(simulation, addon, () => ({ values: how as Layout["values"] })),
+    play: async (simulation, addon, { how }) => {
+      // Encryption changes the objects of a version that the previous release has rejected: see docs/guides/upgrading.md.
+      const isMasking = [how, simulation.disturbed.layoutOf(addon).values].includes("encrypted");
+      if (isMasking && simulation.beliefs.rejectedByPrevious.has(addon.id)) return;
+      await relayout(simulation, addon, () => ({ values: how as Layout["values"] }));
+    },
   },
   failover: {
     law: "Writer",

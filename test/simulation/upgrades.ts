@@ -34,6 +34,7 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   // compute different digests for that chart's files, so the files look changed.
   if (how !== "idle" || simulation.beliefs.hasBrokenNeighbour) simulation.beliefs.mayLackVersions = true;
   if (how !== "image") return;
+  simulation.beliefs.rejectedByPrevious.add(addon.id);
   await simulation.settle();
   await change(simulation, source, addon);
   // Keep later steps from returning to a chart version that the previous release has rejected. That release identified
