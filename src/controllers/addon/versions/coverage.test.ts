@@ -124,3 +124,10 @@ it.each([
 
   expect(isDroppedIn([view] as never)({ ...object, manifest } as never)).toBe(isDropped);
 });
+
+it.each(["Namespace", "CustomResourceDefinition"])("never counts a %s as dropped by a package", (kind) => {
+  const view = { name: "db", input: "new", rendered: "old", keys: { files: "new" }, mayDeclare: () => false };
+  const manifest = { ...declared("db/a=1")[0]!.manifest, kind, package: { name: "db" } };
+
+  expect(isDroppedIn([view] as never)({ manifest } as never)).toBe(false);
+});

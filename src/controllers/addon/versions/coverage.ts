@@ -26,12 +26,15 @@ export interface Objects extends Scopes {
 
 /**
  * Returns a test for objects that a package's last render has, but its files no longer name. That can last, because a pinned
- * package is not rendered. A Namespace never counts, because a package has one without naming it.
+ * package is not rendered. Namespaces and CRDs never count: packages often share them, and have them without naming them, for
+ * example in a packed subchart.
  */
 export function isDroppedIn(packages: readonly PackageView[]): (declared: Declared) => boolean {
-  return ({ manifest }) => {
+  return (declared) => {
+    const { manifest } = declared;
+    if (manifest.kind === "Namespace" || isCrd(declared)) return false;
     const view = packages.find(({ name }) => name === manifest.package?.name);
-    if (view?.keys?.files === undefined || view.rendered === view.input || manifest.kind === "Namespace") return false;
+    if (view?.keys?.files === undefined || view.rendered === view.input) return false;
     return view.mayDeclare?.(refOfManifest(manifest)) === false;
   };
 }
