@@ -63,15 +63,13 @@ const NO_DRIFT: readonly DriftedField[] = [];
  * object is unchanged since our last apply (the baseline).
  */
 export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
-  const applied = packageOf(object, given.identity);
-  const of = given.desired?.mode === "Reconcile" ? given.desired.manifest.package : applied;
+  const of = given.desired?.mode === "Reconcile" ? given.desired.manifest.package : packageOf(object, given.identity);
   const context = { ...given, identity: identityFor(given.identity, of !== undefined) };
   const { identity, desired, baseline } = context;
   const entry = entryOf(object, identity.manager, "Apply");
   // An object that is moving into or out of a package still has the entry of the other field manager. That proves ownership
   // too. The record is not built again if the object stops being desired before the move is applied.
-  const proof = entry ?? entryOf(object, identityFor(given.identity, applied !== undefined).manager, "Apply");
-  const record = notCompared(object, proof, context);
+  const record = notCompared(object, entry ?? entryAsApplied(object, given.identity), context);
   if (desired === undefined || desired.mode !== "Reconcile" || context.isPartial === true) return record;
   const expected = (): KubeObject => {
     const tree = treeOnto(object, desired, { identity, isAdopted: record.isAdopted });
@@ -103,6 +101,11 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   fillSoon(record, "drift", () => explainDrift(object, expected(), identity.manager));
   fillSoon(record, "driftPatch", () => driftPatch(object, record.drift, { manifest: desired.manifest, identity }));
   return record;
+}
+
+/** Our Apply entry, under the field manager that fits the live object instead of its manifest. */
+function entryAsApplied(object: KubeObject, identity: SetIdentity): ManagedFieldsEntry | undefined {
+  return entryOf(object, identityFor(identity, packageOf(object, identity) !== undefined).manager, "Apply");
 }
 
 /** Computes a field lazily: on first read, or after the current event has been handled. */
