@@ -17,9 +17,13 @@ function scopesIn(objects: Stored = []): ReadonlyMap<string, boolean> {
   return scopes;
 }
 
+function clusterScopedOf(scopes: ReadonlyMap<string, boolean>): ReadonlySet<string> {
+  return new Set([...scopes].flatMap(([kind, isClusterScoped]) => (isClusterScoped ? kind : [])));
+}
+
 /** The cluster-scoped kinds among these objects. */
 export function clusterScopedIn(objects: Stored): ReadonlySet<string> {
-  return new KnownScopes().learn([objects], new Map());
+  return clusterScopedOf(scopesIn(objects));
 }
 
 /**
@@ -47,7 +51,7 @@ export class KnownScopes {
     for (const { resource } of desired.values())
       if (resource !== undefined) this.#discovered.set(groupKindKey(resource), !resource.namespaced);
     const scopes = new Map([...stored.map(scopesIn), this.#discovered].flatMap((each) => [...each]));
-    const kinds = new Set([...scopes].flatMap(([kind, isClusterScoped]) => (isClusterScoped ? kind : [])));
+    const kinds = clusterScopedOf(scopes);
     if (kinds.size !== before.size || [...kinds].some((kind) => !before.has(kind))) this.#clusterScoped = kinds;
     return this.#clusterScoped;
   }
