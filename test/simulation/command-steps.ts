@@ -146,13 +146,6 @@ function isRemovedAfterRename({ source, disturbed }: Simulation, addon: Addon): 
   return source.addons[addon.id]!.isRemoved === true && disturbed.nameOf(addon) !== addon.id;
 }
 
-/** Whether a package is not installed and its keelson.yaml does not parse. Keelson then knows only its folder's name. */
-function isNameless(simulation: Simulation, addon: Addon): boolean {
-  const { hasTypo } = simulation.source.addons[addon.id]!;
-  const isRenamed = simulation.disturbed.layoutOf(addon).folder !== addon.id;
-  return isPackage(addon) && hasTypo === true && isRenamed && simulation.running(addon) === undefined;
-}
-
 /** Runs one of the commands that the status suggests, as printed. */
 async function followAdvice(simulation: Simulation, addon: Addon, pick: number): Promise<void> {
   if (hasLostName(simulation, addon)) return;
@@ -266,9 +259,8 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     weight: 4,
     isToggle: true,
     play: async (simulation, addon) => {
-      if (!simulation.beliefs.paused.has(addon.id)) {
-        if (!isNameless(simulation, addon)) await order(simulation, addon, "pause", "--for=20d");
-      } else if (!hasLostName(simulation, addon) && !isRemovedAfterRename(simulation, addon))
+      if (!simulation.beliefs.paused.has(addon.id)) await order(simulation, addon, "pause", "--for=20d");
+      else if (!hasLostName(simulation, addon) && !isRemovedAfterRename(simulation, addon))
         await order(simulation, addon, "unpause");
     },
   },
@@ -292,7 +284,7 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
       // Act like a careful user, and read the list of `keelson prune` first. Do not confirm it if it has a warning. Also do
       // not confirm it if it lists `claim` or `settings`, because these objects move between add-ons.
       const lists = await simulation.both((world) => world.keelson(["prune", world.nameOf(addon)]));
-      if (!lists.some(({ out }) => /[/ ](claim|settings)\b|Fix the source first/.test(out)))
+      if (!lists.some(({ out }) => /\/(claim|settings)\b|StorageClass settings\b|Fix the source first/.test(out)))
         await order(simulation, addon, "prune", "--yes");
     },
   },

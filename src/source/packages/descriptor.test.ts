@@ -55,6 +55,18 @@ describe("parseDescriptor", () => {
   });
 
   it.each([
+    ["metadata:\n  name: p\nspec: [", "p"],
+    ["spec:\n\tchart: [\nmetadata: # mine\r\n\r\n# the name\r\n  name: 'p'\r\n", "p"],
+    ["metadata: {name: p}\n<<<<<<< HEAD\nspec: [", "p"],
+    ["metadata:\n  labels:\n    name: p\nspec: [", undefined],
+    ["metadata:\n  name: p\n  labels: [\nspec: {}", undefined],
+    ["metadata:\n  name: p\nspec: [\nmetadata:\n  name: q", undefined],
+    ["metadata:\n  name: Not_A_Name\nspec: [", undefined],
+  ])("reads the name of %j, which has a syntax error, as %s", (text, name) => {
+    expect(parseDescriptor(`apiVersion: keelson.dev/v1alpha1\n${text}`)).toMatchObject({ kind: "invalid", name });
+  });
+
+  it.each([
     ["", "other"],
     ["apiVersion: v1\nkind: ConfigMap\n", "other"],
     ["apiVersion: keelson.dev/v1alpha1\nspec: [", "invalid"],

@@ -87,6 +87,8 @@ export interface DescriptorError {
 const DNS_LABEL = /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?$/;
 /** Matches a `keelson.dev` apiVersion in raw text, to recognise a descriptor that has a syntax error. */
 const GROUP_IN_TEXT = /apiVersion["']?\s*:\s*["']?keelson\.dev\b/i;
+/** Matches the top-level key `metadata`, and the indented, empty and comment lines that follow it. */
+const METADATA_SECTION = /^metadata:.*(?:\r?\n(?:[ \t#].*)?)*/gm;
 
 function label(maxLength: number): v.GenericSchema<string> {
   const message = `must be at most ${maxLength} lower-case letters, digits or "-", and start and end with a letter or digit`;
@@ -234,7 +236,7 @@ function parse(source: string | Uint8Array): ParsedDescriptor {
   const document = documents.find(isMeant);
   if (document === undefined) return { kind: "other" };
   if (document.kind === "fault")
-    return { kind: "invalid", errors: [errorAt(document, document.message)], name: undefined };
+    return { kind: "invalid", errors: [errorAt(document, document.message)], name: nameInText(document.text) };
   const lines = new DocumentLines(document);
   const result = v.safeParse(SCHEMA, document.value, { abortPipeEarly: true });
   const errors = (result.issues ?? []).map(({ path = [], message }) => {
@@ -246,8 +248,22 @@ function parse(source: string | Uint8Array): ParsedDescriptor {
     errors.push(errorAt(other, "a descriptor is one document: move this one to a file in spec.manifests"));
   if (result.success && errors.length === 0)
     return { kind: "valid", descriptor: result.output, lineOf: (path) => lines.ofPath(path) };
-  const name = fieldOf(fieldOf(document.value, "metadata"), "name");
-  return { kind: "invalid", errors, name: v.is(NAME, name) ? name : undefined };
+  return { kind: "invalid", errors, name: nameIn(document.value) };
+}
+
+function nameIn(descriptor: unknown): string | undefined {
+  const name = fieldOf(fieldOf(descriptor, "metadata"), "name");
+  return v.is(NAME, name) ? name : undefined;
+}
+
+/**
+ * The name in a descriptor that has a syntax error, if its `metadata` section parses on its own. The name identifies the
+ * package even if its folder is new or was renamed.
+ */
+function nameInText(text: string): string | undefined {
+  const [section, ...others] = text.match(METADATA_SECTION) ?? [];
+  const [document] = section === undefined || others.length > 0 ? [] : readDocuments(section);
+  return document === undefined || document.kind === "fault" ? undefined : nameIn(document.value);
 }
 
 /**
