@@ -72,33 +72,51 @@ export async function isContradicted(
   const known = new Set([...own, ...pinned, ...(isEarlierHarmless ? earlier : [])]);
   const others = applied.filter((digest) => !known.has(digest));
   if (others.length === 0 || context.revisions === undefined) return others.length > 0;
-  const older = await notYetReplaced({ name, id: renderId(active) }, context.revisions, context.signal);
+  const forms = [active.objects, context.overridden(active.objects)];
+  const older = await notYetReplaced({ name, id: renderId(active), forms }, context.revisions, context.signal);
   return others.some((digest) => !older.has(digest));
 }
 
 /** The part of the revision store that lists revisions and the objects in each. */
 export type RevisionReader = Pick<RevisionStore, "list" | "members">;
 
+/** A package's render, with what identifies it in a revision. */
+interface SoughtRender {
+  readonly name: string;
+  /** Revisions store this id only for charts, and not in earlier Keelson releases. */
+  readonly id: string;
+  /** Its objects, without and with the overrides. */
+  readonly forms: readonly (readonly ManifestObject[])[];
+}
+
 /**
- * The digests of a package's objects in recent revisions. {@link isContradicted} accepts live objects with these digests. A
- * pause or an error can block an update, so such an older version may still have been live when the backup was made.
+ * The digests of a package's objects in the last revision that has `render`, and in those just before it.
+ * {@link isContradicted} accepts live objects with these digests. A pause or an error can block an update, so such an older
+ * version may still have been live when the backup was made.
+ *
+ * Later revisions exist if the package's record was restored from a backup but the history was not. If no revision has the
+ * render, all of them may be later, and the result is empty.
  */
 async function notYetReplaced(
-  { name, id }: { readonly name: string; readonly id: string },
+  { name, id, forms }: SoughtRender,
   store: RevisionReader,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
   const digests = new Set<string>();
+  const versions = forms
+    .map((objects) => objects.filter((each) => isReconciled(each) && !isFromCrds(each)))
+    .filter((objects) => objects.length > 0);
   try {
-    const all = await store.list(signal);
-    // Ignore the revisions after the last one that used the render `id`. Such revisions exist if the package's record was
-    // restored from a backup but the revision history was not.
-    const last = all.findLastIndex(({ renders }) => renders?.[name] === id);
-    for (const { revision, failed, unapplied } of all.slice(0, last < 0 ? undefined : last + 1).toReversed()) {
-      for (const digest of await digestsIn(revision, name, { revisions: store, signal })) digests.add(digest);
-      // Stop at the newest revision that contains the package and was fully applied. The latest revisions may lack the
-      // package, if it was removed and its prune is held.
-      if (digests.size > 0 && failed === 0 && unapplied?.includes(name) !== true) break;
+    let isFound = false;
+    for (const { revision, renders, failed, unapplied } of (await store.list(signal)).toReversed()) {
+      const stored = new Set(await digestsIn(revision, name, { revisions: store, signal }));
+      const named = renders?.[name];
+      isFound ||=
+        named === undefined ? versions.some((own) => own.every(({ digest }) => stored.has(digest))) : named === id;
+      if (!isFound) continue;
+      for (const digest of stored) digests.add(digest);
+      // Stop at the first revision that was fully applied.
+      if (failed === 0 && unapplied?.includes(name) !== true) break;
     }
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
