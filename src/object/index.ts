@@ -80,7 +80,7 @@ export {
   withMaskedLeaves,
   withoutMasks,
 } from "./masked-fields.ts";
-export { memoizeByText } from "./memoize.ts";
+export { haveSameItems, memoizeByText } from "./memoize.ts";
 export { parseObjectHead } from "./object-head.ts";
 export { ParentRepair } from "./parent-repair.ts";
 export { parseReadyWhen, READY_WHEN_ANNOTATION, type ReadyWhen } from "./ready-when.ts";

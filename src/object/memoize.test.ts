@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { memoizeByText } from "./memoize.ts";
+import { haveSameItems, memoizeByText } from "./memoize.ts";
 
 function computedFor(texts: readonly string[], maxCharacters: number): readonly string[] {
   const computed: string[] = [];
@@ -24,4 +24,11 @@ describe("memoizeByText", () => {
   it("does not keep a text that exceeds the limit, or drop others for it", () => {
     expect(computedFor(["a", "large", "large", "a"], 4)).toEqual(["a", "large", "large"]);
   });
+});
+
+it("compares lists by the identity and order of their items", () => {
+  const [a, b] = [{}, {}];
+
+  expect(haveSameItems([a, b], [a, b])).toBe(true);
+  expect([[b, a], [a, {}], [a], [a, b, undefined]].some((other) => haveSameItems([a, b], other))).toBe(false);
 });

@@ -19,3 +19,8 @@ export function memoizeByText<T>(compute: (text: string) => T, maxCharacters: nu
     return result;
   };
 }
+
+/** Whether two lists have identical (`===`) items in the same order. Use it to check that the inputs of a cache are unchanged. */
+export function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
+  return a.length === b.length && a.every((each, at) => each === b[at]);
+}

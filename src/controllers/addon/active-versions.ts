@@ -3,7 +3,7 @@ import type { DesiredInput, Engine } from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import { addonOf } from "../../manifest/index.ts";
-import { equalJson } from "../../object/index.ts";
+import { equalJson, haveSameItems } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { DirectoryEvidence } from "./candidates/directory-evidence.ts";
 import type { AddonSnapshot } from "./candidates/pipeline.ts";
@@ -335,13 +335,9 @@ export class ActiveVersions {
       covers,
       aliases,
     ]);
-    const [inputs, last] = [
-      [this.#directory, objects.source, objects.running, objects.clusterScoped, ...rollbacks],
-      this.#moves,
-    ];
-    if (last?.inputs.length === inputs.length && inputs.every((each, at) => each === last.inputs[at]))
-      return last.moves;
-    this.#moves = { inputs, moves: movesOf(versions, objects) };
+    const inputs = [this.#directory, objects.source, objects.running, objects.clusterScoped, ...rollbacks];
+    if (this.#moves === undefined || !haveSameItems(inputs, this.#moves.inputs))
+      this.#moves = { inputs, moves: movesOf(versions, objects) };
     return this.#moves.moves;
   }
 

@@ -2,7 +2,14 @@ import type { Clock } from "../../../async/index.ts";
 import type { Capabilities } from "../../../history/index.ts";
 import type { ApiResource } from "../../../kube/index.ts";
 import { contentDigest } from "../../../manifest/index.ts";
-import { equalJson, fieldOf, type GroupVersionKind, groupVersionKindOf, parseJson } from "../../../object/index.ts";
+import {
+  equalJson,
+  fieldOf,
+  type GroupVersionKind,
+  groupVersionKindOf,
+  haveSameItems,
+  parseJson,
+} from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 
 /**
@@ -89,9 +96,7 @@ export class CapabilityReader {
     const unavailable = client.discovery.unavailableGroups();
     const [last, at] = [this.#last, this.#clock.monotonic()];
     const isSame =
-      last?.resources.length === resources.length &&
-      equalJson(last.value.unavailable, unavailable) &&
-      last.resources.every((each, index) => each === resources[index]);
+      last !== undefined && haveSameItems(last.resources, resources) && equalJson(last.value.unavailable, unavailable);
     if (isSame && at - last.at < VERSION_EVERY_MS) return last.value;
     const server = parseJson((await client.raw("GET", "/version", { signal })).body);
     const version = /\d+\.\d+/.exec(String(fieldOf(server, "gitVersion")))?.[0] ?? "";

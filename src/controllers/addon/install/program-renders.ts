@@ -3,7 +3,7 @@ import { setTimeout } from "node:timers/promises";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
 import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
-import { MASKED_ANNOTATION } from "../../../object/index.ts";
+import { haveSameItems, MASKED_ANNOTATION } from "../../../object/index.ts";
 import {
   differences,
   firstExpiry,
@@ -197,10 +197,9 @@ export class ProgramRenders {
     // Collect the changes in the new render that are not applied, to report that the chart needs `keelson refresh`. Skip
     // this if the chart calls `lookup`: its output may differ only because `lookup` finds the chart's installed objects.
     const ignored = looksUp ? [] : differences(objects, render.objects).filter((field) => !generated.includes(field));
-    const isSame = objects.length === active.objects.length && objects.every((each, at) => each === active.objects[at]);
     return {
       ...active,
-      objects: isSame ? active.objects : objects,
+      objects: haveSameItems(objects, active.objects) ? active.objects : objects,
       capabilities: render.capabilities,
       needsRefresh: !isAddable || ignored.length > 0,
       // Also hold the package's prunes if the active render may be missing objects because discovery was incomplete.

@@ -1,5 +1,6 @@
 import type { FileWarning, ManifestObject, ManifestSnapshot, Problem } from "../../../manifest/index.ts";
 import { addonOf, buildProblem, namespaceOf } from "../../../manifest/index.ts";
+import { haveSameItems } from "../../../object/index.ts";
 import type { ReadOverrides } from "./last-good.ts";
 import { type MergedObject, mergeObject } from "./merge-object.ts";
 import {
@@ -136,8 +137,7 @@ function cachedMerge(
   cache: MergeCache | undefined,
 ): MergedObject | Problem {
   const known = cache?.get(target);
-  if (known?.overrides.length === overrides.length && overrides.every((each, at) => each === known.overrides[at]))
-    return known.result;
+  if (known !== undefined && haveSameItems(overrides, known.overrides)) return known.result;
   const result = mergeObject(target, overrides);
   cache?.set(target, { overrides, result });
   return result;

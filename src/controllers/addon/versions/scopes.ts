@@ -1,5 +1,5 @@
 import type { DesiredObject } from "../../../engine/index.ts";
-import { groupKindKey, parseRefKey } from "../../../object/index.ts";
+import { groupKindKey, haveSameItems, parseRefKey } from "../../../object/index.ts";
 
 /** Stored objects with the keys that discovery gave them: a revision's contents, or the keys in a pin. */
 type Stored = readonly (string | { readonly key: string })[];
@@ -46,7 +46,7 @@ export class KnownScopes {
     desired: ReadonlyMap<string, Pick<DesiredObject, "resource">>,
   ): ReadonlySet<string> {
     const [inputs, before] = [[desired, ...stored], this.#clusterScoped];
-    if (inputs.length === this.#inputs.length && inputs.every((each, at) => each === this.#inputs[at])) return before;
+    if (haveSameItems(inputs, this.#inputs)) return before;
     this.#inputs = inputs;
     for (const { resource } of desired.values())
       if (resource !== undefined) this.#discovered.set(groupKindKey(resource), !resource.namespaced);
