@@ -21,6 +21,8 @@ interface Comparison {
   readonly before: RevisionSummary | undefined;
   /** The new names of the add-ons that were renamed in between. Default: none. */
   readonly renamed?: ReadonlyMap<string, string> | undefined;
+  /** The objects that only wait for their prune. They are no part of a new version, even if `before` lacks them. */
+  readonly unpruned?: ReadonlySet<string> | undefined;
 }
 
 /** Maximum number of unapplied add-ons in a summary. The summary is an annotation, whose size is limited. */
@@ -42,7 +44,7 @@ export function waitingAddons({ stuck = new Map(), unfinished = [] }: StuckObjec
  */
 export function unappliedAddons(
   objects: StuckObjects,
-  { difference, index, before, renamed }: Comparison,
+  { difference, index, before, renamed, unpruned }: Comparison,
 ): readonly string[] {
   const [{ stuck = new Map<string, string>(), paused = [], isWorkload = () => false }, waiting] = [
     objects,
@@ -52,7 +54,7 @@ export function unappliedAddons(
   const addons = new Set(
     before?.unapplied?.map((addon) => renamed?.get(addon) ?? addon).filter((addon) => waiting.has(addon)),
   );
-  const changed = [...difference.added, ...difference.changed];
+  const changed = [...difference.added, ...difference.changed].filter((key) => unpruned?.has(key) !== true);
   const withStuckWorkload = new Set(
     changed.flatMap((key) => (stuck.has(key) && isWorkload(key) ? stuck.get(key) : [])),
   );
