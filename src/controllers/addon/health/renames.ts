@@ -6,7 +6,7 @@ import { addonOf } from "../../../manifest/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { Control } from "../state/control.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
-import { digestsOf } from "../versions/digests.ts";
+import { plainInputsOf } from "../versions/digests.ts";
 import { runsPods, successorsOf } from "../versions/successors.ts";
 import { rowsByAddon } from "./addon-rows.ts";
 import type { UpgradeFacts } from "./upgrade-facts.ts";
@@ -140,9 +140,9 @@ export class Renames {
 }
 
 /**
- * Detects that an add-on was renamed after an automatic rollback, so that the rejected version stays blocked under the new
- * name. If a new add-on matches the rejected version of a removed add-on, copies the removed add-on's entry in `healthy` to
- * the new name. Call this before choosing the active versions, so that the rejected version is never applied.
+ * Keeps a rejected version blocked after its add-on was renamed. If an add-on has exactly the objects of a removed add-on's
+ * rejected version, the removed add-on becomes one of its former names. An add-on without a healthy version also gets that of
+ * the removed add-on. Call this before choosing the active versions, so that the rejected version is never applied.
  */
 export function followRejected(
   healthy: Map<string, HealthyVersion>,
@@ -150,12 +150,18 @@ export function followRejected(
   directory: AddonSnapshot,
 ): void {
   const { declared } = directory.addons.input;
-  for (const [name, { barred = [] }] of rejected) {
-    const version = barred.length === 0 ? undefined : healthy.get(name);
-    if (version === undefined || declared.some(({ manifest }) => addonOf(manifest) === name)) continue;
-    const added = [...new Set(declared.map(({ manifest }) => addonOf(manifest)))].filter((each) => !healthy.has(each));
-    const addon = added.find((each) => barred.includes(digestsOf(each, directory)?.input ?? ""));
-    if (addon !== undefined) healthy.set(addon, { ...renamed(name, version), storedAs: version.storedAs ?? name });
+  const removed = [...rejected].filter(
+    ([name, { barred = [] }]) => barred.length > 0 && !declared.some(({ manifest }) => addonOf(manifest) === name),
+  );
+  for (const [addon, input] of removed.length === 0 ? [] : plainInputsOf(declared)) {
+    for (const [name] of removed.filter(([, { barred }]) => barred?.includes(input))) {
+      const [own, version] = [healthy.get(addon), healthy.get(name)];
+      const names = own?.formerNames ?? [];
+      if (own === undefined && version !== undefined)
+        healthy.set(addon, { ...renamed(name, version), storedAs: version.storedAs ?? name });
+      if (own !== undefined && ![addon, ...names].some((each) => rejected.get(each)?.rejected.includes(input)))
+        healthy.set(addon, { ...own, formerNames: [...names.slice(0, MAX_FORMER_NAMES - 1), name] });
+    }
   }
 }
 

@@ -63,13 +63,29 @@ function bodiesOf(objects: readonly Declared[], scopes: Scopes): readonly string
 
 /** The {@link versionDigest} of each add-on. */
 export function versionsOf(objects: Iterable<Declared>): ReadonlyMap<string, Digest> {
-  const members = new Map<string, VersionMember[]>();
-  for (const { manifest, mode } of objects) {
-    const own = members.get(addonOf(manifest)) ?? [];
-    members.set(addonOf(manifest), own);
-    own.push({ kind: manifest.kind, mode, digest: manifest.digest });
+  return digestsByAddon(objects, (own) => versionDigest(own.map(memberOf)));
+}
+
+/** The `input` digest (see {@link digestsOf}) of each add-on that is not a package. It does not depend on the add-on's name. */
+export function plainInputsOf(declared: readonly Declared[]): ReadonlyMap<string, Digest> {
+  const plain = declared.filter(({ manifest }) => manifest.package === undefined);
+  return digestsByAddon(plain, plainInputOf);
+}
+
+function plainInputOf(own: readonly Declared[]): Digest {
+  return digestOf(own.map(({ manifest }) => manifest.digest).sort());
+}
+
+function digestsByAddon(
+  objects: Iterable<Declared>,
+  digest: (own: readonly Declared[]) => Digest,
+): ReadonlyMap<string, Digest> {
+  const byAddon = new Map<string, Declared[]>();
+  for (const each of objects) {
+    const addon = addonOf(each.manifest);
+    if (byAddon.get(addon)?.push(each) === undefined) byAddon.set(addon, [each]);
   }
-  return new Map([...members].map(([addon, own]) => [addon, versionDigest(own)]));
+  return new Map([...byAddon].map(([addon, own]) => [addon, digest(own)]));
 }
 
 /**
@@ -116,7 +132,7 @@ export function digestsOf(
   const version = versionDigest(own.map(memberOf));
   // For a package, use digests that leave out the CRDs. The CRDs of a newly rendered version are applied before that
   // version becomes active, so they can change while the active version stays the same.
-  const parts = view === undefined ? own.map(({ manifest }) => manifest.digest).sort() : [view.rendered ?? "", version];
+  const input = view === undefined ? plainInputOf(own) : digestOf([view.rendered ?? "", version]);
   const overridden = own.filter(({ manifest }) => manifest.overridden).map(({ manifest }) => manifest.digest);
   const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);
   const hasMoved = ([each, { isRenamed }]: readonly [Declared, Move]): boolean =>
@@ -129,5 +145,5 @@ export function digestsOf(
     view?.chart === undefined && scopes !== undefined
       ? { members: bodiesOf(own, scopes), moved: bodiesOf(moved, scopes) }
       : undefined;
-  return { input: digestOf(parts), version, key: view?.keys?.rendered, render, objects };
+  return { input, version, key: view?.keys?.rendered, render, objects };
 }
