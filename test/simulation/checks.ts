@@ -53,11 +53,13 @@ function comparableStatus(
   addon: Addon,
   entry: ReturnType<typeof entryOf>,
 ): string {
-  if (entry === undefined) return "not listed";
   const [isPaused, { hasTypo }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
   // Ignore the state if the chart may have lost its values. With the layout `declared`, the values are in a ConfigMap that
   // is itself an add-on, and a rollback of all add-ons may have removed that ConfigMap.
   const mayLackValues = beliefs.isSetPinned && hasDeclaredValues(disturbed.layoutOf(addon));
+  // If the pinned revision does not have the chart either, that error is the only reason to list it.
+  if (entry === undefined || (mayLackValues && disturbed.cluster.effects.running(addon.id) === undefined))
+    return "not listed";
   // Also ignore the state of a rolled-back add-on whose files do not parse. The disturbed run may have renamed its folder,
   // and without readable files Keelson cannot match the new folder to the add-on.
   const isUnknown = mayLackValues || (hasTypo && (beliefs.isPinned(addon.id) || beliefs.isRejected(source, addon.id)));
