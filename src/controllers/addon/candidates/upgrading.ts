@@ -1,7 +1,7 @@
 // One change can both upgrade a package and edit its overrides, for example to drop an override that the new version makes
 // unnecessary. The edited overrides must not reach the old version while the new one waits, is rendered or runs its pre hooks.
 import { throwIfAborted, withTimeout } from "../../../async/index.ts";
-import type { Revision, RevisionStore } from "../../../history/index.ts";
+import type { Revision, RevisionStore, RevisionSummary } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf, treeOf } from "../../../manifest/index.ts";
 import { type FieldChange, fieldDiff } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
@@ -35,7 +35,8 @@ export class EarlierOverrides {
   /** The objects that were last passed to the engine, and the packages that ran from the source's files at that time. */
   #applied: Applied = NOTHING;
   #unrecorded: Unrecorded | undefined;
-  #newest: Revision | undefined;
+  /** By package: the newest revision that has it, or else the newest of all. */
+  #revisions: ReadonlyMap<string, Revision> = new Map();
   /** The objects that the engine has received. A package's `valuesFrom` manifests are read from the engine. */
   #received: readonly ManifestObject[] = [];
 
@@ -45,13 +46,13 @@ export class EarlierOverrides {
 
   /** Forgets what this process has passed to the engine, because another leader may have applied other overrides. */
   restore(unrecorded: Unrecorded | undefined): void {
-    [this.#applied, this.#newest, this.#unrecorded] = [NOTHING, undefined, unrecorded];
+    [this.#applied, this.#revisions, this.#unrecorded] = [NOTHING, new Map(), unrecorded];
   }
 
   /** Remembers the objects that are passed to the engine. `packages` must omit those that run a stored revision. */
   remember(objects: readonly ManifestObject[], packages: readonly PackageView[]): void {
     this.#applied = { objects, packages };
-    if (packages.length > 0 && !packages.some(isUpgrading)) this.#newest = undefined;
+    if (packages.length > 0 && !packages.some(isUpgrading)) this.#revisions = new Map();
   }
 
   /** Call this when the engine has received `objects`. */
@@ -68,8 +69,8 @@ export class EarlierOverrides {
   }
 
   /**
-   * Reads the newest revision, to find the overrides of packages whose upgrade may have begun in another process. Does
-   * nothing if there is no such package. `plain` are the objects of the source's plain files. Rejects only with `Aborted`.
+   * Reads the revisions, to find the overrides of packages whose upgrade may have begun in another process, or that have
+   * returned to the source. Does nothing if there is no such package. `plain` are the objects of the source's plain files. Rejects only with `Aborted`.
    */
   async load(packages: readonly PackageView[], plain: readonly ManifestObject[], signal: AbortSignal): Promise<void> {
     const { revisions } = this.#ports;
@@ -82,9 +83,21 @@ export class EarlierOverrides {
     if (revisions === undefined || !packages.some(isUnknown)) return;
     const within = withTimeout(signal, READ_WITHIN_MS);
     try {
-      const newest = (await revisions.list(within)).at(-1);
-      if (newest?.revision !== this.#newest?.revision)
-        this.#newest = newest && (await revisions.load(newest.revision, within));
+      const loaded = new Map([...this.#revisions.values()].map((each) => [each.revision, each]));
+      const load = async ({ revision }: RevisionSummary): Promise<Revision> => {
+        const found = loaded.get(revision) ?? (await revisions.load(revision, within));
+        loaded.set(revision, found);
+        return found;
+      };
+      const [all, byPackage] = [await revisions.list(within), new Map<string, Revision>()];
+      const summary = all.at(-1);
+      const newest = summary && (await load(summary));
+      for (const view of packages.filter(isUnknown)) {
+        if (newest === undefined) break;
+        const earlier = hasPackage(newest, view) ? undefined : all.findLast((each) => inputIn(each, view));
+        byPackage.set(view.name, earlier === undefined ? newest : await load(earlier));
+      }
+      this.#revisions = byPackage;
     } catch {
       // Fall back to the stored overrides.
       throwIfAborted(signal);
@@ -133,25 +146,36 @@ export class EarlierOverrides {
    * The objects of the package's active render, with the overrides that were last applied to them. The result may also
    * contain objects of other add-ons.
    */
-  #objectsOf({ name, rendered, renderId, chart, keys, objects }: PackageView): readonly ManifestObject[] | undefined {
-    const [before, newest] = [this.#rememberedAs(name), this.#newest];
+  #objectsOf(view: PackageView): readonly ManifestObject[] | undefined {
+    const { name, rendered, renderId, chart, keys, objects } = view;
+    const [before, last] = [this.#rememberedAs(name), this.#revisions.get(name)];
     if (rendered === undefined) return undefined;
     if (before !== undefined)
       return before.rendered === rendered && before.renderId === renderId ? this.#applied.objects : undefined;
-    // If the newest revision lacks the package, it has just returned. The stored overrides do not apply to it then.
-    if (newest?.contents.some(({ manifest }) => manifest.package?.name === name) === false) return undefined;
-    // Prefer the newest revision to the stored overrides, which may have been edited during the upgrade.
+    // If no revision has the package, it has just returned. The stored overrides do not apply to it then.
+    if (last !== undefined && !hasPackage(last, view)) return undefined;
+    // Prefer the revision to the stored overrides, which may have been edited during the upgrade.
     const isRecorded =
-      newest !== undefined &&
-      (chart === undefined || newest.renders?.[name] === renderId) &&
-      (chart === undefined ? newest.otherInputs : newest.inputs)?.[name] === (keys?.rendered ?? "") &&
-      !unrecordedSince(newest.revision, this.#unrecorded).includes(name);
-    return isRecorded ? newest.contents.map(({ manifest }) => manifest) : this.#ports.withStored(objects);
+      last !== undefined &&
+      (chart === undefined || last.renders?.[name] === renderId) &&
+      inputIn(last, view) === (keys?.rendered ?? "") &&
+      !unrecordedSince(last.revision, this.#unrecorded).includes(name);
+    return isRecorded ? last.contents.map(({ manifest }) => manifest) : this.#ports.withStored(objects);
   }
 
+  /** Undefined also if the package had no objects, for example while it was being copied back into the source. */
   #rememberedAs(name: string): PackageView | undefined {
-    return this.#applied.packages.find((each) => each.name === name);
+    return this.#applied.packages.find((each) => each.name === name && each.rendered !== undefined);
   }
+}
+
+function hasPackage({ contents }: Revision, { name }: PackageView): boolean {
+  return contents.some(({ manifest }) => manifest.package?.name === name);
+}
+
+/** The digest of the package's input in a revision. */
+function inputIn({ inputs, otherInputs }: RevisionSummary, { name, chart }: PackageView): string | undefined {
+  return (chart === undefined ? otherInputs : inputs)?.[name];
 }
 
 /** The digests of the package's `valuesFrom` manifests in `objects`. */
