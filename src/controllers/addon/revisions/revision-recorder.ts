@@ -164,7 +164,7 @@ export class RevisionRecorder {
    *
    * `desired` may replace an add-on version that is not in any revision yet. That version is stored first in two cases:
    * - It is a package's render.
-   * - Its revision was due, and was only waiting for another add-on to render.
+   * - An edit or a rollback replaces it while its revision is only waiting for another add-on to render.
    *
    * Other versions are not stored, so that rapid edits of plain manifests do not each create a revision.
    */
@@ -174,8 +174,9 @@ export class RevisionRecorder {
     // A new render is a new version even if its objects are the same, because its hooks may differ.
     const replaced = before === undefined ? [] : replacedRenders(before, next);
     const changed = new Set([...unrecorded.changedBy(desired), ...replaced]);
-    const hasWaited =
-      this.#waitingSince !== undefined && next.directory.filesSequence !== before?.directory.filesSequence;
+    const isRequested =
+      next.directory.filesSequence !== before?.directory.filesSequence || next.cause !== before?.cause;
+    const hasWaited = this.#waitingSince !== undefined && isRequested;
     const isLost = (addon: string): boolean =>
       unrecorded.addons?.has(addon) === true && (hasWaited || replaced.includes(addon));
     if ([...changed].some(isLost)) await this.flush(withTimeout(signal, FLUSH_WITHIN_MS), "replaced").catch(() => {});
