@@ -37,6 +37,8 @@ export class EarlierOverrides {
   #unrecorded: Unrecorded | undefined;
   /** By package: the newest revision that has it, or else the newest of all. */
   #revisions: ReadonlyMap<string, Revision> = new Map();
+  /** The number of the newest revision when `#revisions` were read. */
+  #newest: number | undefined;
   /** The objects that the engine has received. A package's `valuesFrom` manifests are read from the engine. */
   #received: readonly ManifestObject[] = [];
 
@@ -70,7 +72,8 @@ export class EarlierOverrides {
 
   /**
    * Reads the revisions, to find the overrides of packages whose upgrade may have begun in another process, or that have
-   * returned to the source. Does nothing if there is no such package. `plain` are the objects of the source's plain files. Rejects only with `Aborted`.
+   * returned to the source. Does nothing if there is no such package. `plain` are the objects of the source's plain files.
+   * Rejects only with `Aborted`.
    */
   async load(packages: readonly PackageView[], plain: readonly ManifestObject[], signal: AbortSignal): Promise<void> {
     const { revisions } = this.#ports;
@@ -97,7 +100,7 @@ export class EarlierOverrides {
         const earlier = hasPackage(newest, view) ? undefined : all.findLast((each) => inputIn(each, view));
         byPackage.set(view.name, earlier === undefined ? newest : await load(earlier));
       }
-      this.#revisions = byPackage;
+      [this.#revisions, this.#newest] = [byPackage, newest?.revision];
     } catch {
       // Fall back to the stored overrides.
       throwIfAborted(signal);
@@ -159,7 +162,7 @@ export class EarlierOverrides {
       last !== undefined &&
       (chart === undefined || last.renders?.[name] === renderId) &&
       inputIn(last, view) === (keys?.rendered ?? "") &&
-      !unrecordedSince(last.revision, this.#unrecorded).includes(name);
+      !unrecordedSince(this.#newest, this.#unrecorded).includes(name);
     return isRecorded ? last.contents.map(({ manifest }) => manifest) : this.#ports.withStored(objects);
   }
 
