@@ -75,6 +75,9 @@ export class Deletions {
       const isEdited = (source: Source): boolean =>
         addon === "" ? source !== reported.source : source.addons[addon] !== reported.source.addons[addon];
       if (simulation.sources.slice(simulation.sources.lastIndexOf(reported.source)).some(isEdited)) continue;
+      // So may a version that was applied and then rolled back within this step, for example after `keelson refresh`.
+      const versions = simulation.effectsIn(world).filter((each) => each.key === `ConfigMap/${addon}-config`);
+      if (versions.filter((each) => each.what === "updated").length > 1) continue;
       const named = new RegExp(`^Confirmed;.* ${key.replace("/", " (\\S+/)?")}$`, "ms");
       const isConfirmed = reported.outcome !== "stays" && world.prunes.some((out) => named.test(out));
       const message = `${world.name}: ${key} ${reported.outcome} (${reported.rules.join(", ")}), but was deleted`;
