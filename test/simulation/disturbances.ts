@@ -23,17 +23,19 @@ import type { Node, World } from "./world.ts";
 const LAG_ENDS_MS = 21_000;
 const OWN_LEASE = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
 
+const hasUnreadableFile = ({ addons, source }: Simulation): boolean =>
+  addons.some((each) => !isPackage(each) && source.addons[each.id]!.hasTypo);
+
 async function neighbour(simulation: Simulation, how: string, n: number): Promise<void> {
   const { disturbed, machine } = simulation;
   const { neighbours } = disturbed;
   const fresh = Math.floor(machine.now());
-  const { beliefs, source: current, addons } = simulation;
+  const { beliefs, source: current } = simulation;
   const isBroken = ["render", "slow-render", "pre-fails", "pre-hangs"].includes(how);
   // Do not add a broken chart while a manifest file is unreadable or a prune is blocked. An object may then be missing from
   // the source. Keelson assumes that such an object may have moved into any changed add-on, so its deletion would wait for
   // the broken chart. Only the disturbed run has that chart, so the two runs would differ.
-  const isUnreadable = addons.some((each) => !isPackage(each) && current.addons[each.id]!.hasTypo);
-  if (isBroken && (isUnreadable || (await disturbed.status())?.held.objects.length)) return;
+  if (isBroken && (hasUnreadableFile(simulation) || (await disturbed.status())?.held.objects.length)) return;
   if (how === "gone") {
     neighbours.clear();
     beliefs.hasBrokenNeighbour = false;
@@ -302,8 +304,11 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
       world.deliver();
     };
   return async () => {
-    const up = world.nodes.filter(({ isDown }) => !isDown);
-    if (needsRunningLeader(simulation)) return simulation.publish(world);
+    const [up, { beliefs, source }] = [world.nodes.filter(({ isDown }) => !isDown), simulation];
+    // If no daemon sees a change and it is not applied, it holds the objects of an unreadable file: see prune.md.
+    const mayHold =
+      hasUnreadableFile(simulation) && addons.some(({ id }) => beliefs.isHeld(id) || source.addons[id]!.release.flaw);
+    if (mayHold || needsRunningLeader(simulation)) return simulation.publish(world);
     await Promise.all(up.map((node) => world.stop(node)));
     await simulation.publish(world);
     const saved = how === "saved-plan" ? await savePlan(world, machine) : undefined;
