@@ -4,7 +4,7 @@ import { isKeelsonError } from "../../../errors/index.ts";
 import { addonOfEntry, type RevisionStore } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
-import type { Control } from "../state/control.ts";
+import type { Control, Rejections } from "../state/control.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { plainInputsOf } from "../versions/digests.ts";
 import { runsPods, successorsOf } from "../versions/successors.ts";
@@ -140,24 +140,24 @@ export class Renames {
 }
 
 /**
- * Keeps a rejected version blocked after its add-on was renamed. If an add-on has exactly the objects of a removed add-on's
- * rejected version, the removed add-on becomes one of its former names. An add-on without a healthy version also gets that of
- * the removed add-on. Call this before choosing the active versions, so that the rejected version is never applied.
+ * Keeps a rejected version blocked, or resumed, after its add-on was renamed. If an add-on has exactly the objects of a removed
+ * add-on's rejected version, the removed add-on becomes one of its former names. If that version is blocked, an add-on without
+ * a healthy version gets that of the removed add-on.
+ *
+ * Call this before choosing the active versions, so that the rejected version is never applied.
  */
 export function followRejected(
   healthy: Map<string, HealthyVersion>,
-  { rejected = new Map() }: Pick<Control, "rejected">,
+  { rejected = new Map<string, Rejections>() }: Pick<Control, "rejected">,
   directory: AddonSnapshot,
 ): void {
   const { declared } = directory.addons.input;
-  const removed = [...rejected].filter(
-    ([name, { barred = [] }]) => barred.length > 0 && !declared.some(({ manifest }) => addonOf(manifest) === name),
-  );
+  const removed = [...rejected].filter(([name]) => !declared.some(({ manifest }) => addonOf(manifest) === name));
   for (const [addon, input] of removed.length === 0 ? [] : plainInputsOf(declared)) {
-    for (const [name] of removed.filter(([, { barred }]) => barred?.includes(input))) {
+    for (const [name, { barred }] of removed.filter(([, each]) => each.rejected.includes(input))) {
       const [own, version] = [healthy.get(addon), healthy.get(name)];
       const names = own?.formerNames ?? [];
-      if (own === undefined && version !== undefined)
+      if (own === undefined && version !== undefined && barred?.includes(input))
         healthy.set(addon, { ...renamed(name, version), storedAs: version.storedAs ?? name });
       if (own !== undefined && ![addon, ...names].some((each) => rejected.get(each)?.rejected.includes(input)))
         healthy.set(addon, { ...own, formerNames: [...names.slice(0, MAX_FORMER_NAMES - 1), name] });
