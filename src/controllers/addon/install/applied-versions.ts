@@ -73,7 +73,11 @@ export async function isContradicted(
   const others = applied.filter((digest) => !known.has(digest));
   if (others.length === 0 || context.revisions === undefined) return others.length > 0;
   const forms = [active.objects, context.overridden(active.objects)];
-  const older = await notYetReplaced({ name, id: renderId(active), forms }, context.revisions, context.signal);
+  const older = await notYetReplaced(
+    { name, id: renderId(active), input: inputKey(mergedOf(active)), forms },
+    context.revisions,
+    context.signal,
+  );
   return others.some((digest) => !older.has(digest));
 }
 
@@ -85,6 +89,8 @@ interface SoughtRender {
   readonly name: string;
   /** Revisions store this id only for charts, and not in earlier Keelson releases. */
   readonly id: string;
+  /** Revisions store this digest for other packages, but only if the set uses overrides. */
+  readonly input: Digest;
   /** Its objects, without and with the overrides. */
   readonly forms: readonly (readonly ManifestObject[])[];
 }
@@ -98,7 +104,7 @@ interface SoughtRender {
  * render, all of them may be later, and the result is empty.
  */
 async function notYetReplaced(
-  { name, id, forms }: SoughtRender,
+  { name, id, input, forms }: SoughtRender,
   store: RevisionReader,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
@@ -108,11 +114,10 @@ async function notYetReplaced(
     .filter((objects) => objects.length > 0);
   try {
     let isFound = false;
-    for (const { revision, renders, failed, unapplied } of (await store.list(signal)).toReversed()) {
+    for (const { revision, renders, otherInputs, failed, unapplied } of (await store.list(signal)).toReversed()) {
       const stored = new Set(await digestsIn(revision, name, { revisions: store, signal }));
-      const named = renders?.[name];
-      isFound ||=
-        named === undefined ? versions.some((own) => own.every(({ digest }) => stored.has(digest))) : named === id;
+      const hasObjects = versions.some((own) => own.every(({ digest }) => stored.has(digest)));
+      isFound ||= renders?.[name] === undefined ? hasObjects || otherInputs?.[name] === input : renders[name] === id;
       if (!isFound) continue;
       for (const digest of stored) digests.add(digest);
       // Stop at the first revision that was fully applied.
