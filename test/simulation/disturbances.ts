@@ -68,10 +68,10 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
 
 function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) => Partial<Layout>): Promise<void> {
   const { disturbed, machine, source } = simulation;
-  // Change the file layout only while Keelson can recognize the add-on: by its keelson.yaml if it is a package, and
-  // otherwise by its objects. If these are unreadable or missing, a renamed add-on would look like a new one.
+  // Change the file layout only while Keelson can recognize the add-on: by its name if it is a package, and
+  // otherwise by its objects. If those are unreadable or missing, a renamed add-on would look like a new one.
   const { isRemoved, hasTypo } = source.addons[addon.id]!;
-  if (!hasTypo && (isPackage(addon) || !isRemoved))
+  if (isPackage(addon) || !(hasTypo || isRemoved))
     disturbed.layouts.set(addon.id, { ...disturbed.layoutOf(addon), ...change(Math.floor(machine.now() / 1000)) });
   return simulation.publish(disturbed);
 }

@@ -87,8 +87,8 @@ export interface DescriptorError {
 const DNS_LABEL = /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?$/;
 /** Matches a `keelson.dev` apiVersion in raw text, to recognise a descriptor that has a syntax error. */
 const GROUP_IN_TEXT = /apiVersion["']?\s*:\s*["']?keelson\.dev\b/i;
-/** Matches the top-level key `metadata`, and the indented, empty and comment lines that follow it. */
-const METADATA_SECTION = /^metadata:.*(?:\r?\n(?:[ \t#].*)?)*/gm;
+/** Matches the start of each line that is not indented, empty or a comment. */
+const TOP_LEVEL_LINE = /^(?=[^\s#])/m;
 
 function label(maxLength: number): v.GenericSchema<string> {
   const message = `must be at most ${maxLength} lower-case letters, digits or "-", and start and end with a letter or digit`;
@@ -261,7 +261,7 @@ function nameIn(descriptor: unknown): string | undefined {
  * package even if its folder is new or was renamed.
  */
 function nameInText(text: string): string | undefined {
-  const [section, ...others] = text.match(METADATA_SECTION) ?? [];
+  const [section, ...others] = text.split(TOP_LEVEL_LINE).filter((each) => each.startsWith("metadata:"));
   const [document] = section === undefined || others.length > 0 ? [] : readDocuments(section);
   return document === undefined || document.kind === "fault" ? undefined : nameIn(document.value);
 }

@@ -92,6 +92,13 @@ describe("findPackages", () => {
     expect(await find(root)).toMatchObject([failing("q/ is also named p"), failing("p/ is also named p")]);
   });
 
+  it("keeps a package valid beside a copy whose descriptor is invalid", async () => {
+    const root = directory(CHART);
+    writeFiles(join(root, "a"), { "keelson.yaml": "apiVersion: keelson.dev/v1alpha1\nmetadata:\n  name: p\nspec: [" });
+
+    expect(await find(root)).toMatchObject([{ name: undefined }, { kind: "valid", name: "p" }]);
+  });
+
   it("keeps a known package for as long as its folder has files", async () => {
     const known = new Map([["p", "p"]]);
 

@@ -46,6 +46,7 @@ export interface InvalidPackage {
   readonly folder: string;
   readonly input: Digest;
   readonly problems: readonly Problem[];
+  readonly hasInvalidDescriptor?: true;
 }
 
 /** Takes a valid descriptor and its file's bytes. Returns the edited descriptor, or the problems that prevent the edit. */
@@ -73,7 +74,13 @@ export function findPackages(
     const each = packageIn(snapshot, folder, { knownAs: known.get(folder), edit });
     if (each !== undefined) found.push(each);
   }
-  return found.map((each) => withFilesAsInput(withoutTwin(each, found), snapshot));
+  // An invalid descriptor in a new folder does not compete for a name: it may be a copy that is still being edited.
+  const named = found.map((each) =>
+    each.kind === "invalid" && each.hasInvalidDescriptor && !known.has(each.folder) && twinOf(each, found)
+      ? { ...each, name: undefined }
+      : each,
+  );
+  return named.map((each) => withFilesAsInput(withoutTwin(each, named), snapshot));
 }
 
 /**
@@ -99,12 +106,10 @@ function packageIn(
 ): FoundPackage | undefined {
   const file = snapshot.nested?.get(`${folder}/${DESCRIPTOR_FILE}`);
   const parsed = file?.bytes === undefined ? undefined : parseDescriptor(file.bytes);
-  if (parsed?.kind === "invalid")
-    return invalid(
-      folder,
-      knownAs ?? parsed.name,
-      parsed.errors.map((error) => packageProblem(folder, error)),
-    );
+  if (parsed?.kind === "invalid") {
+    const problems = parsed.errors.map((error) => packageProblem(folder, error));
+    return { ...invalid(folder, knownAs ?? parsed.name, problems), hasInvalidDescriptor: true };
+  }
   if (parsed?.kind !== "valid" || file?.bytes === undefined) {
     if (knownAs === undefined || !mayHaveFiles(snapshot, folder)) return undefined;
     const message = describeLostDescriptor(knownAs, snapshot, file);
@@ -254,8 +259,12 @@ function unversioned(realPath: string): string {
   return realPath.replaceAll(/\/\.\.[^/]+(?=\/)/g, "");
 }
 
+function twinOf(found: FoundPackage, all: readonly FoundPackage[]): FoundPackage | undefined {
+  return all.find((other) => other !== found && other.name === found.name);
+}
+
 function withoutTwin(found: FoundPackage, all: readonly FoundPackage[]): FoundPackage {
-  const twin = all.find((other) => other !== found && other.name === found.name);
+  const twin = twinOf(found, all);
   if (twin === undefined || found.kind === "invalid") return found;
   const message = `the package in ${twin.folder}/ is also named ${found.name}: rename or remove one of them`;
   return invalid(found.folder, found.name, [packageProblem(found.folder, { message })]);

@@ -157,7 +157,8 @@ export function inMode(
   );
 }
 
-function movedTo(folder: string, render: Render): Render {
+/** Returns the render with its files in another folder. */
+export function movedTo(folder: string, render: Render): Render {
   if (render.folder === folder) return render;
   const moved = (file: string): string => folder + file.slice(render.folder.length);
   const move = (each: ManifestObject): ManifestObject => ({
