@@ -1,7 +1,7 @@
 import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
 import type { DesiredSet, Engine, Waiting } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
-import type { Journal, RevisionDraft, RevisionStore, RevisionSummary } from "../../../history/index.ts";
+import type { Journal, RevisionDraft, RevisionObject, RevisionStore, RevisionSummary } from "../../../history/index.ts";
 import { layoutDigest, setDigest, waitingAddons, whyIncomplete } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
@@ -50,6 +50,7 @@ interface Contents extends Pick<RevisionDraft, "objects"> {
   readonly desired: DesiredSet;
   readonly decided: Decided;
   readonly incomplete: RevisionSummary["incomplete"];
+  readonly stuck: ReturnType<typeof stuckObjectsOf>;
 }
 
 /**
@@ -203,10 +204,10 @@ export class RevisionRecorder {
   }
 
   /** Whether an add-on that the newest revision lists as unapplied has been applied since. */
-  #hasBeenApplied(): boolean {
+  #hasBeenApplied(stuck?: Contents["stuck"]): boolean {
     const { unapplied = [] } = this.#newest ?? {};
     if (unapplied.length === 0) return false;
-    const waiting = waitingAddons(stuckObjectsOf(this.#ports.engine, this.#hiddenObjects));
+    const waiting = waitingAddons(stuck ?? stuckObjectsOf(this.#ports.engine, this.#hiddenObjects));
     return unapplied.some((addon) => !waiting.has(addon));
   }
 
@@ -223,7 +224,8 @@ export class RevisionRecorder {
   }
 
   async #flush(signal: AbortSignal, { last, isLost }: { last?: LastChance; isLost?: true }): Promise<void> {
-    const [{ desired }, decided] = [this.#ports.engine, this.#ports.enforced()];
+    const { engine } = this.#ports;
+    const [{ desired }, decided] = [engine, this.#ports.enforced()];
     this.#seen = desired;
     // Store no revision if the directory is missing. The desired set then has only the packages' objects, so the revision
     // would lack all other add-ons.
@@ -242,13 +244,17 @@ export class RevisionRecorder {
     // is no need to add the objects that are missing because of errors in the source.
     const isLagging = decided.decisions.of().stage === "lagging";
     const context = { ...this.#ports, found: this.#hiddenObjects, signal };
+    const isHidden = ({ key }: RevisionObject): boolean => hidden.has(key);
+    // Ask the engine before any request. Afterwards, it may be applying the next desired set.
+    let stuck = stuckObjectsOf(engine, this.#hiddenObjects.filter(isHidden));
     const objects = isLagging ? objectsOf(desired) : await withHidden(desired, hidden, context);
-    this.#hiddenObjects = objects.filter(({ key }) => hidden.has(key));
+    this.#hiddenObjects = objects.filter(isHidden);
+    if (hidden.size > 0 && engine.desired === desired) stuck = stuckObjectsOf(engine, this.#hiddenObjects);
     const copied = new Set(this.#hiddenObjects.map(({ key }) => key));
     const lacking = desired.isHeld ? [] : [...hidden].filter((key) => !copied.has(key));
     const { lag } = this.#ports.lag;
     const incomplete = isLagging ? lag?.revision?.incomplete : addonsLacking(lacking, decided, this.#ports);
-    await this.#store({ desired, decided, objects, incomplete }, before === undefined, signal);
+    await this.#store({ desired, decided, objects, incomplete, stuck }, before === undefined, signal);
     const revision = this.newest;
     this.#settled = { desired, hidden: keys, revision };
     this.#waitingSince = undefined;
@@ -268,7 +274,7 @@ export class RevisionRecorder {
     const layout = layoutDigest(objects.map(({ key, manifest }) => [key, addonOf(manifest)]));
     const inputs = packages.map(({ name }) => activeRender(name, decided).input);
     const recorded = [digest, source.digest, layout, ...inputs].join(" ");
-    if (recorded !== this.#recorded || this.#hasBeenApplied())
+    if (recorded !== this.#recorded || this.#hasBeenApplied(contents.stuck))
       await this.#record(contents, { digest, layout, source: source.digest === digest ? undefined : source }, signal);
     this.#recorded = recorded;
   }
@@ -339,11 +345,11 @@ export class RevisionRecorder {
   }
 
   async #record(
-    { desired, decided, objects, incomplete }: Contents,
+    { desired, decided, objects, incomplete, stuck }: Contents,
     digests: Pick<RevisionDraft, "digest" | "layout" | "source">,
     signal: AbortSignal,
   ): Promise<void> {
-    const { store, engine, clock, log, instance, limit, retention, journal, onRevision } = this.#ports;
+    const { store, clock, log, instance, limit, retention, journal, onRevision } = this.#ports;
     journal?.flush();
     const draft = {
       ...describeVersions(desired, decided, { limit, ...(incomplete && { incomplete }) }),
@@ -351,7 +357,7 @@ export class RevisionRecorder {
       objects,
       now: clock.now(),
       instance,
-      ...stuckObjectsOf(engine, this.#hiddenObjects),
+      ...stuck,
       unpruned: unprunedIn(objects, desired, this.#ports.evidence),
       journal: journal?.state.tail,
     };

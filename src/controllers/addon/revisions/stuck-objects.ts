@@ -18,7 +18,7 @@ export function stuckObjectsOf(
       const { desired, live } = engine.object(key) ?? {};
       return desired === undefined || live?.applied === desired.digest ? [] : [[key, addonOf(desired.manifest)]];
     });
-  const plan = engine.plan();
+  const [plan, set] = [engine.plan(), engine.desired];
   const status = engine.status(plan);
   const paused = unapplied(status.paused.map(({ step }) => step.key));
   const outdated = hidden.filter(
@@ -35,7 +35,7 @@ export function stuckObjectsOf(
     paused: paused.map(([key]) => key),
     unfinished: unapplied(plan.steps.map(({ key }) => key)).map(([, addon]) => addon),
     isWorkload(key) {
-      const ref = engine.desired.objects.get(key)?.ref;
+      const ref = set.objects.get(key)?.ref;
       return ref !== undefined && isLongRunning(ref);
     },
   };
