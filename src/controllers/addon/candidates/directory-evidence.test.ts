@@ -40,6 +40,21 @@ describe("DirectoryEvidence", () => {
     expect(evidence.settlesAt()).toBe(clock.monotonic() + 2_000);
   });
 
+  it("takes edits of valuesFrom objects within the settle time for one change", async () => {
+    const { clock, evidence } = fixture();
+    const snapshot = snapshotOf({}, { lastChange: { file: "a.yaml", at: clock.monotonic() } });
+    const [start, began] = [clock.monotonic(), [] as number[]];
+
+    for (const [at, waitMs] of [0, 1_500, 1_500, 5_000, 1_500, 1_500, 2_000].entries()) {
+      await clock.advance(waitMs);
+      const view = { name: "db", input: `${at}`, filesInput: "files", valuesFrom: [{ kind: "Secret", name: "db" }] };
+      evidence.seen(snapshot, { ...desiredAddons(snapshot), packages: [view] as never });
+      began.push(evidence.changeBegan - start);
+    }
+
+    expect(began).toEqual([0, 0, 0, 8_000, 8_000, 8_000, 13_000]);
+  });
+
   it("names a file that has kept the directory changing for five minutes, and forgets it once that stops", async () => {
     const { clock, evidence, change } = fixture();
 

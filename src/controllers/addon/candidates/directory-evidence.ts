@@ -10,6 +10,7 @@ import { isKeelsonError } from "../../../errors/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import type { SourceState } from "../state/saved-state.ts";
+import type { PackageView } from "./package-view.ts";
 import { factsOf, type SourceFacts, type SourceIdentity, type SourceParts } from "./source-facts.ts";
 import { SourceMemory } from "./source-memory.ts";
 
@@ -49,6 +50,9 @@ export class DirectoryEvidence implements RemovalSource {
   #endedAt = Number.NEGATIVE_INFINITY;
   /** The time at which the current burst of changes began. A burst is a series of changes less than `pruneSettleMs` apart. */
   #changingSince = Number.NEGATIVE_INFINITY;
+  /** When a `valuesFrom` object was last edited in the cluster, and when such an edit last began a change. */
+  #values: { editedAt: number; changeBegan: number } = { editedAt: -Infinity, changeBegan: -Infinity };
+  #packages: readonly PackageView[] = [];
   /** Counts the changes to the source. A burst of file edits counts as one change: see `SourceFacts.change`. */
   #change = 0;
   /** The digest of the files of the last desired set. */
@@ -72,6 +76,12 @@ export class DirectoryEvidence implements RemovalSource {
       if (!this.#snapshot?.unsettled.size) this.#change += 1;
     }
     this.#snapshot = snapshot;
+    const [{ packages = [] }, now] = [addons, this.#ports.clock.monotonic()];
+    if (hasOtherClusterValues(this.#packages, packages, snapshot)) {
+      const isNewChange = now >= Math.max(this.settlesAt(), this.#values.editedAt + this.#ports.pruneSettleMs);
+      this.#values = { editedAt: now, changeBegan: isNewChange ? now : this.#values.changeBegan };
+    }
+    this.#packages = packages;
     this.#facts.set(snapshot.sequence, { ...factsOf(snapshot, addons, this.#ports), change: this.#change });
   }
 
@@ -139,7 +149,7 @@ export class DirectoryEvidence implements RemovalSource {
   }
 
   get changeBegan(): number {
-    return this.#changingSince;
+    return Math.max(this.#changingSince, this.#values.changeBegan);
   }
 
   /** Files that are unreadable, empty or partly invalid, and so may declare unknown objects. */
@@ -186,4 +196,17 @@ export class DirectoryEvidence implements RemovalSource {
   state(undesired: Iterable<string>): SourceState {
     return this.#memory.state(undesired);
   }
+}
+
+/** Whether a package has the same files as before, but other values in `valuesFrom` objects that the source does not declare. */
+function hasOtherClusterValues(
+  before: readonly PackageView[],
+  packages: readonly PackageView[],
+  { objects, unsettled }: ManifestSnapshot,
+): boolean {
+  return packages.some(({ name, input, filesInput, valuesFrom = [] }) => {
+    const last = valuesFrom.length === 0 || unsettled.size > 0 ? undefined : before.find((each) => each.name === name);
+    if (last === undefined || last.filesInput !== filesInput || last.input === input) return false;
+    return !valuesFrom.some(({ kind, name }) => objects.some((each) => each.kind === kind && each.name === name));
+  });
 }
