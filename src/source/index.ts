@@ -41,7 +41,7 @@ export { chartValues, withUnsetValues } from "./packages/chart-values.ts";
 export { type ChartVersion, chartOfPackage, chartVersionOf } from "./packages/chart-version.ts";
 export type { Descriptor, PackagePatch } from "./packages/descriptor.ts";
 export { DESCRIPTOR_API_VERSION, parseDescriptor } from "./packages/descriptor.ts";
-export type { DescriptorEditor, FoundPackage, InvalidPackage, ValidPackage } from "./packages/find-packages.ts";
+export type { DescriptorEditor, FoundPackage, ValidPackage } from "./packages/find-packages.ts";
 export { findPackages, isInFolder, packageProblem } from "./packages/find-packages.ts";
 export { hasStrayFiles, mergedInputOf } from "./packages/input-digest.ts";
 export { type InputParts, inputPartsOf, type ValueChange, valueChanges } from "./packages/input-parts.ts";

@@ -62,8 +62,8 @@ describe("parseDescriptor", () => {
     ["metadata:\n  name: p\n  labels: [\nspec: {}", undefined],
     ["metadata:\n  name: p\nspec: [\nmetadata:\n  name: q", undefined],
     ["metadata:\n  name: Not_A_Name\nspec: [", undefined],
-  ])("reads the name of %j, which has a syntax error, as %s", (text, name) => {
-    expect(parseDescriptor(`apiVersion: keelson.dev/v1alpha1\n${text}`)).toMatchObject({ kind: "invalid", name });
+  ])("reads the name of %j, which has a syntax error, as %s", (text, likelyName) => {
+    expect(parseDescriptor(`apiVersion: keelson.dev/v1alpha1\n${text}`)).toMatchObject({ kind: "invalid", likelyName });
   });
 
   it.each([

@@ -73,8 +73,14 @@ export type ParsedDescriptor =
       readonly descriptor: Descriptor;
       readonly lineOf: (path: readonly (string | number)[]) => number;
     }
-  /** `name` is the package's name, if it could be read. */
-  | { readonly kind: "invalid"; readonly errors: readonly DescriptorError[]; readonly name: string | undefined }
+  | {
+      readonly kind: "invalid";
+      readonly errors: readonly DescriptorError[];
+      /** The package's name, if it could be read. */
+      readonly name: string | undefined;
+      /** For a syntax error: the name in the `metadata` section, if that section parses on its own. */
+      readonly likelyName?: string | undefined;
+    }
   /** The file is empty, or is a plain manifest that happens to be named keelson.yaml. */
   | { readonly kind: "other" };
 
@@ -235,8 +241,10 @@ function parse(source: string | Uint8Array): ParsedDescriptor {
   const documents = [...readDocuments(source)];
   const document = documents.find(isMeant);
   if (document === undefined) return { kind: "other" };
-  if (document.kind === "fault")
-    return { kind: "invalid", errors: [errorAt(document, document.message)], name: nameInText(document.text) };
+  if (document.kind === "fault") {
+    const errors = [errorAt(document, document.message)];
+    return { kind: "invalid", errors, name: undefined, likelyName: nameInText(document.text) };
+  }
   const lines = new DocumentLines(document);
   const result = v.safeParse(SCHEMA, document.value, { abortPipeEarly: true });
   const errors = (result.issues ?? []).map(({ path = [], message }) => {
@@ -256,10 +264,6 @@ function nameIn(descriptor: unknown): string | undefined {
   return v.is(NAME, name) ? name : undefined;
 }
 
-/**
- * The name in a descriptor that has a syntax error, if its `metadata` section parses on its own. The name identifies the
- * package even if its folder is new or was renamed.
- */
 function nameInText(text: string): string | undefined {
   const [section, ...others] = text.split(TOP_LEVEL_LINE).filter((each) => each.startsWith("metadata:"));
   const [document] = section === undefined || others.length > 0 ? [] : readDocuments(section);

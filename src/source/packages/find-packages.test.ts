@@ -92,11 +92,12 @@ describe("findPackages", () => {
     expect(await find(root)).toMatchObject([failing("q/ is also named p"), failing("p/ is also named p")]);
   });
 
-  it("keeps a package valid beside a copy whose descriptor is invalid", async () => {
+  it("names a folder whose descriptor has a syntax error, unless it is a copy of an installed package", async () => {
     const root = directory(CHART);
     writeFiles(join(root, "a"), { "keelson.yaml": "apiVersion: keelson.dev/v1alpha1\nmetadata:\n  name: p\nspec: [" });
 
-    expect(await find(root)).toMatchObject([{ name: undefined }, { kind: "valid", name: "p" }]);
+    expect(await find(root, new Map([["p", "p"]]))).toMatchObject([{ name: undefined }, { kind: "valid", name: "p" }]);
+    expect(await find(root, new Map([["former", "p"]]))).toMatchObject([{ name: "p" }, failing("a/ is also named p")]);
   });
 
   it("keeps a known package for as long as its folder has files", async () => {

@@ -46,7 +46,6 @@ export interface InvalidPackage {
   readonly folder: string;
   readonly input: Digest;
   readonly problems: readonly Problem[];
-  readonly hasInvalidDescriptor?: true;
 }
 
 /** Takes a valid descriptor and its file's bytes. Returns the edited descriptor, or the problems that prevent the edit. */
@@ -71,16 +70,10 @@ export function findPackages(
   const found: FoundPackage[] = [];
   for (const folder of [...new Set([...described, ...known.keys()])].sort()) {
     if (found.some((outer) => isInFolder(folder, outer.folder))) continue;
-    const each = packageIn(snapshot, folder, { knownAs: known.get(folder), edit });
+    const each = packageIn(snapshot, folder, { known, edit });
     if (each !== undefined) found.push(each);
   }
-  // An invalid descriptor in a new folder does not compete for a name: it may be a copy that is still being edited.
-  const named = found.map((each) =>
-    each.kind === "invalid" && each.hasInvalidDescriptor && !known.has(each.folder) && twinOf(each, found)
-      ? { ...each, name: undefined }
-      : each,
-  );
-  return named.map((each) => withFilesAsInput(withoutTwin(each, named), snapshot));
+  return found.map((each) => withFilesAsInput(withoutTwin(each, found), snapshot));
 }
 
 /**
@@ -102,13 +95,15 @@ export function isInFolder(path: string, folder: string): boolean {
 function packageIn(
   snapshot: ManifestSnapshot,
   folder: string,
-  { knownAs, edit }: { readonly knownAs: string | undefined; readonly edit: DescriptorEditor },
+  { known, edit }: { readonly known: ReadonlyMap<string, string>; readonly edit: DescriptorEditor },
 ): FoundPackage | undefined {
-  const file = snapshot.nested?.get(`${folder}/${DESCRIPTOR_FILE}`);
+  const [knownAs, file] = [known.get(folder), snapshot.nested?.get(`${folder}/${DESCRIPTOR_FILE}`)];
   const parsed = file?.bytes === undefined ? undefined : parseDescriptor(file.bytes);
   if (parsed?.kind === "invalid") {
+    // A likely name identifies a renamed package. Ignore it in a copy, so that the copy does not fail the original.
+    const isCopy = [...known].some(([other, name]) => name === parsed.likelyName && mayHaveFiles(snapshot, other));
     const problems = parsed.errors.map((error) => packageProblem(folder, error));
-    return { ...invalid(folder, knownAs ?? parsed.name, problems), hasInvalidDescriptor: true };
+    return invalid(folder, knownAs ?? parsed.name ?? (isCopy ? undefined : parsed.likelyName), problems);
   }
   if (parsed?.kind !== "valid" || file?.bytes === undefined) {
     if (knownAs === undefined || !mayHaveFiles(snapshot, folder)) return undefined;
@@ -259,12 +254,8 @@ function unversioned(realPath: string): string {
   return realPath.replaceAll(/\/\.\.[^/]+(?=\/)/g, "");
 }
 
-function twinOf(found: FoundPackage, all: readonly FoundPackage[]): FoundPackage | undefined {
-  return all.find((other) => other !== found && other.name === found.name);
-}
-
 function withoutTwin(found: FoundPackage, all: readonly FoundPackage[]): FoundPackage {
-  const twin = twinOf(found, all);
+  const twin = all.find((other) => other !== found && other.name === found.name);
   if (twin === undefined || found.kind === "invalid") return found;
   const message = `the package in ${twin.folder}/ is also named ${found.name}: rename or remove one of them`;
   return invalid(found.folder, found.name, [packageProblem(found.folder, { message })]);

@@ -1,6 +1,7 @@
 import type { DesiredSet, LastingDoubt } from "../../../engine/index.ts";
 import { describeUnreadable, WAS_EMPTY } from "../../../engine/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
+import { isDescriptorPath } from "../../../source/index.ts";
 import { SAME_SOURCE } from "../state/saved-state.ts";
 import { type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";
 
@@ -133,7 +134,7 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
 
 /**
  * Finds the files that had an error and are now empty. What they were meant to declare is still unknown, so they count as
- * unreadable until they have content or are removed.
+ * unreadable until they have content or are removed. So does an empty descriptor, because its folder may be any package.
  */
 function emptiedDoubts({ facts, before, set }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
   return [...facts.blank].flatMap((file) => {
@@ -143,6 +144,8 @@ function emptiedDoubts({ facts, before, set }: Seen, note: Note): readonly (Doub
     // An invalid document has protected the object that it named, whenever that was removed. So its doubt begins now.
     if (began.length === 0 && [...before.keys()].some((what) => what.startsWith(`unresolved ${file} `)))
       began.push(set);
+    // The same goes for a descriptor, whose package has kept its objects for as long as the error left it a name.
+    if (isDescriptorPath(file)) began.push(before.get(prefix) ?? set);
     return began.length === 0 ? [] : { file, ...blankDoubt(file, note(prefix, Math.max(...began))) };
   });
 }

@@ -99,6 +99,18 @@ describe("an object that is removed while its file is renamed", () => {
 
 describe("an object that is missing", () => {
   it.each([
+    ["db/keelson.yaml", true],
+    ["db/other.yaml", false],
+  ])("is protected if %s has become empty: %s", async (file, isProtected) => {
+    const story = await begun();
+    await story.declare(rest, { blank: new Set([file]) });
+    story.restart(DNS);
+    await story.declare(rest, { blank: new Set([file]) });
+
+    expect(story.memory.doubtOf(dns) !== undefined).toBe(isProtected);
+  });
+
+  it.each([
     ["its file was removed", rest],
     ["its document was taken out", { ...whole, "dns.yaml": manifest("Service", "dns2") }],
     [

@@ -214,10 +214,10 @@ export class Installer {
 
   async #execute(step: PackageStep, term: Term): Promise<void> {
     const record = this.#record;
-    const [{ active }, found] = [record, "found" in step ? step.found : undefined];
+    const { active } = record;
     const context = { ports: this.#ports, term, isPlan: this.#isPlanned };
     const save = (changed: PackageRecord | undefined): Promise<void> =>
-      this.#save(changed && found?.kind === "valid" ? keepingAlias(changed, found) : changed, term);
+      this.#save(changed && "found" in step ? keepingAlias(changed, step.found) : changed, term);
     switch (step.kind) {
       case "render":
         return save(this.#valid(this.#preview)?.record ?? (await renderedRecord(record, step.found, context)));

@@ -4,7 +4,7 @@ import { KeelsonError } from "../../../errors/index.ts";
 import { type PackageRecord, type Render, type RenderStore, SECRETS } from "../../../history/index.ts";
 import { parseRefKey } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import { type InvalidPackage, renderManifests } from "../../../source/index.ts";
+import { renderManifests } from "../../../source/index.ts";
 import {
   compareInput,
   displacedRender,
@@ -22,7 +22,7 @@ import { continuingNext, continuingWith, isSameRender } from "./kept-versions.ts
 import { hasLostNamespace, isRefreshed, returnedTo, returnsToChosen, type Situation } from "./next-step.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import type { ProgramRenders } from "./program-renders.ts";
-import { type AliasedPackage, detailsOf, movedTo, needsMasking, synced } from "./record-sync.ts";
+import { type AliasedPackage, detailsOf, needsMasking, synced } from "./record-sync.ts";
 import { latestOf, withRender } from "./records.ts";
 import type { TakeOverContext } from "./take-over.ts";
 import { locate, mapInParallel } from "./take-over-managers.ts";
@@ -44,16 +44,12 @@ interface ChangeContext extends Pick<TakeOverContext, "isReinstalled"> {
   readonly isPlan: boolean;
 }
 
-/** Updates a record for a change that needs no render. Of an invalid package, only the folder is used. */
+/** Updates a record for a change that needs no render. */
 export async function syncedRecord(
   record: PackageRecord,
-  found: AliasedPackage | InvalidPackage,
+  found: AliasedPackage,
   { ports, term }: ChangeContext,
 ): Promise<PackageRecord> {
-  if (found.kind === "invalid") {
-    const [active, next] = [record.active, record.next].map((render) => render && movedTo(found.folder, render));
-    return { ...record, active, next };
-  }
   const sync = async (render: Render | undefined): Promise<Render | undefined> =>
     synced(
       render && needsMasking(render, found) ? await (await ports.programs()).masked(render, found, term) : render,

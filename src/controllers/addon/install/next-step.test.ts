@@ -50,8 +50,6 @@ const ROWS: readonly Row[] = [
   { name: "a refresh is followed once", requests: { refresh: 5 }, record: { refreshed: 5 } },
   { name: "a retry without a failure renders nothing", requests: { retry: 5 } },
   { name: "invalid files keep the active render", found: INVALID },
-  { name: "but their new folder is stored", found: { ...INVALID, folder: "10-db" }, isListed: false, step: "sync" },
-  { name: "once it is complete", found: { ...INVALID, folder: "10-db" }, isListed: false, isBeingWritten: true },
   { name: "files that are being written wait", found: files("2"), isBeingWritten: true },
   { name: "a pinned or lagging package renders nothing", found: files("2"), isFollowing: false },
   { name: "a comment only updates the record", found: files("1", { legacyInput: "other" }), step: "sync" },

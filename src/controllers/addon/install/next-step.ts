@@ -1,6 +1,6 @@
 import type { Capabilities, EarlierRender, HookRun, PackageRecord, Revision } from "../../../history/index.ts";
 import type { Digest } from "../../../object/index.ts";
-import type { FoundPackage, InvalidPackage } from "../../../source/index.ts";
+import type { FoundPackage } from "../../../source/index.ts";
 import type { PackageRequests } from "../state/control.ts";
 import { inputKey } from "../versions/digests.ts";
 import { isOutdated } from "./capabilities.ts";
@@ -49,7 +49,7 @@ export interface Situation {
   readonly isPaused: boolean;
   /** True if the step `return` has checked the earlier renders of these files, and none of them still runs. */
   readonly cannotReturn?: boolean;
-  /** True if the status ConfigMap lists the package with a folder that has a package of its name. */
+  /** True if the status ConfigMap lists the package with its current folder. */
   readonly isListed: boolean;
   readonly requests: PackageRequests;
   /** The uid of the package's Namespace, if the engine knows it. */
@@ -66,8 +66,7 @@ export type PackageStep =
    * `render`: a user changed the package. `rerender`: the cluster's version or APIs changed. `sync`: the change needs no
    * render. `return`: see {@link mayReturn}.
    */
-  | { readonly kind: "render" | "rerender" | "return"; readonly found: AliasedPackage }
-  | { readonly kind: "sync"; readonly found: AliasedPackage | InvalidPackage }
+  | { readonly kind: "render" | "rerender" | "sync" | "return"; readonly found: AliasedPackage }
   | { readonly kind: "hook"; readonly run: HookRun }
   | { readonly kind: "verify" | "migrate" | "orphan" | "uninstall" | "mark-uninstalled" | "forget" };
 
@@ -88,7 +87,7 @@ export function nextStep(record: PackageRecord, situation: Situation, live: Live
   // skips the rest.
   if (run !== undefined && (isSuperseded(record, situation) || isDue(record, situation, live)))
     return { kind: "hook", run };
-  return found.kind === "valid" ? renderStep(record, found, situation) : folderStep(record, situation);
+  return found.kind === "valid" ? renderStep(record, found, situation) : undefined;
 }
 
 /**
@@ -104,11 +103,9 @@ function pinnedStep(record: PackageRecord, situation: Situation): PackageStep | 
  * If a package has moved to another folder but cannot be rendered now, returns a step that only stores the new folder. This
  * cannot wait: if `keelson.yaml` later becomes unreadable, only the stored folder identifies the package.
  */
-export function folderStep(record: PackageRecord, situation: Situation): PackageStep | undefined {
-  const { found, isListed, isBeingWritten } = situation;
-  const isMoved = found !== undefined && !isListed && record.isMigrating !== true && latestOf(record) !== undefined;
-  if (!isMoved || isUnmanaged(found) || (found.kind === "invalid" && isBeingWritten)) return undefined;
-  return { kind: "sync", found };
+export function folderStep(record: PackageRecord, { found, isListed }: Situation): PackageStep | undefined {
+  const isMoved = !isListed && record.isMigrating !== true && latestOf(record) !== undefined;
+  return isMoved && found?.kind === "valid" && !isUnmanaged(found) ? { kind: "sync", found } : undefined;
 }
 
 function renderStep(record: PackageRecord, found: AliasedPackage, situation: Situation): PackageStep | undefined {

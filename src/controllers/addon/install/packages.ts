@@ -385,7 +385,7 @@ export class Packages {
       isPaused: this.#ports.live.isPaused(name),
       cannotReturn: noReturnTo === found?.input,
       ...(found?.kind === "valid" && this.#ports.awaitedBy(found)),
-      isListed: this.#found.some((each) => each.name === name && each.folder === this.#folders.all.get(name)),
+      isListed: found !== undefined && this.#folders.all.get(name) === found.folder,
       requests: this.#requests?.get(name) ?? {},
       namespaceUid: namespace && this.#ports.live.namespaceUid(namespace),
       capabilities: this.capabilities.settled,

@@ -157,8 +157,7 @@ export function inMode(
   );
 }
 
-/** Returns the render with its files in another folder. */
-export function movedTo(folder: string, render: Render): Render {
+function movedTo(folder: string, render: Render): Render {
   if (render.folder === folder) return render;
   const moved = (file: string): string => folder + file.slice(render.folder.length);
   const move = (each: ManifestObject): ManifestObject => ({
