@@ -10,7 +10,7 @@ import { isKeelsonError } from "../../../errors/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import type { SourceState } from "../state/saved-state.ts";
-import type { PackageView } from "./package-view.ts";
+import { type PackageView, valuesIn } from "./package-view.ts";
 import { factsOf, type SourceFacts, type SourceIdentity, type SourceParts } from "./source-facts.ts";
 import { SourceMemory } from "./source-memory.ts";
 
@@ -204,9 +204,10 @@ function hasOtherClusterValues(
   packages: readonly PackageView[],
   { objects, unsettled }: ManifestSnapshot,
 ): boolean {
-  return packages.some(({ name, input, filesInput, valuesFrom = [] }) => {
+  return packages.some((view) => {
+    const { name, input, filesInput, valuesFrom = [] } = view;
     const last = valuesFrom.length === 0 || unsettled.size > 0 ? undefined : before.find((each) => each.name === name);
     if (last === undefined || last.filesInput !== filesInput || last.input === input) return false;
-    return !valuesFrom.some(({ kind, name }) => objects.some((each) => each.kind === kind && each.name === name));
+    return valuesIn(objects, view).length === 0;
   });
 }

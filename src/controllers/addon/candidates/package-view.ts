@@ -1,3 +1,4 @@
+import type { ManifestObject } from "../../../manifest/index.ts";
 import type { Digest, ObjectRef } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import type { PackageContent } from "../../../source/index.ts";
@@ -89,4 +90,11 @@ export interface PackageView extends PackageContent {
   readonly nextChart?: ChartVersion | undefined;
   /** The earliest expiry time of the package's certificates, in milliseconds since the epoch. */
   readonly expiresAt?: number | undefined;
+}
+
+/** The digests of the package's `valuesFrom` manifests in `objects`. */
+export function valuesIn(objects: readonly ManifestObject[], { valuesFrom = [] }: PackageView): readonly string[] {
+  return valuesFrom.flatMap(({ kind, name }) =>
+    objects.filter((each) => each.name === name && each.kind === kind).map(({ digest }) => digest),
+  );
 }

@@ -6,7 +6,7 @@ import { type ManifestObject, namespaceOf, treeOf } from "../../../manifest/inde
 import { type FieldChange, fieldDiff } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
-import type { PackageView } from "./package-view.ts";
+import { type PackageView, valuesIn } from "./package-view.ts";
 
 /** The dependencies of {@link EarlierOverrides}. */
 export interface EarlierOverridesPorts {
@@ -179,13 +179,6 @@ function hasPackage({ contents }: Revision, { name }: PackageView): boolean {
 /** The digest of the package's input in a revision. */
 function inputIn({ inputs, otherInputs }: RevisionSummary, { name, chart }: PackageView): string | undefined {
   return (chart === undefined ? otherInputs : inputs)?.[name];
-}
-
-/** The digests of the package's `valuesFrom` manifests in `objects`. */
-function valuesIn(objects: readonly ManifestObject[], { valuesFrom = [] }: PackageView): readonly string[] {
-  return valuesFrom.flatMap(({ kind, name }) =>
-    objects.filter((each) => each.name === name && each.kind === kind).map(({ digest }) => digest),
-  );
 }
 
 function isUpgrading({ rendered, input, state }: PackageView): boolean {
