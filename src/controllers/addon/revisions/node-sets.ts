@@ -124,8 +124,13 @@ export class NodeSets {
     const former = isEntryValid ? await lagWith(entry) : undefined;
     const compared = noted.size === 0 ? [] : revisions;
     const digest = former ? entry : await this.#standsFor({ ...snapshot, desired, own: same }, compared, signal);
-    await this.#note({ digest, filesSequence: snapshot.filesSequence, files, isActive: false }, signal);
-    return former ?? lagWith(digest);
+    const lag = former ?? (await lagWith(digest));
+    // Record an older digest only if this node lags. Otherwise a node that is really outdated could find no newer one.
+    await this.#note(
+      { digest: lag ? digest : same, filesSequence: snapshot.filesSequence, files, isActive: false },
+      signal,
+    );
+    return lag;
   }
 
   /**
