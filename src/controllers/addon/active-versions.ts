@@ -288,6 +288,7 @@ export class ActiveVersions {
     const { records, lag, isSettled } = this.#ports;
     const facts = { lag: lag.lag, isSettled: isSettled() };
     const packages = new Set(directory.packages.map(({ name }) => name));
+    const arrived = new Set(directory.packages.flatMap(({ name, isArriving }) => (isArriving ? [] : name)));
     const installed = this.#ports.installed();
     const names = new Set([
       "",
@@ -309,7 +310,7 @@ export class ActiveVersions {
     const moves = this.#movesOf(new Map(rolledBack), objects);
     const decided = new Map(
       all.map(([addon, record]) => {
-        const away = packages.has(addon) ? undefined : installed.get(addon);
+        const away = arrived.has(addon) ? undefined : installed.get(addon);
         const isAway = record.active.kind === "revision" && away !== undefined;
         return [addon, decide(record, { ...candidateOf(record, directory, moves, objects), ...away, isAway }, facts)];
       }),

@@ -73,6 +73,8 @@ export interface PackageView extends PackageContent {
   readonly isReplaced?: boolean | undefined;
   /** True if the package was uninstalled, so any remaining objects are leftovers. */
   readonly isUninstalled?: boolean | undefined;
+  /** True if the package has just been added or has returned, and may still be incomplete. It has no objects meanwhile. */
+  readonly isArriving?: boolean | undefined;
   /** True if the package's objects already exist in the cluster, and still belong to another manager. */
   readonly isTakingOver?: boolean | undefined;
   /** Identifies the sequence of Helm hooks that may start once this view's objects are applied. See `stageOf`. */

@@ -14,7 +14,7 @@ interface Seen {
   readonly settlesAt: number;
   /** The package has not changed since the process started. */
   readonly isInitial: boolean;
-  /** See {@link ChangingPackages.isArriving}. */
+  /** See {@link ChangingPackages.check}. */
   readonly isArriving: boolean;
 }
 
@@ -46,9 +46,22 @@ export class ChangingPackages {
     this.#seen = new Map(packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, this.#next(each)]])));
   }
 
-  /** Whether a package has just been added to the directory, or has returned to it, and its files are still being written. */
-  isArriving(name: string): boolean {
-    return this.#seen?.get(name)?.isArriving === true;
+  /**
+   * Whether a package may still be incomplete (see {@link isBeingWritten}), and whether it is arriving. It is arriving if it
+   * has just been added to the directory or has returned to it, and its files are still being written. After a rollback, a
+   * package that matches its last `render` is arriving for the whole wait.
+   */
+  check(
+    found: FoundPackage,
+    render: RenderDetails | undefined,
+    isRolledBack: boolean,
+  ): { readonly isBeingWritten: boolean; readonly isArriving: boolean } {
+    const isBeingWritten = this.isBeingWritten(found, render, isRolledBack);
+    const seen = this.#seen?.get(found.name ?? "");
+    if (seen?.isArriving !== true) return { isBeingWritten, isArriving: false };
+    const isArriving = isBeingWritten && (render?.input === found.input || this.#hasUnsettledFiles(found));
+    this.#seen?.set(found.name ?? "", { ...seen, isArriving });
+    return { isBeingWritten, isArriving };
   }
 
   /**
@@ -83,8 +96,8 @@ export class ChangingPackages {
     const before = this.#seen?.get(found.name ?? "");
     const [content, files] = found.kind === "valid" ? [found.legacyInput, found.tree?.size] : [found.input, undefined];
     const isInitial = this.#seen === undefined;
-    const isArriving = (before?.isArriving ?? !isInitial) && this.#hasUnsettledFiles(found);
-    if (before?.content === content) return { ...before, isArriving };
+    const isArriving = before?.isArriving ?? !isInitial;
+    if (before?.content === content) return before;
     return { content, files, settlesAt: this.#clock.monotonic() + this.#settleMs, isInitial, isArriving };
   }
 

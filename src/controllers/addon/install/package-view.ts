@@ -92,6 +92,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     stage: run && stageOf(run),
     isTakingOver: isTakingOver || undefined,
     isUninstalled: record.isUninstalled,
+    isArriving: situation.isArriving || undefined,
     isReplaced: isReplaced(state),
     isPaused: situation.isPaused && isFromProgram(record.active),
     hook: startedHook(record),

@@ -376,10 +376,8 @@ export class Packages {
       ...version,
       running: version.running && withRenderId(version.running, record),
       found,
-      isBeingWritten:
-        found !== undefined &&
-        this.#changing.isBeingWritten(found, record && latestOf(record), version.running !== undefined),
-      isArriving: this.#changing.isArriving(name),
+      isBeingWritten: false,
+      ...(found && this.#changing.check(found, record && latestOf(record), version.running !== undefined)),
       isRemoved: found === undefined && this.#ports.isRemoved(name),
       hasSuccessor: found === undefined && this.#ports.live.haveWorkloadsMoved(name, record?.active?.objects),
       isPaused: this.#ports.live.isPaused(name),

@@ -63,7 +63,7 @@ export interface Candidate {
    * are invalid, or fail to render.
    */
   readonly keys?: readonly (Digest | undefined)[];
-  /** The package is missing from the source but is not uninstalled yet, so it may return. */
+  /** The package is missing from the source, or is returning to it and may be incomplete. It is not uninstalled yet. */
   readonly isAway?: boolean | undefined;
   /** True if the rolled-back add-on has become a package with another name, which changes all of its digests. */
   readonly isRepackaged?: boolean;
@@ -187,7 +187,7 @@ export function decide(record: AddonRecord, candidate: Candidate, facts: Facts):
   }
   const refusal = { action: "pin", stage: "rolled-back", reason: "this version was rolled back before" } as const;
   if (isRefused) return { version: active, ...refusal };
-  if (!isReady) return { version: active, stage, reason };
+  if (!isReady) return { version: versionMeanwhile(active, candidate), stage, reason };
   // Keep a revision that is still active, because it also covers the objects of an add-on that was renamed.
   if (isRejected && record.healthy !== undefined)
     return { version: active.kind === "revision" ? active : UNKNOWN, ...refusal };
@@ -213,6 +213,15 @@ export function overrule(
       ? UNKNOWN
       : { kind: "revision", revision: lag.revision, isAutomatic: false };
   return { version: pin?.version ?? newest, stage: "lagging", reason: lag.reason };
+}
+
+/**
+ * The version to reconcile until the source's version is ready. A removed package that returns has no objects until it is
+ * complete. Declaring those of its active revision would end their need for a confirmation, which neither a plan nor a
+ * leader that starts a moment later would do.
+ */
+function versionMeanwhile(active: Version, { isAway, stage, isPaused }: Candidate): Version {
+  return isAway === true && stage === "rendering" && isPaused !== true ? SOURCE : active;
 }
 
 /** What must happen before an automatic rollback ends. */
