@@ -87,6 +87,8 @@ export interface PackageView extends PackageContent {
    * - The files were reverted to those of an earlier render, and Keelson has yet to check which render runs.
    */
   readonly yieldsUntil?: number | undefined;
+  /** True for valid release manifests, which need neither Helm nor kustomize. */
+  readonly rendersAtOnce?: boolean;
   readonly chart?: ChartVersion | undefined;
   /** The chart version that is not active yet, because it waits for its `pre-*` hooks or has not been rendered. */
   readonly nextChart?: ChartVersion | undefined;

@@ -1,5 +1,5 @@
 // Suspends writes for reasons other than a valid pause.
-import { type PausedUntil, UNTIL_RESUMED } from "../../../engine/index.ts";
+import { type PausedUntil, UNTIL_PACKAGE_PROCEEDS, UNTIL_RESUMED } from "../../../engine/index.ts";
 import type { RevisionStore } from "../../../history/index.ts";
 import { refKey } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
@@ -50,12 +50,19 @@ export function suspendedByUnknownVersions(decisions: Decisions): PausedUntil | 
  *
  * The package's Namespace and `crds/` folder are still applied, because the hooks need them. CRDs outside `crds/` are not
  * applied, because the hooks may upgrade them.
+ *
+ * Writes to release manifests are also suspended for the moment in which they replace a revision. If the rollback was made
+ * during a pause, that revision has never been applied.
  */
 export function suspendedByHooks(...all: readonly (Decided | undefined)[]): PausedUntil | undefined {
   const ends = new Map<string | undefined, number>();
   for (const { directory, decisions } of all.filter((each) => each !== undefined))
-    for (const { name, yieldsUntil } of directory.packages)
-      if (yieldsUntil !== undefined && decisions.of(name).stage !== "pinned") ends.set(name, yieldsUntil);
+    for (const { name, yieldsUntil, rendersAtOnce } of directory.packages) {
+      const { stage, version } = decisions.of(name);
+      const isLeaving = rendersAtOnce === true && stage === "rendering" && version.kind === "revision";
+      const end = isLeaving ? UNTIL_PACKAGE_PROCEEDS : yieldsUntil;
+      if (end !== undefined && stage !== "pinned") ends.set(name, end);
+    }
   if (ends.size === 0) return undefined;
   return ({ kind }, file = "", of) =>
     of?.digest === undefined || isFromCrds({ origin: { file } }) || kind === "Namespace"

@@ -97,6 +97,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     isPaused: situation.isPaused && isFromProgram(record.active),
     hook: startedHook(record),
     yieldsUntil: yieldsUntil(state),
+    rendersAtOnce: rendersAtOnce(found),
     chart: (active ?? record.next)?.chart,
     nextChart: (active && record.next?.chart) ?? (active?.input === input ? undefined : chartOfPackage(found)),
     annotations: found.kind === "valid" ? found.annotations : undefined,
@@ -126,6 +127,10 @@ function pendingObjectsOf(
     isGrowing: mayGrow(found, stored),
     mayDeclare: (ref) => mayDeclare(found, stored, ref),
   };
+}
+
+function rendersAtOnce(found: FoundPackage): boolean {
+  return found.kind === "valid" && found.tree === undefined;
 }
 
 function keysOf(found: FoundPackage, active: Render | undefined): NonNullable<PackageView["keys"]> {
