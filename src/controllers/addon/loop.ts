@@ -135,7 +135,8 @@ export class AddonLoop {
     if (fields.faults === "") changeLog.clear("control");
     else changeLog.report({ key: "control", level: "error", message: "{configMap}: {faults}", fields });
     pauses.suspend("invalid", suspendedByInvalidPauses(control));
-    pauses.set(control.pauses);
+    // End pauses only once the engine has the active versions, because a rollback or resume may have arrived with this update.
+    const endPauses = pauses.extend(control.pauses);
     for (const [addon, { retry }] of control.packages ?? [])
       if (retry !== this.parts.records.control.packages?.get(addon)?.retry) engine.retry(addon);
     packages.onControl(control);
@@ -145,6 +146,7 @@ export class AddonLoop {
     if (isNewImport && control.suspended !== undefined) pauses.suspend("import", () => UNTIL_RESUMED);
     const active = stored === undefined ? undefined : activeRevisionsOf(stored ?? undefined);
     await versions.onControl(control, active, wereIgnored(stored ?? undefined) ? [] : active);
+    endPauses();
     await this.parts.pipeline.onEnvironment(control.environment, this.#signal);
     // Update the packages, because a new or removed pin changes whether a package may be rendered.
     await this.parts.pipeline.update();

@@ -53,6 +53,18 @@ describe("Pauses", () => {
     expect(changes).toEqual(["began object", "ended object"]);
   });
 
+  it("begin at once with `extend`, but end only when the newest update says so", () => {
+    const { changes, pauses, pause } = fixture();
+    pauses.set([pause(OBJECT, 1_000)]);
+
+    const [older, newer] = [pauses.extend([]), pauses.extend([pause(FILE, 1_000)])];
+    older();
+    expect(changes).toEqual(["began object", "began file"]);
+    newer();
+
+    expect(changes).toEqual(["began object", "began file", "ended object"]);
+  });
+
   it("log nothing for an unchanged pause", () => {
     const { changes, pauses, pause } = fixture();
     const same = pause(OBJECT, 1_000);

@@ -32,6 +32,8 @@ export class Pauses {
   readonly #ports: PausesPorts;
   #pauses: ReadonlyMap<string, Pause> = new Map();
   #cancel: (() => void) | undefined;
+  /** The argument of the last call of {@link extend}. */
+  #requested: readonly Pause[] | undefined;
   readonly #suspensions: Map<string, PausedUntil | undefined> = new Map();
 
   constructor(ports: PausesPorts) {
@@ -46,6 +48,15 @@ export class Pauses {
         ? pause
         : currentTargets(pause, engine.desired.objects.values()).map((target) => ({ ...pause, target })),
     );
+  }
+
+  /** Begins these pauses now. The returned function ends all others, unless this method was called again meanwhile. */
+  extend(requested: readonly Pause[]): () => void {
+    this.#requested = requested;
+    this.set([...this.#pauses.values(), ...requested]);
+    return () => {
+      if (this.#requested === requested) this.set(requested);
+    };
   }
 
   /** Replaces the pauses with those that users have requested. Ignores pauses that have expired. */
