@@ -79,8 +79,9 @@ export class EarlierOverrides {
     const { revisions } = this.#ports;
     const declaresValuesOf = (view: PackageView): boolean =>
       [plain, ...packages.map(({ objects }) => objects)].some((objects) => valuesIn(objects, view).length > 0);
+    // A render that was restored from a backup counts as a take-over, and is hidden until it is verified.
     const isUnknown = (view: PackageView): boolean =>
-      view.rendered !== undefined &&
+      (view.rendered !== undefined || view.isTakingOver === true) &&
       this.#rememberedAs(view.name) === undefined &&
       (isUpgrading(view) || declaresValuesOf(view));
     if (revisions === undefined || !packages.some(isUnknown)) return;
