@@ -1,0 +1,144 @@
+// Disturbances in which a node or Pod with outdated files becomes the leader.
+import { pathOf, SYSTEM } from "./cluster.ts";
+import { tinyAddon } from "./files.ts";
+import type { Simulation } from "./simulation.ts";
+import { changed, isSameSource, type Source } from "./source.ts";
+import type { Node, World } from "./world.ts";
+
+export const LAG_ENDS_MS = 21_000;
+const OWN_LEASE = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
+
+/** The source that each node had when it went down. */
+const lastSources = new WeakMap<Node, Source>();
+
+const withoutTypos = (of: Source): Source =>
+  Object.keys(of.addons).reduce((all, id) => changed(all, id, { hasTypo: false }), of);
+
+export const followers = (world: World): Node[] => world.nodes.filter((node) => node !== world.leader && !node.isDown);
+
+const heldIn = async (world: World): Promise<readonly string[]> =>
+  (await world.status())?.held.objects.map(({ object }) => `${object.kind}/${object.name}`) ?? [];
+
+/**
+ * Checks that a leader with outdated files keeps reconciling the Deployments after the other nodes have lost their files.
+ * The status must list no new Deployment as a blocked prune. `before` has the prunes that were already blocked.
+ */
+async function requireReconciled(simulation: Simulation, world: World, before: readonly string[]): Promise<void> {
+  const dropped = (await heldIn(world)).filter((key) => key.startsWith("Deployment/") && !before.includes(key));
+  simulation.require(dropped.length === 0, "Writer/lagging", `the lagging leader does not reconcile ${dropped}`);
+}
+
+/**
+ * Simulates a node that misses file updates. If all nodes are up, stops a follower. Otherwise restarts the stopped node,
+ * makes it the leader while it still has its old files, and only then gives it the new files.
+ */
+export async function lag(simulation: Simulation, n: number): Promise<void> {
+  const { disturbed: world } = simulation;
+  const { leader } = world;
+  const node = world.nodes.find(({ isDown }) => isDown);
+  if (node === undefined) {
+    const follower = followers(world)[0]!;
+    follower.isDown = true;
+    lastSources.set(follower, simulation.source);
+    return world.stop(follower);
+  }
+  const held = await heldIn(world);
+  // A node that has missed only a typo does not lag, and would make the prunes that the typo holds. Give it the files first.
+  const last = lastSources.get(node) ?? simulation.source;
+  if (held.length > 0 && !isSameSource(last, simulation.source) && isSameSource(last, withoutTypos(simulation.source)))
+    world.copy(node, leader.files);
+  // An error that returns with the files counts as new, and so holds more prunes: see docs/reference/prune.md.
+  const losesFiles = n === 5 && !simulation.addons.some(({ id }) => simulation.source.addons[id]!.hasTypo);
+  if (losesFiles) {
+    // Make the other nodes lose their add-on files, as if a volume were unmounted.
+    const overrides = Object.entries(world.checkout.files).filter(([path]) => path.startsWith("overrides/"));
+    world.deliver(Object.fromEntries(overrides));
+    await simulation.machine.sleep(4_000);
+  }
+  if (n === 1 || n === 3) await writeAlone(simulation, node, n === 1 ? "forced-apply" : "own-lease");
+  world.start(node);
+  await world.elect(node);
+  await simulation.settle();
+  if (losesFiles) await requireReconciled(simulation, world, held);
+  if (n % 2 === 0) await world.elect(leader);
+  node.isDown = false;
+  world.deliver();
+}
+
+/**
+ * Stops the other nodes for a while, and lets `node` write although it does not hold kube-controller-manager's Lease. It
+ * writes with `keelson apply --force-leader`, or as a daemon that uses Keelson's own Lease.
+ */
+async function writeAlone(simulation: Simulation, node: Node, how: "forced-apply" | "own-lease"): Promise<void> {
+  const { disturbed: world } = simulation;
+  // The ConfigMap `keelson-nodes` has an entry for each control-plane node. Skip the forced apply if this node's entry was
+  // lost while the node was down. Keelson would then mistake the node for a user's workstation, and apply its outdated files
+  // as a deliberate revert.
+  const entries = (await world.cluster.get(pathOf("ConfigMap", "keelson-nodes", SYSTEM)))?.data;
+  if (how === "forced-apply" && entries?.[node.name] === undefined) return;
+  const up = world.nodes.filter(({ isDown }) => !isDown);
+  await Promise.all(up.map((each) => world.stop(each)));
+  if (how === "forced-apply") await world.keelson(["apply", "--yes", "--force-leader"], node);
+  else {
+    world.start(node, undefined, OWN_LEASE);
+    await simulation.settle();
+    await world.stop(node);
+  }
+  for (const each of up) world.start(each);
+}
+
+/**
+ * Delivers a source change to two daemons that run as Pods and read the add-ons from ConfigMap volumes. Only the first Pod's
+ * volume is updated at first. That Pod then stops, and the second Pod leads with its stale volume until that is updated too.
+ */
+export async function throughStaleVolume(simulation: Simulation): Promise<void> {
+  const { disturbed: world, machine } = simulation;
+  const [first, second] = [world.leader, followers(world)[0]];
+  if (second === undefined || world.nodes.some(({ isDown }) => isDown)) return simulation.publish(world);
+  await Promise.all(world.nodes.map((node) => world.stop(node)));
+  for (const pod of [first, second]) {
+    world.start(pod, undefined, { ...OWN_LEASE, KUBERNETES_SERVICE_HOST: "127.0.0.1" });
+    await machine.sleep(3_000);
+  }
+  second.isDown = true;
+  await simulation.publish(world);
+  await machine.sleep(6_000);
+  await world.stop(first);
+  await machine.sleep(8_000);
+  second.isDown = false;
+  world.deliver();
+  await machine.sleep(LAG_ENDS_MS);
+  await world.stop(second);
+  for (const node of world.nodes) world.start(node);
+}
+
+/**
+ * Delivers a source change after a release that the leader has missed:
+ * 1. A follower gets a release that the leader never gets.
+ * 2. The leader gets the source change, and the follower does not.
+ * 3. The follower leads for a while, and only then gets the change too.
+ */
+export async function afterSkippedRelease(simulation: Simulation): Promise<void> {
+  const { disturbed: world, machine } = simulation;
+  const [{ leader }, follower] = [world, followers(world)[0]];
+  const entryOfLeader = async (): Promise<unknown> =>
+    (await world.cluster.get(pathOf("ConfigMap", "keelson-nodes", SYSTEM)))?.data?.[leader.name];
+  if (follower === undefined) return simulation.publish(world);
+  const before = await entryOfLeader();
+  world.copy(follower, { ...follower.files, "addons/base.yaml": tinyAddon("base", "skipped") });
+  // Keelson allows a release three minutes to reach all nodes. Wait longer than that, so that Keelson treats the follower's
+  // release as older than the leader's next change.
+  await machine.sleep(200_000);
+  follower.isDown = true;
+  await simulation.publish(world);
+  await simulation.settle();
+  // Fail over only if the leader's directory has changed. Some changes, such as an edit of `valuesFrom`, touch no file. The
+  // follower's files are then really the newest, so it would be right to apply them.
+  if ((await entryOfLeader()) !== before) {
+    await world.elect(follower);
+    await simulation.settle();
+    await world.elect(leader);
+  }
+  follower.isDown = false;
+  world.deliver();
+}
