@@ -19,6 +19,14 @@ export const followers = (world: World): Node[] => world.nodes.filter((node) => 
 const heldIn = async (world: World): Promise<readonly string[]> =>
   (await world.status())?.held.objects.map(({ object }) => `${object.kind}/${object.name}`) ?? [];
 
+/** Whether a package with a typo has been refreshed, or has been resumed and still runs its revision. */
+async function delaysRequest({ addons, source, beliefs, disturbed }: Simulation): Promise<boolean> {
+  const entries = (await disturbed.status())?.addons ?? [];
+  const isResumed = (id: string): boolean =>
+    entries.some(({ name, stage, revision }) => name === id && stage === "failed" && revision !== undefined);
+  return addons.some(({ id }) => source.addons[id]!.hasTypo && (beliefs.refreshing.has(id) || isResumed(id)));
+}
+
 /**
  * Checks that a leader with outdated files keeps reconciling the Deployments after the other nodes have lost their files.
  * The status must list no new Deployment as a blocked prune. `before` has the prunes that were already blocked.
@@ -43,10 +51,11 @@ export async function lag(simulation: Simulation, n: number): Promise<void> {
     return world.stop(follower);
   }
   const held = await heldIn(world);
-  // A node that has missed only a typo does not lag, and would make the prunes that the typo holds. Give it the files first.
+  // A node that has missed only a typo does not lag, and would do what the typo delays: see docs/reference/laws.md. Give it
+  // the files first.
   const last = lastSources.get(node) ?? simulation.source;
-  if (held.length > 0 && !isSameSource(last, simulation.source) && isSameSource(last, withoutTypos(simulation.source)))
-    world.copy(node, leader.files);
+  const hasMissedTypo = !isSameSource(last, simulation.source) && isSameSource(last, withoutTypos(simulation.source));
+  if (hasMissedTypo && (held.length > 0 || (await delaysRequest(simulation)))) world.copy(node, leader.files);
   // An error that returns with the files counts as new, and so holds more prunes: see docs/reference/prune.md.
   const losesFiles = n === 5 && !simulation.addons.some(({ id }) => simulation.source.addons[id]!.hasTypo);
   if (losesFiles) {
