@@ -1,9 +1,8 @@
 import type { DesiredSet, LastingDoubt } from "../../../engine/index.ts";
 import { describeUnreadable, WAS_EMPTY } from "../../../engine/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
-import { isDescriptorPath } from "../../../source/index.ts";
 import { SAME_SOURCE } from "../state/saved-state.ts";
-import { type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";
+import { describeBlank, type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";
 
 /**
  * Maps each problem in the source, such as an unreadable file, to the sequence number of the desired set in which it began.
@@ -65,7 +64,7 @@ export function doubtsOf(seen: Seen): Doubts {
     return began;
   };
   const lasting = lastingDoubts(seen, note);
-  const unreadable = [...emptiedDoubts(seen, note), ...unreadableDoubts(seen, note)];
+  const unreadable = [...emptiedDoubts(seen, note), ...unreadableDoubts(seen, note), ...namelessDoubts(seen, note)];
   const anywhere = [...lasting, newest(unreadable) ?? []].flat().sort((a, b) => b.since - a.since);
   const lastingOnly = anywhere.filter((doubt) => "lasting" in doubt);
   const byFile = new Map(unreadable.map((doubt) => [doubt.file, doubt]));
@@ -132,9 +131,17 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
   }));
 }
 
+function namelessDoubts({ facts }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
+  return [...(facts.nameless ?? [])].flatMap(([file, reason]) => {
+    // Note also the files that hold nothing, so that they do not look new when a package is removed later.
+    const since = note(`nameless ${file}`);
+    return reason === undefined ? [] : { file, since, reason };
+  });
+}
+
 /**
  * Finds the files that had an error and are now empty. What they were meant to declare is still unknown, so they count as
- * unreadable until they have content or are removed. So does an empty descriptor, because its folder may be any package.
+ * unreadable until they have content or are removed.
  */
 function emptiedDoubts({ facts, before, set }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
   return [...facts.blank].flatMap((file) => {
@@ -144,8 +151,6 @@ function emptiedDoubts({ facts, before, set }: Seen, note: Note): readonly (Doub
     // An invalid document has protected the object that it named, whenever that was removed. So its doubt begins now.
     if (began.length === 0 && [...before.keys()].some((what) => what.startsWith(`unresolved ${file} `)))
       began.push(set);
-    // The same goes for a descriptor, whose package has kept its objects for as long as the error left it a name.
-    if (isDescriptorPath(file)) began.push(before.get(prefix) ?? set);
     return began.length === 0 ? [] : { file, ...blankDoubt(file, note(prefix, Math.max(...began))) };
   });
 }
@@ -174,7 +179,7 @@ function doubtsByPlace(
 }
 
 function blankDoubt(file: string, since: number): Doubt {
-  return { since, reason: `${file} exists but declares nothing: remove the file if that is intended` };
+  return { since, reason: describeBlank(file) };
 }
 
 function unmountedDoubt(folder: string, since: number): Doubt {
