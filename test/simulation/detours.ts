@@ -64,6 +64,23 @@ async function slowCopy(simulation: Simulation, addon: Addon): Promise<void> {
   simulation.require(revision === before.revision, "Writer/slow-copy", `revision ${revision} has an unfinished copy`);
 }
 
+/**
+ * In the disturbed run, renames a package's folder and empties or deletes its keelson.yaml for a while. Nothing then says
+ * which package the folder is. The add-on's objects must not change.
+ */
+async function loseDescriptor(simulation: Simulation, addon: Addon, how: string): Promise<void> {
+  const { disturbed: world, machine } = simulation;
+  if (!simulation.runsCleanly(addon)) return;
+  const [folder, renamed] = [`addons/${world.layoutOf(addon).folder}/`, `addons/${addon.id}-lost/`];
+  const files = Object.entries(world.checkout.files).flatMap(([path, text]) => {
+    if (path !== `${folder}keelson.yaml`) return [[path.replace(folder, renamed), text]];
+    return how === "empty" ? [[`${renamed}keelson.yaml`, ""]] : [];
+  });
+  world.deliver(Object.fromEntries(files));
+  await machine.sleep(7_000);
+  world.deliver();
+}
+
 /** Whether a node's files differ from the current ones, but only in add-ons that have a typo. */
 function lacksOnlyTypos({ addons, source, disturbed }: Simulation, { files }: Node): boolean {
   const invalid = addons.filter(({ id }) => source.addons[id]!.hasTypo).map(({ id }) => `addons/${id}`);
@@ -267,6 +284,13 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
     variants: ["override", "label", "moved-values"],
     fits: (addon, how) => (how === "moved-values" ? addon.kind === "chart" : how === "override" || !isPackage(addon)),
     play: (simulation, addon, { how }) => mistype(simulation, addon, how!),
+  },
+  "lose-descriptor": {
+    law: "Undo",
+    weight: 2,
+    variants: ["empty", "missing"],
+    fits: isPackage,
+    play: (simulation, addon, { how }) => loseDescriptor(simulation, addon, how!),
   },
   "undo-set": {
     law: "Undo",
