@@ -26,10 +26,30 @@ function fixture() {
     const snapshot = snapshotOf({}, { sequence, lastChange: { file, at: clock.monotonic() } });
     evidence.seen(snapshot, desiredAddons(snapshot));
   };
-  return { clock, evidence, change, scans: () => scans };
+  const values = (input: string): void => {
+    const view = { name: "db", folder: "db", input, filesInput: "files", valuesFrom: [{ kind: "Secret", name: "db" }] };
+    const snapshot = snapshotOf({}, { sequence: ++sequence });
+    evidence.seen(snapshot, { ...desiredAddons(snapshot), packages: [view as never] });
+  };
+  return { clock, evidence, change, values, scans: () => scans };
 }
 
 describe("DirectoryEvidence", () => {
+  it.each([
+    [1_999, 0],
+    [2_000, 2_000],
+  ])("counts a file edit %i ms after an edit of valuesFrom to the change that began at %i", async (ms, began) => {
+    const { clock, evidence, change, values } = fixture();
+    const start = clock.monotonic();
+    values("one");
+    values("two");
+
+    await clock.advance(ms);
+    change("a.yaml");
+
+    expect(evidence.changeBegan - start).toBe(began);
+  });
+
   it("allows no deletion until the whole directory has been unchanged for the settle time", async () => {
     const { clock, evidence, change } = fixture();
 

@@ -50,10 +50,10 @@ export class DirectoryEvidence implements RemovalSource {
   #endedAt = Number.NEGATIVE_INFINITY;
   /** The time at which the current burst of changes began. A burst is a series of changes less than `pruneSettleMs` apart. */
   #changingSince = Number.NEGATIVE_INFINITY;
-  /** When a `valuesFrom` object was last edited in the cluster, and when such an edit last began a change. */
-  #values: { editedAt: number; changeBegan: number } = { editedAt: -Infinity, changeBegan: -Infinity };
+  /** When a file, or a `valuesFrom` object in the cluster, was last edited. */
+  #editedAt = Number.NEGATIVE_INFINITY;
   #packages: readonly PackageView[] = [];
-  /** Counts the changes to the source. A burst of file edits counts as one change: see `SourceFacts.change`. */
+  /** Counts the changes to the source. A burst of edits counts as one change: see `SourceFacts.change`. */
   #change = 0;
   /** The digest of the files of the last desired set. */
   #declaredFiles: string | undefined;
@@ -67,22 +67,22 @@ export class DirectoryEvidence implements RemovalSource {
 
   /** Records a snapshot before its objects are passed to the engine. */
   seen(snapshot: ManifestSnapshot, addons: SourceParts): void {
-    const before = this.#snapshot?.lastChange?.at ?? Number.NEGATIVE_INFINITY;
-    const at = snapshot.lastChange?.at ?? before;
-    if (at - before >= this.#ports.pruneSettleMs) {
+    const [{ packages = [] }, fileAt] = [addons, snapshot.lastChange?.at];
+    if (fileAt !== undefined && fileAt !== this.#snapshot?.lastChange?.at) this.#onEdit(fileAt);
+    if (hasOtherClusterValues(this.#packages, packages, snapshot)) this.#onEdit(this.#ports.clock.monotonic());
+    this.#snapshot = snapshot;
+    this.#packages = packages;
+    this.#facts.set(snapshot.sequence, { ...factsOf(snapshot, addons, this.#ports), change: this.#change });
+  }
+
+  #onEdit(at: number): void {
+    if (at - this.#editedAt >= this.#ports.pruneSettleMs) {
       this.#changingSince = at;
-      // The files were quiet for `pruneSettleMs`, so this edit starts a new change. The exception is if a file was still
+      // The source was quiet for `pruneSettleMs`, so this edit starts a new change. The exception is if a file was still
       // being written in the last snapshot: the edit then belongs to the previous change.
       if (!this.#snapshot?.unsettled.size) this.#change += 1;
     }
-    this.#snapshot = snapshot;
-    const [{ packages = [] }, now] = [addons, this.#ports.clock.monotonic()];
-    if (hasOtherClusterValues(this.#packages, packages, snapshot)) {
-      const isNewChange = now >= Math.max(this.settlesAt(), this.#values.editedAt + this.#ports.pruneSettleMs);
-      this.#values = { editedAt: now, changeBegan: isNewChange ? now : this.#values.changeBegan };
-    }
-    this.#packages = packages;
-    this.#facts.set(snapshot.sequence, { ...factsOf(snapshot, addons, this.#ports), change: this.#change });
+    this.#editedAt = Math.max(this.#editedAt, at);
   }
 
   /** Called when a desired set takes effect. */
@@ -149,7 +149,7 @@ export class DirectoryEvidence implements RemovalSource {
   }
 
   get changeBegan(): number {
-    return Math.max(this.#changingSince, this.#values.changeBegan);
+    return this.#changingSince;
   }
 
   /** Files that are unreadable, empty or partly invalid, and so may declare unknown objects. */
