@@ -168,7 +168,8 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   const contents = new Map([...revisions].map((revision) => [revision, byKey(revision.contents, objects)]));
   const versionOf = (each: Declared): Declared | undefined => {
     const [[key], addon, moved] = [keysOf(each, objects), addonOf(each.manifest), moves.get(each)];
-    const revision = revisionOf(moved?.addon ?? addon, each);
+    // The rollback that the object was assigned to may just have ended, replaced by one under the add-on's new name.
+    const revision = revisionOf(moved?.addon ?? addon, each) ?? revisionOf(addon, each);
     if (revision === undefined) return each;
     if (restored.has(key)) return undefined;
     // A rollback removes only the objects that the reverted change introduced. All others stay as they are applied.
