@@ -90,7 +90,10 @@ export function factsOf(
   unresolved.push(...packages.flatMap((view) => (view.state === "failed" ? waitingIn(view, written) : [])));
   const descriptors = new Map(packages.map(({ name, folder }) => [name, `${folder}/${DESCRIPTOR_FILE}`]));
   const { blank, mounts, state, contentDigest: files } = snapshot;
-  const outdated = packages.flatMap(({ name, input, rendered = input }) => (rendered === input ? [] : name));
+  // A render that was restored from a backup is hidden until it is verified, and may be outdated too.
+  const outdated = packages.flatMap(({ name, input, rendered = input, isTakingOver }) =>
+    rendered === input && isTakingOver !== true ? [] : name,
+  );
   const isMissing = state.kind === "missing";
   const nameless = namelessIn(snapshot, packages, lacksPackage);
   return { source, files, unreadable, isMissing, blank, nameless, mounts, unresolved, packages: descriptors, outdated };
