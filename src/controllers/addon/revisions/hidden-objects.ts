@@ -14,24 +14,37 @@ interface HiddenObjectsContext {
   readonly signal: AbortSignal;
 }
 
+/** The keys of the objects that run, but are not desired. */
+export interface Missing {
+  /** All of them. */
+  readonly hidden: ReadonlySet<string>;
+  /** Those that no error hides. They were removed, but may have moved into a package that is not rendered yet. */
+  readonly pending: ReadonlySet<string>;
+}
+
 /**
- * Returns the desired objects, plus the objects that are missing from the source only because of an error (`hidden`). Each
- * missing object is copied from the newest revision that contains it, and left out if there is no copy.
+ * Returns the desired objects, plus the `hidden` objects. Each of those is copied from the newest revision that contains it.
+ * `lacking` has the keys of those without a copy.
+ *
+ * A `pending` object is left out if a revision has already recorded its removal. A rollback would otherwise restore it
+ * together with a version that never had it.
  */
 export async function withHidden(
   desired: DesiredSet,
-  hidden: ReadonlySet<string>,
+  { hidden, pending }: Missing,
   { store, evidence, found, signal }: HiddenObjectsContext,
-): Promise<readonly RevisionObject[]> {
+): Promise<{ readonly objects: readonly RevisionObject[]; readonly lacking: readonly string[] }> {
   const objects = [...objectsOf(desired)];
   const faulty: ReadonlySet<string> = desired.isHeld ? new Set() : evidence.invalidFiles;
-  if (hidden.size + faulty.size === 0) return objects;
+  if (hidden.size + faulty.size === 0) return { objects, lacking: [] };
   const lacking = new Set(hidden);
   const placed = plainPlacement(objects, faulty);
+  const recent = new Set(found.map(({ key }) => key));
   const revisions = (await store.list(signal)).filter(({ isImported }) => !isImported).toReversed();
   for (const [age, { revision }] of revisions.entries()) {
     const members = await store.members(revision, signal);
-    for (const key of age === 0 ? createdOnce(members, { desired, hidden, faulty }) : []) lacking.add(key);
+    if (age === 0) for (const key of createdOnce(members, { desired, hidden, faulty })) lacking.add(key);
+    else for (const key of pending) if (members.has(key) && !recent.has(key)) lacking.delete(key);
     if ([...lacking].some((key) => members.has(key))) {
       const copied = (await store.load(revision, signal)).contents.filter(({ key }) => lacking.delete(key));
       const renamed = renamedAddons(members, placed);
@@ -39,7 +52,8 @@ export async function withHidden(
     }
     if (lacking.size === 0) break;
   }
-  return [...objects, ...found.filter(({ key }) => lacking.delete(key))];
+  objects.push(...found.filter(({ key }) => lacking.delete(key)));
+  return { objects, lacking: desired.isHeld ? [] : [...lacking] };
 }
 
 /**

@@ -10,7 +10,7 @@ import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { activeRender, type Decided } from "../versions/desired.ts";
-import { addonsLacking, unprunedIn, withHidden, withLeaving } from "./hidden-objects.ts";
+import { addonsLacking, type Missing, unprunedIn, withHidden, withLeaving } from "./hidden-objects.ts";
 import type { Retention } from "./retention.ts";
 import { describeVersions } from "./revision-details.ts";
 import { type SourcePorts, sourceBesideRevisions } from "./revision-source.ts";
@@ -236,8 +236,9 @@ export class RevisionRecorder {
     if (isLost ? isTakingOver(decided) : this.#awaitsRenders(decided, last !== undefined)) return;
     const before = this.#settled?.desired === desired ? this.#settled.hidden : undefined;
     if (before !== undefined && this.#isFinal) return;
-    const hidden = this.#hiddenWhereApplied(last);
-    if (hidden === undefined) return;
+    const missing = this.#missingWhereApplied(last);
+    if (missing === undefined) return;
+    const { hidden } = missing;
     const keys = [...hidden].sort().join(" ");
     if (keys === before && !this.#hasBeenApplied()) return;
     // If this node's files are outdated, it applies a stored revision instead. That revision is already complete, so there
@@ -247,11 +248,11 @@ export class RevisionRecorder {
     const isHidden = ({ key }: RevisionObject): boolean => hidden.has(key);
     // Ask the engine before any request. Afterwards, it may be applying the next desired set.
     let stuck = stuckObjectsOf(engine, this.#hiddenObjects.filter(isHidden));
-    const objects = isLagging ? objectsOf(desired) : await withHidden(desired, hidden, context);
+    const { objects, lacking } = isLagging
+      ? { objects: objectsOf(desired), lacking: [] }
+      : await withHidden(desired, missing, context);
     this.#hiddenObjects = objects.filter(isHidden);
     if (hidden.size > 0 && engine.desired === desired) stuck = stuckObjectsOf(engine, this.#hiddenObjects);
-    const copied = new Set(this.#hiddenObjects.map(({ key }) => key));
-    const lacking = desired.isHeld ? [] : [...hidden].filter((key) => !copied.has(key));
     const { lag } = this.#ports.lag;
     const incomplete = isLagging ? lag?.revision?.incomplete : addonsLacking(lacking, decided, this.#ports);
     await this.#store({ desired, decided, objects, incomplete, stuck }, before === undefined, signal);
@@ -292,11 +293,8 @@ export class RevisionRecorder {
     this.#ports.changeLog.report({ key: "revision", level: "warn", message, fields: { error } });
   }
 
-  /**
-   * The keys of the objects that are missing from the directory only because of an error. Undefined while the desired
-   * objects are still being applied.
-   */
-  #hiddenWhereApplied(last: LastChance): ReadonlySet<string> | undefined {
+  /** The objects that may be missing from the directory by accident. Undefined while the desired objects are being applied. */
+  #missingWhereApplied(last: LastChance): Missing | undefined {
     const { engine, evidence, clock, enforced } = this.#ports;
     if (engine.isBusy && !last) return undefined;
     const started = clock.monotonic();
@@ -329,8 +327,9 @@ export class RevisionRecorder {
     // At the end of a leadership term, do not wait for unfinished work: this process will not finish it.
     const isApplied = isSynced && (last !== undefined || (!isSettling && unsettled === 0));
     const uninstalled = enforced()?.directory.packages.flatMap((each) => (each.isUninstalled ? each.name : [])) ?? [];
-    const running = [...hidden, ...unknown].filter(({ live }) => !uninstalled.includes(live.package ?? ""));
-    return isApplied ? new Set(running.map(({ live }) => live.key)) : undefined;
+    const keysOf = (all: readonly Pick<Waiting, "live">[]): ReadonlySet<string> =>
+      new Set(all.flatMap(({ live }) => (uninstalled.includes(live.package ?? "") ? [] : live.key)));
+    return isApplied ? { hidden: keysOf([...hidden, ...unknown]), pending: keysOf(unknown) } : undefined;
   }
 
   /**
