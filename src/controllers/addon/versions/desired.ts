@@ -111,7 +111,8 @@ function policiesOf(
     const isPackage = addonNamed(addon, packages).kind === "package";
     // Call `holdOf` in only two cases: the source's version of the package is active, or the package was removed from the
     // source. A removed package may have delete hooks that must run before its objects are pruned.
-    const hold = isPackage && (view === undefined || version.kind === "source") ? guards.holdOf(addon) : undefined;
+    const isRemoved = view === undefined && !isInNewerSource(addon, { version, stage });
+    const hold = isPackage && (isRemoved || version.kind === "source") ? guards.holdOf(addon) : undefined;
     const always = {
       isPresent: view !== undefined,
       input: view?.input ?? pinned.get(addon),
@@ -154,6 +155,11 @@ function policiesOf(
     pending: isFollowing ? [...ofPackages, ...fixes] : [],
     pinned: isFollowing ? [...pinned.keys()] : [],
   };
+}
+
+/** Whether this node's files are outdated, and the newer ones have the package. */
+function isInNewerSource(name: string, { version, stage }: Decision): boolean {
+  return stage === "lagging" && version.kind === "revision" && version.revision.source?.packages[name] !== undefined;
 }
 
 /**
