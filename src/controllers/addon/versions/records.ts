@@ -128,13 +128,8 @@ export class AddonRecords {
       return revision;
     };
     const pins = new Map<string, LoadedPin>();
-    for (const pin of [control.setPin ?? [], control.pins ?? []].flat()) {
-      const known = this.#pins.get(pin.addon ?? "");
-      pins.set(
-        pin.addon ?? "",
-        known !== undefined && isSamePin(known.pin, pin) ? known : loadedPin(pin, await load(pin.revision)),
-      );
-    }
+    for (const pin of [control.setPin ?? [], control.pins ?? []].flat())
+      pins.set(pin.addon ?? "", await this.#loadPin(pin, load, stored !== undefined));
     const active = new Map<string, Active>();
     for (const each of stored ?? []) {
       const [addon, revision, isAutomatic] = each;
@@ -150,6 +145,22 @@ export class AddonRecords {
     this.#active = active;
     const before = [...pins.keys(), ...active.keys()].some(Boolean) ? await this.#loadNewest() : undefined;
     this.#ranBefore = before?.kind === "revision" ? before.revision.contents : undefined;
+  }
+
+  /**
+   * Loads a pin's revision, unless it is known. With `isReload` it is loaded in any case: after the history was lost, its
+   * number may mean another revision.
+   */
+  async #loadPin(
+    pin: Pin,
+    load: (number: number) => Promise<Revision | KeelsonError>,
+    isReload: boolean,
+  ): Promise<LoadedPin> {
+    const known = this.#pins.get(pin.addon ?? "");
+    const isKnown = known !== undefined && isSamePin(known.pin, pin);
+    if (isKnown && !isReload) return known;
+    const loaded = loadedPin(pin, await load(pin.revision));
+    return isKnown && loaded.error !== undefined ? known : loaded;
   }
 
   /** For a plan: adds pins that are not stored yet to the add-ons' records, until the next {@link load}. */
