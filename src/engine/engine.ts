@@ -28,7 +28,7 @@ import { createParts } from "./parts.ts";
 import { type Plan, planOf } from "./plan.ts";
 import type { PausedUntil } from "./prune/facts.ts";
 import type { RemovalJudge } from "./prune/removal-judge.ts";
-import { restoreState, savedState } from "./saved-state.ts";
+import { forgetRemovedJobs, restoreState, savedState } from "./saved-state.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { engineStatus } from "./status.ts";
 import type { Worker } from "./worker.ts";
@@ -65,6 +65,7 @@ export class Engine {
   #isListed = false;
   /** The last pass found everything in sync. */
   #wasQuiet = false;
+  #awaitsSource = false;
   /** Whether the first desired set has been passed to `declare`. Until then, nothing is watched or known. */
   #isDeclared = false;
   #hasOpenedWatches = false;
@@ -291,10 +292,24 @@ export class Engine {
 
   /** The state that must survive a restart. */
   state(): EngineState {
+    if (this.#isDeclared) this.#forgetRemovedJobs();
     return savedState(
       { judge: this.#judge, objects: this.#objects, kinds: this.#kinds, jobs: this.#jobs, watches: this.#watches },
-      { isDeclared: this.#isDeclared, isSynced: this.#isSynced, isSearched: this.#search.isDone },
+      { isSynced: this.#isSynced, isSearched: this.#search.isDone },
     );
+  }
+
+  /** Checks again once the source has stopped changing, because no other event may follow before a Job returns. */
+  #forgetRemovedJobs(): void {
+    const againMs = forgetRemovedJobs({ judge: this.#judge, objects: this.#objects, jobs: this.#jobs }, this.#isSynced);
+    if (againMs === Infinity || this.#awaitsSource || this.#mode !== "watch") return;
+    this.#awaitsSource = true;
+    const check = (): void => {
+      this.#awaitsSource = false;
+      this.#forgetRemovedJobs();
+      this.#options.listener.onStatus();
+    };
+    this.#cluster.clock.sleep(againMs, this.#signal).then(check, () => {});
   }
 
   /** The state for health probes, without iterating over objects. */

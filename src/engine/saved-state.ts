@@ -22,23 +22,38 @@ export function restoreState(state: EngineState, { judge, objects, kinds }: Stat
   kinds.add(state.kinds);
 }
 
-/** Collects the state to store. First forgets the finished Jobs that were removed from the source. */
+/**
+ * Forgets the finished Jobs that were removed from the source. Returns in how many milliseconds to call it again, because the
+ * source is still changing; Infinity if there is no need.
+ */
+export function forgetRemovedJobs(
+  { judge, objects, jobs }: Omit<StatefulParts, "kinds"> & { readonly jobs: FinishedJobs },
+  isSynced: boolean,
+): number {
+  let againMs = Infinity;
+  jobs.retain(({ key, release, package: of }) => {
+    const { objects: desired, delayed, policies } = objects.desired;
+    const waitMs = desired.has(key) || delayed?.has(key) ? Infinity : judge.leavesInMs(key);
+    if (waitMs > 0) {
+      againMs = Math.min(againMs, waitMs);
+      return true;
+    }
+    // The Job is no longer desired. If its package is still in the source, the Job was really removed, so forget it. That
+    // does not apply to a Helm chart, which can be in the source before its objects are known.
+    if (release === undefined && policies?.of(of).isPresent === true) return false;
+    return of !== undefined && runsWithoutRender(of, objects, isSynced);
+  });
+  return againMs;
+}
+
+/** Collects the state to store. */
 export function savedState(
   parts: StatefulParts & { readonly jobs: FinishedJobs; readonly watches: Watches },
-  { isDeclared, isSynced, isSearched }: Readonly<Record<"isDeclared" | "isSynced" | "isSearched", boolean>>,
+  { isSynced, isSearched }: Readonly<Record<"isSynced" | "isSearched", boolean>>,
 ): EngineState {
   const { judge, objects, jobs, watches } = parts;
   const isUnavailable = (key: string): boolean => watches.unavailable.has(groupKindKey(parseRefKey(key)));
   const { missing, ...judged } = judge.state(isSynced, isUnavailable);
-  if (isDeclared)
-    jobs.retain(({ key, release, package: of }) => {
-      const { objects: desired, delayed } = objects.desired;
-      if (desired.has(key) || delayed?.has(key) || !judge.hasLeft(key)) return true;
-      // The Job is no longer desired. If its package is still in the source, the Job was really removed, so forget it. That
-      // does not apply to a Helm chart, which can be in the source before its objects are known.
-      if (release === undefined && objects.desired.policies?.of(of).isPresent === true) return false;
-      return of !== undefined && runsWithoutRender(of, objects, isSynced);
-    });
   const kinds = new Set(parts.kinds.all);
   for (const { key } of missing.missing) kinds.add(groupKindKey(parseRefKey(key)));
   const verified = objects.verified(isSynced);

@@ -131,13 +131,13 @@ export class RemovalJudge {
     return this.removalOf(key);
   }
 
-  /** Whether the object was really removed from the source, as far as is known now. */
-  hasLeft(key: string): boolean {
+  /** In how many milliseconds a missing object counts as really removed: 0 if it does now, Infinity if an error may hide it. */
+  leavesInMs(key: string): number {
     const { source, clock } = this.#ports;
     const ref = parseRefKey(key);
-    if (source === undefined) return true;
-    if (source.protectedBy(ref) !== undefined || source.doubtOf(ref) !== undefined) return false;
-    return source.settlesAt(ref) <= clock.monotonic();
+    if (source === undefined) return 0;
+    if (source.protectedBy(ref) !== undefined || source.doubtOf(ref) !== undefined) return Infinity;
+    return Math.max(0, source.settlesAt(ref) - clock.monotonic());
   }
 
   /** Reads everything that the rules need for a plan, so that the plan matches what an apply would do. */
