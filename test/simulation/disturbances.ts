@@ -12,6 +12,7 @@ import {
   type Addon,
   changed,
   type Flaw,
+  has,
   isPackage,
   isSameSource,
   type Layout,
@@ -170,7 +171,11 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     // If no daemon sees a change and it is not applied, it holds the objects of an unreadable file: see prune.md.
     const mayHold =
       hasUnreadableFile(simulation) && addons.some(({ id }) => beliefs.isHeld(id) || source.addons[id]!.release.flaw);
-    if (mayHold || needsRunningLeader(simulation)) return simulation.publish(world);
+    // After the state was lost, only a daemon may find the old version of a returning package healthy: see versions.md.
+    const mayLackTarget =
+      beliefs.hasLostUnapplied &&
+      addons.some((each) => has(each, "auto-rollback") && simulation.sources.at(-2)?.addons[each.id]?.isRemoved);
+    if (mayHold || mayLackTarget || needsRunningLeader(simulation)) return simulation.publish(world);
     await Promise.all(up.map((node) => world.stop(node)));
     await simulation.publish(world);
     const saved = how === "saved-plan" ? await savePlan(world, machine) : undefined;
