@@ -39,8 +39,9 @@ export function forgetRemovedJobs(
       return true;
     }
     // The Job is no longer desired. If its package is still in the source, the Job was really removed, so forget it. That
-    // does not apply to a Helm chart, which can be in the source before its objects are known.
-    if (release === undefined && policies?.of(of).isPresent === true) return false;
+    // does not apply to a Helm chart, or while the package's objects are unknown.
+    const { isPresent = false, unknown } = policies?.of(of) ?? {};
+    if (release === undefined && isPresent && unknown === undefined) return false;
     return of !== undefined && runsWithoutRender(of, objects, isSynced);
   });
   return againMs;
