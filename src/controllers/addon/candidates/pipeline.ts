@@ -21,7 +21,7 @@ import { EarlierOverrides, type EarlierOverridesPorts } from "./upgrading.ts";
 /** The packages of a source, with their stored rendered manifests. */
 type Renders = Omit<OverrideStagePorts["packages"], "views"> & {
   readonly views: readonly PackageView[];
-  readonly removed: readonly string[];
+  readonly lost: ReadonlySet<string>;
   reset(folders: PackageFolders): void;
   load(signal: AbortSignal): Promise<void>;
 };
@@ -306,8 +306,7 @@ export class Pipeline {
     const labelled = desiredAddons(snapshot, applySet);
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");
     const addons = { ...labelled, input: { ...labelled.input, isEmptyMeant } };
-    const lacksPackage = this.#ports.packages.removed.length > 0;
-    evidence.seen(snapshot, { ...addons, packages, written: files.objects, lacksPackage });
+    evidence.seen(snapshot, { ...addons, packages, written: files.objects, lost: this.#ports.packages.lost });
     // Parse the `keelson.dev/after` and `keelson.dev/rollback-after` annotations only once `evidence.seen` has run, so that
     // their errors do not block prunes. Such an error cannot make an object look removed.
     const rules = upgradeRules(snapshot, packages, this.#ports);

@@ -1,41 +1,48 @@
 import { describe, expect, it } from "vitest";
+import { packageRef } from "../../../engine/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { desiredSet, snapshotOf } from "../samples.case.ts";
-import { doubtsOf, type Since } from "./source-doubts.ts";
 import { factsOf } from "./source-facts.ts";
+import { SourceMemory } from "./source-memory.ts";
 
 const ignoring = (file: string) => ({ ignored: [{ file, reason: "" }] });
+const secret = (name: string) => ({ group: "", kind: "Secret", namespace: "default", name });
 
-/** The doubts of desired set number `set`. */
-function doubts(parts: Partial<ManifestSnapshot>, lacksPackage: boolean, set = 1, before: Since = new Map()) {
-  const identity = { source: "here", defaultNamespace: "default" };
-  const facts = factsOf(snapshotOf({}, parts), { omitted: [], lacksPackage }, identity);
-  const desired = { ...desiredSet([]), isEmpty: false };
-  return doubtsOf({ desired, facts, set, before, mounts: new Set(), source: "here" });
+/** The memory after these snapshots. In the last one, the chart `db` is missing. */
+function memoryAfter(...snapshots: readonly Partial<ManifestSnapshot>[]) {
+  const memory = new SourceMemory();
+  for (const [at, parts] of snapshots.entries()) {
+    const lost = new Set(at === snapshots.length - 1 ? ["Addon db", "Secret db"] : []);
+    const facts = factsOf(
+      snapshotOf({}, parts),
+      { omitted: [], lost },
+      { source: "here", defaultNamespace: "default" },
+    );
+    memory.advance({ ...desiredSet([]), isEmpty: false }, facts);
+    if (lost.size === 0) for (const ref of [secret("db"), secret("other"), packageRef("db")]) memory.settle(ref);
+  }
+  return memory;
 }
 
 describe("a file of a package that has no descriptor", () => {
+  it.each(["renamed/chart.tgz", "renamed/base/kustomization.yaml"])("%s holds only a missing package", (file) => {
+    const memory = memoryAfter({}, ignoring(file));
+
+    expect(memory.doubtOf(secret("db"))).toContain(file);
+    expect(memory.doubtOf(packageRef("db"))).toContain(file);
+    expect(memory.doubtOf(secret("other"))).toBeUndefined();
+  });
+
   it.each([
-    ["db/chart.tgz", true, true],
-    ["db/base/kustomization.yaml", true, true],
-    ["db/chart.tgz", false, false],
-    ["chart.tgz", true, false],
-    ["db/notes.txt", true, false],
-  ])("%s, with a missing package: %s, holds prunes: %s", (file, lacksPackage, holds) => {
-    const doubt = doubts(ignoring(file), lacksPackage).doubtOf({ files: [], set: 0 });
-
-    expect(doubt).toEqual(holds ? expect.stringContaining(file) : undefined);
-  });
-
-  it("holds nothing beside a descriptor, also if that package is disabled", () => {
-    const parts = { ...ignoring("db/base/kustomization.yaml"), nested: new Map([["db/keelson.yaml", {} as never]]) };
-
-    expect(doubts(parts, true).doubtOf({ files: [], set: 0 })).toBeUndefined();
-  });
-
-  it("does not hold a later uninstall", () => {
-    const { since } = doubts(ignoring("db/chart.tgz"), false);
-
-    expect(doubts(ignoring("db/chart.tgz"), true, 2, since).doubtOf({ files: [], set: 1 })).toBeUndefined();
+    ["at the top level", {}, ignoring("chart.tgz")],
+    ["of another type", {}, ignoring("renamed/notes.txt")],
+    [
+      "beside a descriptor",
+      {},
+      { ...ignoring("a/base/kustomization.yaml"), nested: new Map([["a/keelson.yaml", {} as never]]) },
+    ],
+    ["that was there before", ignoring("a/chart.tgz"), ignoring("a/chart.tgz")],
+  ])("holds nothing if it is one %s", (_, before, now) => {
+    expect(memoryAfter(before, now).doubtOf(secret("db"))).toBeUndefined();
   });
 });

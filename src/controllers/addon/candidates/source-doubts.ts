@@ -1,8 +1,9 @@
 import type { DesiredSet, LastingDoubt } from "../../../engine/index.ts";
 import { describeUnreadable, WAS_EMPTY } from "../../../engine/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
+import { DESCRIPTOR_FILE, isDescriptorPath } from "../../../source/index.ts";
 import { SAME_SOURCE } from "../state/saved-state.ts";
-import { describeBlank, type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";
+import { type SourceFacts, type Unresolved, unservedIn } from "./source-facts.ts";
 
 /**
  * Maps each problem in the source, such as an unreadable file, to the sequence number of the desired set in which it began.
@@ -15,6 +16,8 @@ export interface LastDeclared {
   readonly files: readonly string[];
   /** The number of the last desired set that declared it. */
   readonly set: number;
+  /** True if it is among `SourceFacts.lost`. */
+  readonly isLost?: boolean;
 }
 
 /** The input of {@link doubtsOf}. */
@@ -64,11 +67,12 @@ export function doubtsOf(seen: Seen): Doubts {
     return began;
   };
   const lasting = lastingDoubts(seen, note);
-  const unreadable = [...emptiedDoubts(seen, note), ...unreadableDoubts(seen, note), ...namelessDoubts(seen, note)];
+  const unreadable = [...emptiedDoubts(seen, note), ...unreadableDoubts(seen, note), ...descriptorDoubts(seen, note)];
   const anywhere = [...lasting, newest(unreadable) ?? []].flat().sort((a, b) => b.since - a.since);
   const lastingOnly = anywhere.filter((doubt) => "lasting" in doubt);
   const byFile = new Map(unreadable.map((doubt) => [doubt.file, doubt]));
   const at = doubtsByPlace(seen, note);
+  const stray = newest(strayDoubts(seen, note));
   const byName = unresolvedByName(seen, note);
   // Find when the source's newest problem began. If an object was still declared at that time, no problem can explain its
   // absence. That is true of most objects, so `doubtOf` can usually return at once.
@@ -76,10 +80,10 @@ export function doubtsOf(seen: Seen): Doubts {
   return {
     since,
     invalidSince: (file) => byFile.get(file)?.since ?? since.get(`blank ${file}`),
-    doubtOf({ files, set }, ignored) {
+    doubtOf({ files, set, isLost }, ignored) {
       if (latest <= set) return undefined;
       // Report an error in the object's own file first, because it is more informative than an error elsewhere.
-      const own = [...files.map((file) => byFile.get(file)), ...at(files)];
+      const own = [...files.map((file) => byFile.get(file)), ...at(files), isLost ? stray : undefined];
       return firstAfter(set, files.length === 0 ? [...anywhere, ...own] : [...own, ...anywhere], ignored);
     },
     lastingDoubtOf: ({ set }, ignored) => (latest <= set ? undefined : firstAfter(set, lastingOnly, ignored)),
@@ -131,12 +135,22 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
   }));
 }
 
-function namelessDoubts({ facts }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
-  return [...(facts.nameless ?? [])].flatMap(([file, reason]) => {
-    // Note also the files that hold nothing, so that they do not look new when a package is removed later.
-    const since = note(`nameless ${file}`);
-    return reason === undefined ? [] : { file, since, reason };
-  });
+/** An empty descriptor counts as unreadable, because its folder may be any package. */
+function descriptorDoubts({ facts }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
+  return [...facts.blank]
+    .filter(isDescriptorPath)
+    .map((file) => ({ file, ...blankDoubt(file, note(`blank ${file}`)) }));
+}
+
+/**
+ * A chart archive or kustomization without a descriptor may be a missing package whose folder was renamed. Other files of such
+ * a folder are read as plain manifests, which either have errors or still name the package's objects.
+ */
+function strayDoubts({ facts }: Seen, note: Note): readonly Doubt[] {
+  return (facts.strays ?? []).map((file) => ({
+    since: note(`stray ${file}`),
+    reason: `${file} may belong to a package whose ${DESCRIPTOR_FILE} is missing: restore ${DESCRIPTOR_FILE}, or remove the file`,
+  }));
 }
 
 /**
@@ -179,7 +193,7 @@ function doubtsByPlace(
 }
 
 function blankDoubt(file: string, since: number): Doubt {
-  return { since, reason: describeBlank(file) };
+  return { since, reason: `${file} exists but declares nothing: remove the file if that is intended` };
 }
 
 function unmountedDoubt(folder: string, since: number): Doubt {

@@ -30,11 +30,10 @@ export interface SourceFacts {
   readonly isMissing?: boolean;
   /** Files that exist but declare nothing. */
   readonly blank: ReadonlySet<string>;
-  /**
-   * The files that show that a folder is a package, but not which one. It may be any installed package, after a rename. Maps
-   * each file to the reason why it holds prunes; undefined while it holds none. Default: no files.
-   */
-  readonly nameless?: ReadonlyMap<string, string | undefined>;
+  /** The chart archives and kustomizations in sub-folders that are not packages. Default: none. */
+  readonly strays?: readonly string[];
+  /** See `SourceParts.lost`. */
+  readonly lost?: ReadonlySet<string> | undefined;
   /** Folders that are mount points. */
   readonly mounts: ReadonlySet<string>;
   readonly unresolved: readonly Unresolved[];
@@ -60,8 +59,8 @@ export interface SourceParts extends Pick<DesiredAddons, "omitted"> {
   readonly packages?: readonly PackageView[];
   /** The objects of all files before rendering and overrides, including the files inside packages. */
   readonly written?: readonly ManifestObject[];
-  /** True if a package that the cluster has a record of is missing from the source. */
-  readonly lacksPackage?: boolean;
+  /** The installed charts and kustomizations that are missing from the source, and their objects, as `KIND NAME`. */
+  readonly lost?: ReadonlySet<string>;
 }
 
 /** A chart archive or a kustomization in a sub-folder. */
@@ -70,7 +69,7 @@ const RENDERED = /\/(?:[^/]+\.tgz|kustomization\.ya?ml|Kustomization)$/;
 /** Collects the errors and other details of a snapshot that may explain why an object is missing from it. Pure. */
 export function factsOf(
   snapshot: ManifestSnapshot,
-  { omitted, packages = [], written = [], lacksPackage = false }: SourceParts,
+  { omitted, packages = [], written = [], lost }: SourceParts,
   { source, defaultNamespace }: SourceIdentity,
 ): SourceFacts {
   const unreadable = new Map<string, string>();
@@ -95,35 +94,15 @@ export function factsOf(
     rendered === input && isTakingOver !== true ? [] : name,
   );
   const isMissing = state.kind === "missing";
-  const nameless = namelessIn(snapshot, packages, lacksPackage);
-  return { source, files, unreadable, isMissing, blank, nameless, mounts, unresolved, packages: descriptors, outdated };
+  const ofPackages = { packages: descriptors, outdated, strays: straysIn(snapshot), lost };
+  return { source, files, unreadable, isMissing, blank, mounts, unresolved, ...ofPackages };
 }
 
-/**
- * Finds empty descriptors, and chart archives and kustomizations outside any package. Other files of a package without a
- * descriptor are read as plain manifests, which either have errors or still name the package's objects.
- */
-function namelessIn(
-  { blank, ignored, nested }: ManifestSnapshot,
-  packages: readonly PackageView[],
-  lacksPackage: boolean,
-): NonNullable<SourceFacts["nameless"]> {
-  // A package that an override has disabled is not in `packages`, but still has its descriptor.
+/** See `SourceFacts.strays`. */
+function straysIn({ ignored, nested }: ManifestSnapshot): readonly string[] {
   const isInPackage = (file: string): boolean =>
-    packages.some(({ folder }) => isInFolder(file, folder)) ||
     [...(nested?.keys() ?? [])].some((path) => isDescriptorPath(path) && isInFolder(file, posix.dirname(path)));
-  const strays = ignored.flatMap(({ file }) => (RENDERED.test(file) && !isInPackage(file) ? file : []));
-  const describeStray = (file: string): string =>
-    `${file} may belong to a package whose ${DESCRIPTOR_FILE} is missing: restore ${DESCRIPTOR_FILE}, or remove the file`;
-  return new Map([
-    ...[...blank].filter(isDescriptorPath).map((file) => [file, describeBlank(file)] as const),
-    ...strays.map((file) => [file, lacksPackage ? describeStray(file) : undefined] as const),
-  ]);
-}
-
-/** Explains why an empty file holds a prune. */
-export function describeBlank(file: string): string {
-  return `${file} exists but declares nothing: remove the file if that is intended`;
+  return ignored.flatMap(({ file }) => (RENDERED.test(file) && !isInPackage(file) ? file : []));
 }
 
 /**

@@ -9,7 +9,7 @@ import {
 } from "../../../engine/index.ts";
 import { fileAfterRename, plainPlacement, renamedAddons } from "../../../history/index.ts";
 import { addonOf, addonOfFile } from "../../../manifest/index.ts";
-import { type ObjectRef, refKey } from "../../../object/index.ts";
+import { type ObjectRef, parseRefKey, refKey } from "../../../object/index.ts";
 import type { SourceState } from "../state/saved-state.ts";
 import { type Doubts, doubtsOf, type LastDeclared, type Since } from "./source-doubts.ts";
 import type { SourceFacts } from "./source-facts.ts";
@@ -228,7 +228,9 @@ export class SourceMemory {
   #lastDeclared(key: string): LastDeclared {
     const own = this.#inventory.of(key);
     const { files, set } = (own.set === undefined && this.#missingAtRestore.get(key)) || own;
-    return { files, set: set ?? Math.min(this.#known, ...this.#behindAtRestore(key, files)) };
+    const ref = this.#last?.facts.strays?.length ? parseRefKey(key) : undefined;
+    const isLost = ref !== undefined && this.#last?.facts.lost?.has(`${ref.kind} ${ref.name}`) === true;
+    return { files, isLost, set: set ?? Math.min(this.#known, ...this.#behindAtRestore(key, files)) };
   }
 
   /**

@@ -1,4 +1,4 @@
-import { type RemovalHold, UNTIL_PACKAGE_PROCEEDS } from "../../../engine/index.ts";
+import { packageRef, type RemovalHold, UNTIL_PACKAGE_PROCEEDS } from "../../../engine/index.ts";
 import { type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
 import { addonOf, type ManifestObject, type Problem } from "../../../manifest/index.ts";
 import { groupKindKey, groupVersionKindOf, type ObjectRef } from "../../../object/index.ts";
@@ -252,6 +252,12 @@ export function keptPasswords({ record, situation: { found, running } }: Package
 /** The kinds in a package's active render, such as `Deployment.apps`. Pure. */
 export function activeKinds(record: PackageRecord | undefined): readonly string[] {
   return (record?.active?.objects ?? []).map((each) => groupKindKey(groupVersionKindOf(each)));
+}
+
+/** An installed chart or kustomization and its objects, each as `KIND NAME`. Empty for any other package. Pure. */
+export function installedBy(record: PackageRecord | undefined): readonly string[] {
+  if (record === undefined || record.isUninstalled === true || !isFromProgram(record.active)) return [];
+  return [packageRef(record.name), ...(record.active?.objects ?? [])].map(({ kind, name }) => `${kind} ${name}`);
 }
 
 /** Describes a run's current hook, for example `the pre-upgrade hook Job migrate`. */

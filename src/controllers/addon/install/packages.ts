@@ -25,7 +25,7 @@ import type { LiveObjects } from "./live-objects.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
 import { isOrphaned, type PackageStep, type Situation } from "./next-step.ts";
 import { droppedAfterPause, type PackagePlan, planOf, stateAfterHooks } from "./package-plan.ts";
-import { activeKinds, holdOf, keptPasswords, type PackageState, viewOf } from "./package-view.ts";
+import { activeKinds, holdOf, installedBy, keptPasswords, type PackageState, viewOf } from "./package-view.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { hasLegacyRender, withAlias } from "./record-sync.ts";
 import { hookKey, hookRefs, isFromProgram, latestOf } from "./records.ts";
@@ -158,6 +158,11 @@ export class Packages {
   get removed(): readonly string[] {
     const present = new Set(this.#found.map(({ name }) => name));
     return [...new Set([...this.#installers.keys(), ...this.#folders.all.keys()])].filter((name) => !present.has(name));
+  }
+
+  /** See `SourceParts.lost`. */
+  get lost(): ReadonlySet<string> {
+    return new Set(this.removed.flatMap((name) => installedBy(this.#installers.get(name)?.record)));
   }
 
   /** The package steps that are running or can start now. */
