@@ -44,7 +44,7 @@ export class RunningObjects {
    * A rejected version that has returned is in `declared` until its pin is stored, but is never applied. Its add-on
    * therefore keeps the objects that ran before.
    */
-  update(declared: readonly Declared[], { running }: Objects, { directory, decisions }: Decided): void {
+  update(declared: readonly Declared[], objects: Objects, { directory, decisions }: Decided): void {
     const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
     const isIgnored =
       decisions.of().stage === "lagging" ||
@@ -53,9 +53,12 @@ export class RunningObjects {
         ([addon, { version }]) => version.kind === "revision" && hasInvalidFiles(addon, directory),
       );
     const isRefused = ({ manifest }: Declared): boolean => isAwaitingPin(decisions.of(addonOf(manifest)));
+    // An object that the source declares is not missing by accident. If it is not in `declared`, a rollback removes it.
+    const inSource = new Set(isIgnored ? objects.source.map((each) => keysOf(each, objects)[0]) : []);
+    const mayBeHidden = (each: Declared): boolean => isIgnored && !inSource.has(keysOf(each, objects)[0]);
     this.#set(
       decisions.some(isAwaitingPin) ? declared.filter((each) => !isRefused(each)) : declared,
-      isIgnored ? running : running.filter((each) => unknown.has(addonOf(each.manifest)) || isRefused(each)),
+      objects.running.filter((each) => mayBeHidden(each) || unknown.has(addonOf(each.manifest)) || isRefused(each)),
     );
   }
 
