@@ -42,7 +42,7 @@ export { type ChartVersion, chartOfPackage, chartVersionOf } from "./packages/ch
 export type { Descriptor, PackagePatch } from "./packages/descriptor.ts";
 export { DESCRIPTOR_API_VERSION, parseDescriptor } from "./packages/descriptor.ts";
 export type { DescriptorEditor, FoundPackage, ValidPackage } from "./packages/find-packages.ts";
-export { findPackages, isInFolder, packageProblem } from "./packages/find-packages.ts";
+export { describedFolders, findPackages, isInFolder, packageProblem } from "./packages/find-packages.ts";
 export { hasStrayFiles, mergedInputOf } from "./packages/input-digest.ts";
 export { type InputParts, inputPartsOf, type ValueChange, valueChanges } from "./packages/input-parts.ts";
 export { kustomizationFiles, pathsAt } from "./packages/kustomization-files.ts";

@@ -66,9 +66,8 @@ export function findPackages(
   known: ReadonlyMap<string, string> = new Map(),
   edit: DescriptorEditor = (descriptor) => descriptor,
 ): readonly FoundPackage[] {
-  const described = [...(snapshot.nested?.keys() ?? [])].filter(isDescriptorPath).map((path) => posix.dirname(path));
   const found: FoundPackage[] = [];
-  for (const folder of [...new Set([...described, ...known.keys()])].sort()) {
+  for (const folder of [...new Set([...describedFolders(snapshot), ...known.keys()])].sort()) {
     if (found.some((outer) => isInFolder(folder, outer.folder))) continue;
     const each = packageIn(snapshot, folder, { known, edit });
     if (each !== undefined) found.push(each);
@@ -85,6 +84,11 @@ function withFilesAsInput(found: FoundPackage, { nested }: ManifestSnapshot): Fo
   if (found.kind !== "invalid") return found;
   const files = [...(nested ?? [])].filter(([path]) => isInFolder(path, found.folder));
   return { ...found, input: digestOf([found.input, files.map(([, { digest }]) => digest).sort()]) };
+}
+
+/** The folders that have a descriptor file, whether it is valid or not. */
+export function describedFolders({ nested }: ManifestSnapshot): readonly string[] {
+  return [...(nested?.keys() ?? [])].filter(isDescriptorPath).map((path) => posix.dirname(path));
 }
 
 /** Whether a path is below a folder. */

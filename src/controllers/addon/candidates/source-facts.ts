@@ -1,7 +1,6 @@
-import { posix } from "node:path";
 import type { DesiredSet } from "../../../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
-import { DESCRIPTOR_FILE, isDescriptorPath, isInFolder } from "../../../source/index.ts";
+import { DESCRIPTOR_FILE, describedFolders, isInFolder } from "../../../source/index.ts";
 import type { DesiredAddons } from "./labels.ts";
 import type { PackageView } from "./package-view.ts";
 
@@ -99,10 +98,10 @@ export function factsOf(
 }
 
 /** See `SourceFacts.strays`. */
-function straysIn({ ignored, nested }: ManifestSnapshot): readonly string[] {
-  const isInPackage = (file: string): boolean =>
-    [...(nested?.keys() ?? [])].some((path) => isDescriptorPath(path) && isInFolder(file, posix.dirname(path)));
-  return ignored.flatMap(({ file }) => (RENDERED.test(file) && !isInPackage(file) ? file : []));
+function straysIn(snapshot: ManifestSnapshot): readonly string[] {
+  const files = snapshot.ignored.flatMap(({ file }) => (RENDERED.test(file) ? file : []));
+  const folders = files.length === 0 ? [] : describedFolders(snapshot);
+  return files.filter((file) => !folders.some((folder) => isInFolder(file, folder)));
 }
 
 /**
