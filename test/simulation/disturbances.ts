@@ -172,9 +172,10 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     const mayHold =
       hasUnreadableFile(simulation) && addons.some(({ id }) => beliefs.isHeld(id) || source.addons[id]!.release.flaw);
     // After the state was lost, only a daemon may find the old version of a returning package healthy: see versions.md.
+    const returns = ({ id }: Addon) =>
+      simulation.sources.at(-2)?.addons[id]?.isRemoved && !source.addons[id]!.isRemoved;
     const mayLackTarget =
-      beliefs.hasLostUnapplied &&
-      addons.some((each) => has(each, "auto-rollback") && simulation.sources.at(-2)?.addons[each.id]?.isRemoved);
+      beliefs.hasLostUnapplied && addons.some((each) => has(each, "auto-rollback") && returns(each));
     if (mayHold || mayLackTarget || needsRunningLeader(simulation)) return simulation.publish(world);
     await Promise.all(up.map((node) => world.stop(node)));
     await simulation.publish(world);
