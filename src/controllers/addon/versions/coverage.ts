@@ -69,7 +69,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   const ranked = [...versions].toSorted(
     ([, a], [, b]) => Number(a.covers !== undefined) - Number(b.covers !== undefined),
   );
-  for (const [addon, { revision, covers, aliases = [] }] of ranked) {
+  for (const [addon, { revision, covers, aliases = [], isAutomatic }] of ranked) {
     const isOwn = ({ manifest }: Declared): boolean => addonOf(manifest) === addon;
     const own = objects.source.filter(isOwn);
     const [declared, stored] = [byKey(own, objects), byKey(revision.contents.filter(isOwn), objects)];
@@ -95,7 +95,10 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     };
     // Find the objects that the rollback applies to and that have moved out of the add-on.
     const left = objects.source.filter((each) => isCovered(each) && !isStillOwn(each));
-    const renamed = own.length === 0 ? newNamesOf(left, { ...objects, revision, size: stored.size }, aliases) : [];
+    // A fix is declared a moment before its automatic pin is removed. A renamed add-on then runs under its new name.
+    const restorable = left.map((each) => keysOf(each, objects)[0]).filter((key) => stored.has(key));
+    const runsAs = isAutomatic ? namesOf(restorable.flatMap((key) => running.get(key) ?? [])) : aliases;
+    const renamed = own.length === 0 ? newNamesOf(left, { ...objects, revision, size: stored.size }, runsAs) : [];
     for (const each of left) moves.set(each, { addon, isKept: true });
     for (const each of objects.source)
       if (renamed.includes(addonOf(each.manifest)))
@@ -124,7 +127,6 @@ function newNamesOf(
   { source, running, revision, size }: Objects & { readonly revision: Revision; readonly size: number },
   aliases: readonly string[],
 ): readonly string[] {
-  const namesOf = (all: readonly Declared[]): readonly string[] => all.map(({ manifest }) => addonOf(manifest));
   const count = (all: readonly Declared[], addon: string): number =>
     namesOf(all).filter((each) => each === addon).length;
   const known = new Set(namesOf(revision.contents));
@@ -133,6 +135,10 @@ function newNamesOf(
   const moved = left.map(({ manifest }) => manifest);
   const parts = [...new Set(namesOf(left))].filter((addon) => !known.has(addon) && hasMost(addon));
   return [...successorsOf({ size, moved, others }), ...parts];
+}
+
+function namesOf(all: readonly Declared[]): readonly string[] {
+  return all.map(({ manifest }) => addonOf(manifest));
 }
 
 /**
