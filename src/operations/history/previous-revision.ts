@@ -87,13 +87,24 @@ async function findTarget(
   const stored = await withoutEmptyChanges(ports, lineage, targetIn);
   const target = targetIn(stored);
   if (target === undefined || facts.hasNewer) return { stored, target };
-  const [found, latest] = [afterPrunes(stored, target), latestIn(stored, until)].map((revision) =>
-    stored.find(({ summary }) => summary.revision === revision),
+  const [found, latest] = [afterPrunes(stored, target), withInput(stored, target, latestIn(stored, until))].map(
+    (revision) => stored.find(({ summary }) => summary.revision === revision),
   );
   const hasSameKeys = equalJson([...(found?.members.keys() ?? [])].sort(), [...(latest?.members.keys() ?? [])].sort());
   return hasSameKeys && (await isSameVersion(ports, found, latest))
     ? findTarget(ports, stored, { ...facts, until: target })
     : { stored, target };
+}
+
+/**
+ * Returns `latest`, unless an earlier Keelson release stored it without the digest of the chart's input. Then returns the last
+ * revision after `target` that has both that digest and the same objects, if there is one.
+ */
+function withInput(stored: readonly AddonInRevision[], target: number, latest: number): number {
+  const between = stored.filter(({ summary }) => summary.revision > target && summary.revision <= latest);
+  const versions = between.map(({ name, members }) => storedVersionOf(name, members));
+  const found = between.findLast(({ name, summary }, at) => summary.inputs?.[name] && versions[at] === versions.at(-1));
+  return found?.summary.revision ?? latest;
 }
 
 /**
