@@ -86,23 +86,27 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
     await cluster.has("hand", "bad");
   });
 
-  it("is the pinned one at once if a rollback arrives together with the end of a pause", async () => {
-    const version = (value: string) => ({ "both.yaml": plain(valued("both", value)) });
-    const daemon = await startDaemon(plane(), { ...OPTIONS, set: "both", files: version("good") });
+  it.each([
+    { set: "both", what: "a pause", until: "2999-01-01T00:00:00Z" },
+    { set: "typo", what: "an invalid pause", until: "next year" },
+  ])("is the pinned one at once if a rollback arrives together with the end of $what", async ({ set, until }) => {
+    const file = `${set}.yaml`;
+    const version = (value: string) => ({ [file]: plain(valued(set, value)) });
+    const daemon = await startDaemon(plane(), { ...OPTIONS, set, files: version("good") });
     await revision(daemon, 1);
-    const { resourceVersion } = (await cluster.admin.get(pathOf(configMap("both"))))!.metadata;
-    await control("both", { "pause.mine.json": { file: "both.yaml", until: "2999-01-01T00:00:00Z" } });
-    await daemon.statusWhere("the pause", ({ pauses }) => pauses?.length === 1);
+    const { resourceVersion } = (await cluster.admin.get(pathOf(configMap(set))))!.metadata;
+    await control(set, { "pause.mine.json": { file, until } });
+    await daemon.statusWhere("the pause", ({ pauses, problems }) => pauses?.length === 1 || problems.length === 1);
     writeFiles(daemon.path, version("bad"));
     await daemon.statusWhere("the edit waits", ({ summary }) => summary.paused === 1);
 
-    await control("both", { "pin.mine.json": { addon: "both.yaml", revision: 1 } });
+    await control(set, { "pin.mine.json": { addon: file, revision: 1 } });
 
     await daemon.statusWhere(
       "the rollback",
       ({ pins, pauses, summary }) => !!pins && !pauses && summary.converged === 1,
     );
-    expect((await cluster.admin.get(pathOf(configMap("both"))))!.metadata).toMatchObject({ resourceVersion });
+    expect((await cluster.admin.get(pathOf(configMap(set))))!.metadata).toMatchObject({ resourceVersion });
   });
 
   itNightly("is not downgraded by apply or plan on a node with older files", async () => {

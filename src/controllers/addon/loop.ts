@@ -134,9 +134,8 @@ export class AddonLoop {
     };
     if (fields.faults === "") changeLog.clear("control");
     else changeLog.report({ key: "control", level: "error", message: "{configMap}: {faults}", fields });
-    pauses.suspend("invalid", suspendedByInvalidPauses(control));
     // End pauses only once the engine has the active versions, because a rollback or resume may have arrived with this update.
-    const endPauses = pauses.extend(control.pauses);
+    const endPauses = pauses.extend(control.pauses, suspendedByInvalidPauses(control));
     for (const [addon, { retry }] of control.packages ?? [])
       if (retry !== this.parts.records.control.packages?.get(addon)?.retry) engine.retry(addon);
     packages.onControl(control);

@@ -65,14 +65,14 @@ describe("Pauses", () => {
     expect(changes).toEqual(["began object", "began file", "ended object"]);
   });
 
-  it("log nothing for an unchanged pause", () => {
-    const { changes, pauses, pause } = fixture();
-    const same = pause(OBJECT, 1_000);
+  it("log nothing for an unchanged pause, and do not pass it to the engine again", () => {
+    const { changes, reported, pauses, pause } = fixture();
 
-    pauses.set([same]);
-    pauses.set([same]);
+    pauses.extend([pause(OBJECT, 1_000)])();
+    pauses.extend([pause(OBJECT, 1_000)])();
 
     expect(changes).toEqual(["began object"]);
+    expect(reported).toHaveLength(1);
   });
 });
 

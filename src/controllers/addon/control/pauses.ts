@@ -1,7 +1,7 @@
 import type { Clock } from "../../../async/index.ts";
 import type { DesiredSet, Engine, PausedUntil } from "../../../engine/index.ts";
 import type { Logger } from "../../../log/index.ts";
-import { describeRef, refKey } from "../../../object/index.ts";
+import { describeRef, equalJson, refKey } from "../../../object/index.ts";
 import type { Pause, PauseTarget } from "../state/control.ts";
 import { targetId } from "../state/control.ts";
 import { currentTargets } from "./renamed-pauses.ts";
@@ -32,8 +32,8 @@ export class Pauses {
   readonly #ports: PausesPorts;
   #pauses: ReadonlyMap<string, Pause> = new Map();
   #cancel: (() => void) | undefined;
-  /** The argument of the last call of {@link extend}. */
-  #requested: readonly Pause[] | undefined;
+  /** The number of calls of {@link extend}. */
+  #updates = 0;
   readonly #suspensions: Map<string, PausedUntil | undefined> = new Map();
 
   constructor(ports: PausesPorts) {
@@ -50,12 +50,18 @@ export class Pauses {
     );
   }
 
-  /** Begins these pauses now. The returned function ends all others, unless this method was called again meanwhile. */
-  extend(requested: readonly Pause[]): () => void {
-    this.#requested = requested;
+  /**
+   * Begins these pauses now, and those of `invalid` entries. The returned function ends all others, unless this method was
+   * called again meanwhile.
+   */
+  extend(requested: readonly Pause[], invalid?: PausedUntil): () => void {
+    const [update, before] = [++this.#updates, this.#suspensions.get("invalid")];
+    this.suspend("invalid", before && invalid ? pausedUntil([], before, invalid) : (before ?? invalid));
     this.set([...this.#pauses.values(), ...requested]);
     return () => {
-      if (this.#requested === requested) this.set(requested);
+      if (this.#updates !== update) return;
+      this.suspend("invalid", invalid);
+      this.set(requested);
     };
   }
 
@@ -73,7 +79,7 @@ export class Pauses {
     for (const [key, pause] of before) {
       if (!next.has(key)) this.#report({ kind: pause.until <= now ? "over" : "ended", pause });
     }
-    this.#apply();
+    if (!equalJson([...before], [...next])) this.#apply();
     this.#cancel?.();
     this.#cancel = undefined;
     if (next.size === 0) return;
