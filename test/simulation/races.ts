@@ -28,7 +28,9 @@ async function upgradeAnd(
   // within --prune-settle. Keelson would then treat the removal as a stalled file copy, and would store no version for the
   // later rollback to return to. Nor remove one from a package if the revert follows at once. Chance would decide whether
   // the prune comes first, and so whether the revision keeps the object: see docs/reference/laws.md.
-  const mayRemove = how !== "revert" || (isPackage(addon) && n > 0);
+  // Chance also decides that if release manifests are rolled back just as --prune-settle ends.
+  const isAtSettle = how === "rollback" && addon.kind === "manifests" && n === 3;
+  const mayRemove = !isAtSettle && (how !== "revert" || (isPackage(addon) && n > 0));
   const keeping = !mayRemove && has(addon, "versioned") ? "values" : "version";
   const release = edited(simulation, addon, mayRemove && n % 2 === 1 ? "objects" : keeping);
   const next = changed(source, addon.id, { release });
