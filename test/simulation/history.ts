@@ -39,7 +39,7 @@ export interface History {
 /** How often the generator chooses a kind of step, and with which arguments. */
 export interface Choice {
   readonly weight: number;
-  readonly variants?: readonly string[];
+  readonly variants?: readonly string[] | undefined;
   readonly hasNumber?: boolean;
   readonly changesSource?: boolean;
   /**
@@ -88,18 +88,8 @@ export function generate(seed: number, choices: Readonly<Record<string, Choice>>
       ({ name, isToggle }) =>
         isToggle && steps.filter((step) => step.do === name && step.addon === addon.id).length % 2 === 1,
     );
-    const { name, variants, hasNumber, changesSource, fits } = random.pick(
-      open.length > 0 && random.chance(0.3) ? open : kinds,
-    );
-    const how = variants && random.pick(variants);
-    if (fits?.(addon, how ?? "") === false) continue;
-    steps.push({
-      do: name,
-      addon: addon.id,
-      ...(how !== undefined && { how }),
-      ...(hasNumber && { n: random.below(6) }),
-      ...(changesSource && random.chance(0.4) && { probe: random.pick(["plan", "wait"] as const) }),
-    });
+    const { name, ...choice } = random.pick(open.length > 0 && random.chance(0.3) ? open : kinds);
+    steps.push(...drawStep(random, name, choice, addon));
   }
   return {
     seed,
@@ -111,11 +101,31 @@ export function generate(seed: number, choices: Readonly<Record<string, Choice>>
   };
 }
 
+/** One step of this kind with random arguments, or none if the variant that was drawn does not apply to the add-on. */
+export function drawStep(random: Random, name: string, choice: Choice, addon: Addon): Step[] {
+  const { variants, hasNumber, changesSource, fits } = choice;
+  const how = variants && random.pick(variants);
+  if (fits?.(addon, how ?? "") === false) return [];
+  return [
+    {
+      do: name,
+      addon: addon.id,
+      ...(how !== undefined && { how }),
+      ...(hasNumber && { n: random.below(6) }),
+      ...(changesSource && random.chance(0.4) && { probe: random.pick(["plan", "wait"] as const) }),
+    },
+  ];
+}
+
+export function drawTraits(random: Random, kind: Addon["kind"]): Addon["traits"] {
+  return random.some(kind === "chart" ? TRAITS : COMMON_TRAITS, 0.65);
+}
+
 function generateAddons(random: Random): Addon[] {
   const addons: Addon[] = [];
   for (const id of ["db", "dns", "web", "cni", "csi", "log"].slice(0, random.pick([3, 3, 3, 4, 4, 5, 6]))) {
     const kind = id === "db" ? "chart" : random.pick(KINDS);
-    const traits = random.some(kind === "chart" ? TRAITS : COMMON_TRAITS, 0.65);
+    const traits = drawTraits(random, kind);
     const packages = addons.filter(isPackage);
     const addon = { id, kind, traits };
     addons.push(

@@ -1,14 +1,16 @@
 // The program behind tools/simulate.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { generate, type History } from "./history.ts";
 import { inJobs, type Totals } from "./jobs.ts";
 import { VirtualMachine } from "./machine/virtual-machine.ts";
+import { mutate } from "./mutate.ts";
 import { ALL_STEPS, play, STEPS } from "./play.ts";
 import { describeFailure, shrink } from "./shrink.ts";
 
 /** The directory for failure logs. Each failed simulation writes one file: its input (the `History`) as JSON, then its log. */
 const LOGS = "test-logs/simulation";
+const REGRESSIONS = "test/simulation/regressions.json";
 
 const { values } = parseArgs({
   options: {
@@ -20,6 +22,7 @@ const { values } = parseArgs({
     shrink: { type: "boolean", default: false },
     "no-shrink": { type: "boolean", default: false },
     environments: { type: "boolean", default: false },
+    mutate: { type: "boolean", default: false },
     log: { type: "boolean", default: false },
   },
 });
@@ -29,11 +32,12 @@ const hasLog = values.log || (values.replay !== undefined && !values.shrink);
 const choices = Object.fromEntries(
   Object.entries(values.environments ? ALL_STEPS : STEPS).filter(([name]) => !skips(name)),
 );
+const stored: History[] = values.mutate ? Object.values(JSON.parse(readFileSync(REGRESSIONS, "utf8"))) : [];
 const histories: History[] =
   values.replay === undefined
     ? values.seed.split(",").flatMap((seed) =>
         Array.from({ length: Number(values.count) }, (_, at) => ({
-          ...generate(Number(seed) + at, choices),
+          ...(values.mutate ? mutate(Number(seed) + at, stored, choices) : generate(Number(seed) + at, choices)),
           ...(values.environments && { hasEnvironments: true as const }),
         })),
       )
