@@ -136,8 +136,11 @@ export class AddonLoop {
     else changeLog.report({ key: "control", level: "error", message: "{configMap}: {faults}", fields });
     // End pauses only once the engine has the active versions, because a rollback or resume may have arrived with this update.
     const endPauses = pauses.extend(control.pauses, suspendedByInvalidPauses(control));
-    for (const [addon, { retry }] of control.packages ?? [])
-      if (retry !== this.parts.records.control.packages?.get(addon)?.retry) engine.retry(addon);
+    for (const [addon, { retry, refresh }] of control.packages ?? []) {
+      const before = this.parts.records.control.packages?.get(addon);
+      if (retry !== before?.retry) engine.retry(addon);
+      if (refresh !== before?.refresh) this.parts.dependencies.waitAgain(addon);
+    }
     packages.onControl(control);
     confirmations.onControl(control);
     const isNewImport = !isSamePin(control.suspended, this.#imported);

@@ -132,6 +132,11 @@ export class Dependencies {
     return this.isIgnored || this.#released.get(name) === input ? undefined : annotations?.[AFTER_ANNOTATION]?.value;
   }
 
+  /** Called for `keelson refresh`. It makes a new version of the same input, which must wait like any other. */
+  waitAgain(name: string): void {
+    this.#released.delete(name);
+  }
+
   /** Whether the last {@link update} has found that a dependency of the package is not ready. */
   isUnready(name: string): boolean {
     return this.#waits.some(({ id, why }) => id === name && why !== UNSETTLED);
@@ -187,7 +192,7 @@ export class Dependencies {
       [...(this.#ports.engine.desired.delayed?.values() ?? [])].map((object) => [object.digest, object]),
     );
     // An entry in `#released` allows one version of a package to be rendered. Drop it once that version is installed or
-    // removed from the source. The package then waits for its dependencies again if it is refreshed or added back.
+    // removed from the source. The package then waits for its dependencies again if it is added back.
     for (const [name, input] of this.#released)
       if (!packages.some((each) => each.input === input && each.state !== "current")) this.#released.delete(name);
     return rules.dependencies.flatMap((dependency): readonly Waiter[] => {
