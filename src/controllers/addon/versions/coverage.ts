@@ -6,6 +6,7 @@ import type { Revision } from "../../../history/index.ts";
 import { addonOf, namespaceOf, refOfManifest } from "../../../manifest/index.ts";
 import { groupKindKey, groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
+import { addonNamed } from "../state/addon.ts";
 import type { Decisions, RevisionVersion } from "./decide.ts";
 import { successorsOf } from "./successors.ts";
 
@@ -142,16 +143,37 @@ function namesOf(all: readonly Declared[]): readonly string[] {
 }
 
 /**
- * Maps each renamed folder or file to its former name. It counts as renamed if `moves` assigns all of its objects to the
- * same rolled-back add-on.
+ * Maps each renamed folder or file to its former name. It counts as renamed in two cases:
+ * - `moves` assigns all of its objects to the same rolled-back add-on.
+ * - It has no objects, for example because of a syntax error, and was that add-on's name at the time of the rollback.
  */
-export function pinnedNames(moves: Moves, source: readonly Declared[]): ReadonlyMap<string, string | undefined> {
+export function pinnedNames(
+  { decisions, moves }: { readonly decisions: Decisions; readonly moves: Moves },
+  source: readonly Declared[],
+): ReadonlyMap<string, string | undefined> {
   const names = new Map<string, string | undefined>();
-  for (const each of moves.size === 0 ? [] : source.filter(({ manifest }) => manifest.package === undefined)) {
+  const aliases = [...aliasesIn(decisions)].filter(([alias]) => addonNamed(alias, []).kind !== "package");
+  if (moves.size + aliases.length === 0) return names;
+  for (const each of source.filter(({ manifest }) => manifest.package === undefined)) {
     const [name, pinned] = [addonOf(each.manifest), moves.get(each)?.addon];
     names.set(name, names.has(name) && names.get(name) !== pinned ? undefined : pinned);
   }
-  return names;
+  return new Map([...aliases, ...names]);
+}
+
+/** Maps the other names that a pinned add-on has had (`Pin.aliases`) to the name of its pin. */
+function aliasesIn({ all }: Decisions): ReadonlyMap<string, string> {
+  return new Map(
+    [...all].flatMap(([addon, { version }]) =>
+      version.kind === "revision" ? (version.aliases ?? []).map((alias) => [alias, addon] as const) : [],
+    ),
+  );
+}
+
+/** Whether the rollback of `addon` lists the object. */
+function isListedBy(addon: string, each: Declared, decisions: Decisions, scopes: Scopes): boolean {
+  const { version } = decisions.of(addon);
+  return version.kind === "revision" && keysOf(each, scopes).some((key) => version.covers?.includes(key));
 }
 
 /** The objects that the engine reconciles: from the revision for rolled-back add-ons, and from the source for all others. */
@@ -166,9 +188,15 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     // An automatic rollback does not revert CRDs, because no user has reviewed the rollback.
     return version.kind === "revision" && !(version.isAutomatic && isCrd(each)) ? version.revision : undefined;
   };
+  // While the whole set is pinned too, its revision may have a pinned add-on under another name. The add-on's own pin wins.
+  const aliases = aliasesIn(decisions);
+  const ownerOf = (each: Declared): string => {
+    const [name, pinned] = [addonOf(each.manifest), aliases.get(addonOf(each.manifest))];
+    return pinned !== undefined && isListedBy(pinned, each, decisions, objects) ? pinned : name;
+  };
   const offered = [...revisions]
     .toSorted((a, b) => a.revision - b.revision)
-    .flatMap((revision) => revision.contents.filter((each) => revisionOf(addonOf(each.manifest), each) === revision));
+    .flatMap((revision) => revision.contents.filter((each) => revisionOf(ownerOf(each), each) === revision));
   const stored = revisions.size === 1 ? offered : onePerObject(offered, decisions, objects);
   const [restored, running] = [byKey(stored, objects), byKey(objects.running, objects)];
   const contents = new Map([...revisions].map((revision) => [revision, byKey(revision.contents, objects)]));
@@ -199,7 +227,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   // An applied object may have moved into a rolled-back add-on, and then disappeared from the source through a removal or a
   // file error. Keep such an object as it is applied.
   const movedIn = [...running].flatMap(([key, ran]) => {
-    const addon = addonOf(ran.manifest);
+    const addon = ownerOf(ran);
     const [revision, { version }] = [revisionOf(addon, ran), decisions.of(addon)];
     if (revision === undefined || taken.has(key) || restored.has(key)) return [];
     const covers = version.kind === "revision" ? version.covers : undefined;
@@ -220,10 +248,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
  * wins.
  */
 function onePerObject(offered: readonly Declared[], decisions: Decisions, objects: Objects): readonly Declared[] {
-  const isListed = (each: Declared): boolean => {
-    const { version } = decisions.of(addonOf(each.manifest));
-    return version.kind === "revision" && keysOf(each, objects).some((key) => version.covers?.includes(key));
-  };
+  const isListed = (each: Declared): boolean => isListedBy(addonOf(each.manifest), each, decisions, objects);
   const chosen = new Map<string, Declared>();
   for (const each of offered) {
     const [key] = keysOf(each, objects);

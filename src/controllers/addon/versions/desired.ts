@@ -44,7 +44,7 @@ export function desiredInput(
   { guards, isLagging }: { readonly guards: RemovalGuards; readonly isLagging: boolean },
 ): DesiredInput {
   const { input } = directory.addons;
-  const pinnedAs = pinnedNames(moves, objects.source);
+  const pinnedAs = pinnedNames({ decisions, moves }, objects.source);
   const byName = policiesOf(directory.packages, decisions, guards, pinnedInputs(decisions, objects.source, pinnedAs));
   const policies: RemovalPolicies = { ...byName, of: (addon) => byName.of(pinnedAs.get(addon ?? "") ?? addon) };
   const releases = releasesOf({ directory, decisions });
