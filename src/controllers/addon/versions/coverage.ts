@@ -7,6 +7,7 @@ import { addonOf, namespaceOf, refOfManifest } from "../../../manifest/index.ts"
 import { groupKindKey, groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { addonNamed } from "../state/addon.ts";
+import { contentDigestOf } from "./content.ts";
 import type { Decisions, RevisionVersion } from "./decide.ts";
 import { successorsOf } from "./successors.ts";
 
@@ -281,9 +282,11 @@ function withoutRepeats(
  * is the one in the source. Renaming a rolled-back add-on does not count as a move: its objects stay under the former name.
  */
 function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined): boolean {
-  // Compare the bodies too, because the digest of a package's object includes the package's name.
+  // Compare the contents too, because an object's digest changes if it moves into or out of a package.
   const [before, after] = [ran.manifest, declared.manifest];
-  const isSame = before.digest === after.digest || (before.body === after.body && ran.mode === declared.mode);
+  const isSame =
+    before.digest === after.digest ||
+    (ran.mode === declared.mode && contentDigestOf(before, "") === contentDigestOf(after, ""));
   return isSame && addonOf(before) !== moved?.addon;
 }
 

@@ -1,15 +1,13 @@
 // Computes the digests that identify an add-on's version. They are stored in the cluster, and used to detect an upgrade, or
 // a retry after a rollback. Pure.
 import type { Declared } from "../../../engine/index.ts";
-import { addonOf, type ManifestObject, treeOf } from "../../../manifest/index.ts";
-import { type Digest, digestOf, MODE_LABEL, memoizeByText, PACKAGE_LABEL, parseRefKey } from "../../../object/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
+import { type Digest, digestOf, memoizeByText, parseRefKey } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
+import { contentDigestOf } from "./content.ts";
 import { keysOf, type Move, type Moves, type Scopes } from "./coverage.ts";
 import type { Candidate } from "./decide.ts";
-
-const SHORT_DIGEST = 12;
-const bodyDigests = new WeakMap<ManifestObject, { readonly namespace: string; readonly digest: string }>();
 
 /** The parts of an object that count towards its add-on's version. */
 export interface VersionMember {
@@ -39,26 +37,10 @@ function memberOf({ manifest: { kind, digest }, mode }: Declared): VersionMember
   return { kind, mode, digest };
 }
 
-/**
- * A short digest of an object's content. It stays the same if the object moves into a package, where it needs neither a mode
- * label nor a namespace of its own.
- */
-function bodyDigestOf(declared: Declared, scopes: Scopes): string {
-  const [{ manifest }, { namespace }] = [declared, parseRefKey(keysOf(declared, scopes)[0])];
-  const known = bodyDigests.get(manifest);
-  if (known?.namespace === namespace) return known.digest;
-  const { metadata, ...rest } = treeOf(manifest);
-  const { [MODE_LABEL]: _, [PACKAGE_LABEL]: __, ...labels } = metadata.labels ?? {};
-  const content = { ...rest, metadata: { ...metadata, labels, namespace } };
-  const digest = digestOf(content).slice(-SHORT_DIGEST);
-  bodyDigests.set(manifest, { namespace, digest });
-  return digest;
-}
-
 /** Omits the Namespaces that are only ensured to exist, because a package adds its own to its objects. */
 function bodiesOf(objects: readonly Declared[], scopes: Scopes): readonly string[] {
   const own = objects.filter(({ manifest, mode }) => manifest.kind !== "Namespace" || mode !== "EnsureExists");
-  return own.map((each) => bodyDigestOf(each, scopes));
+  return own.map((each) => contentDigestOf(each.manifest, parseRefKey(keysOf(each, scopes)[0]).namespace));
 }
 
 /** The {@link versionDigest} of each add-on. */
