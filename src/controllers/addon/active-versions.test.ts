@@ -60,7 +60,10 @@ function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: La
     lag: new LagCheck({ ...common, nodes, onEnd: () => void versions.declare() }),
     guards: { holdOf: () => undefined, isOrphaned: () => false, waitOf: () => undefined },
     evidence: { suspend: () => {} },
-    pauses: { suspend: (_, suspended) => Object.assign(state, { isSuspended: suspended !== undefined }) },
+    pauses: {
+      suspend: (_, suspended) => Object.assign(state, { isSuspended: suspended !== undefined }),
+      suspendAlso: (_, suspended) => Object.assign(state, suspended && { isSuspended: true }),
+    },
     names: namesOf(""),
     defaultNamespace: "default",
     installed: () => new Map(),

@@ -41,7 +41,7 @@ export interface ActiveVersionsPorts {
   readonly healthy: Map<string, HealthyVersion>;
   readonly guards: RemovalGuards;
   readonly evidence: Pick<DirectoryEvidence, "suspend">;
-  readonly pauses: Pick<Pauses, "suspend">;
+  readonly pauses: Pick<Pauses, "suspend" | "suspendAlso">;
   readonly names: SetNames;
   readonly defaultNamespace: string;
   readonly clock: Clock;
@@ -175,8 +175,7 @@ export class ActiveVersions {
     this.#isStale = false;
     records.activate(decisions);
     evidence.suspend(stage === "lagging" ? reason : undefined);
-    const suspended = suspendedByUnknownVersions(decisions);
-    if (suspended !== undefined) pauses.suspend("versions", suspended);
+    pauses.suspendAlso("versions", suspendedByUnknownVersions(decisions));
     const setPin = stage === "pinned" ? records.control.setPin : undefined;
     const cause = setPin === undefined ? this.#cause : describeRollback(setPin);
     const decided = { directory, decisions, moves, cause };

@@ -21,6 +21,8 @@ export interface PauseChange {
   readonly pause: Pause;
 }
 
+type Cause = "versions" | "import" | "invalid" | "hooks";
+
 const MESSAGES = {
   began: "{target} is paused until {until} by {by}: drift is reported, not reverted",
   ended: "{target} is no longer paused",
@@ -55,8 +57,8 @@ export class Pauses {
    * called again meanwhile.
    */
   extend(requested: readonly Pause[], invalid?: PausedUntil): () => void {
-    const [update, before] = [++this.#updates, this.#suspensions.get("invalid")];
-    this.suspend("invalid", before && invalid ? pausedUntil([], before, invalid) : (before ?? invalid));
+    const update = ++this.#updates;
+    this.suspendAlso("invalid", invalid);
     this.set([...this.#pauses.values(), ...requested]);
     return () => {
       if (this.#updates !== update) return;
@@ -87,8 +89,14 @@ export class Pauses {
     this.#cancel = clock.after(soonest - now, () => this.set([...next.values()]));
   }
 
+  /** Like {@link suspend}, but the objects that are already suspended for this cause stay so. */
+  suspendAlso(cause: Cause, suspended: PausedUntil | undefined): void {
+    const before = this.#suspensions.get(cause);
+    if (suspended !== undefined) this.suspend(cause, before ? pausedUntil([], before, suspended) : suspended);
+  }
+
   /** Suspends writes for a cause other than a user's pause. Undefined ends the suspension. */
-  suspend(cause: "versions" | "import" | "invalid" | "hooks", suspended: PausedUntil | undefined): void {
+  suspend(cause: Cause, suspended: PausedUntil | undefined): void {
     if (this.#suspensions.get(cause) === suspended) return;
     this.#suspensions.set(cause, suspended);
     this.#apply();
