@@ -1,6 +1,7 @@
+import { basename } from "node:path";
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../async/index.ts";
-import type { DesiredInput } from "../../engine/index.ts";
+import type { Change, DesiredInput } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { Revision } from "../../history/index.ts";
 import { ChangeLog, silentLogger } from "../../log/index.ts";
@@ -14,8 +15,8 @@ import { AddonRecords, type RecordsPorts } from "./versions/records.ts";
 
 const MODE = { "addonmanager.kubernetes.io/mode": "Reconcile" };
 const AHEAD: Lag = { own: 1, newest: 2, node: "cp-1", has: "newest" };
-const filesOf = (...names: readonly string[]) =>
-  directoryOf(Object.fromEntries(names.map((name) => [`${name}.yaml`, configMap(name, MODE)])));
+const filesOf = (...paths: readonly string[]) =>
+  directoryOf(Object.fromEntries(paths.map((path) => [`${path}.yaml`, configMap(basename(path), MODE)])));
 const controlOf = (entries: Record<string, unknown>) =>
   parseControl({
     data: Object.fromEntries(Object.entries(entries).map(([key, value]) => [key, JSON.stringify(value)])),
@@ -119,6 +120,22 @@ describe("ActiveVersions", () => {
 
     expect(declared()).toEqual(["old"]);
     expect(inputs[0]?.policies?.of("a.yaml").keep).toContain("the active version stays");
+  });
+
+  it.each([
+    { name: "keeps it", between: [], result: "k a" },
+    { name: "does not create it again once it is pruned", between: ["deleted"], result: "a" },
+  ])("$name if an object is missing for a while as it moves into a pinned add-on", async ({ between, result }) => {
+    const { versions, declared } = fixture({ 7: ["db/a"] });
+    const pin = { addon: "db/", revision: 7, objects: ["ConfigMap/default/a"] };
+    await versions.onControl(controlOf({ "pin.mine.json": pin }), []);
+    await versions.onDirectory(filesOf("db/a", "base/k"));
+
+    await versions.onDirectory(filesOf("db/a"));
+    for (const outcome of between) versions.running.onChange({ key: "ConfigMap/default/k", outcome } as Change);
+    await versions.onDirectory(filesOf("db/a", "db/k"));
+
+    expect(declared()).toEqual(["k a", "a", result]);
   });
 
   it("keeps only the add-on of an invalid pin at the newest revision", async () => {

@@ -278,9 +278,11 @@ export class ActiveVersions {
       const newest = revision?.contents.filter(({ manifest }) => !unrecorded.includes(addonOf(manifest))) ?? [];
       return { source: newest, running: revision?.contents ?? [], ...this.#scopes };
     }
-    const running = (this.#isStale ? records.ranBefore : undefined) ?? this.running.all;
+    // A follower does not see deletions, so a new leader must forget which objects were leaving.
+    const { current } = this.running;
+    const applied = this.#isStale ? { running: records.ranBefore ?? current.running } : current;
     const isDropped = isDroppedIn(directory.packages);
-    return { source: directory.addons.input.declared, running, isDropped, ...this.#scopes };
+    return { source: directory.addons.input.declared, ...applied, isDropped, ...this.#scopes };
   }
 
   #decide(directory: AddonSnapshot, objects: Objects): Required<Pick<Decided, "decisions" | "moves">> {
@@ -335,7 +337,14 @@ export class ActiveVersions {
       covers,
       aliases,
     ]);
-    const inputs = [this.#directory, objects.source, objects.running, objects.clusterScoped, ...rollbacks];
+    const inputs = [
+      this.#directory,
+      objects.source,
+      objects.running,
+      objects.leaving,
+      objects.clusterScoped,
+      ...rollbacks,
+    ];
     if (this.#moves === undefined || !haveSameItems(inputs, this.#moves.inputs))
       this.#moves = { inputs, moves: movesOf(versions, objects) };
     return this.#moves.moves;

@@ -22,6 +22,11 @@ export interface Scopes {
 export interface Objects extends Scopes {
   readonly source: readonly Declared[];
   readonly running: readonly Declared[];
+  /**
+   * The objects that have left the source during a rollback, and are not pruned yet. They may be moving into a rolled-back
+   * add-on: its file may have an error, or arrive a moment later. Default: none.
+   */
+  readonly leaving?: readonly Declared[];
   /** See {@link isDroppedIn}. Default: false for every object. */
   readonly isDropped?: (declared: Declared) => boolean;
 }
@@ -65,7 +70,7 @@ export type Moves = ReadonlyMap<Declared, Move>;
 export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects: Objects): Moves {
   const moves = new Map<Declared, Move>();
   if (versions.size === 0) return moves;
-  const running = byKey(objects.running, objects);
+  const running = lastApplied(objects);
   // Process the rollbacks that list their objects (`covers`) last, so that they overwrite other entries in `moves`. This
   // matters after a rename, when an older revision may still be active under the add-on's other name.
   const ranked = [...versions].toSorted(
@@ -199,7 +204,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     .toSorted((a, b) => a.revision - b.revision)
     .flatMap((revision) => revision.contents.filter((each) => revisionOf(ownerOf(each), each) === revision));
   const stored = revisions.size === 1 ? offered : onePerObject(offered, decisions, objects);
-  const [restored, running] = [byKey(stored, objects), byKey(objects.running, objects)];
+  const [restored, running] = [byKey(stored, objects), lastApplied(objects)];
   const contents = new Map([...revisions].map((revision) => [revision, byKey(revision.contents, objects)]));
   const versionOf = (each: Declared): Declared | undefined => {
     const [[key], addon, moved] = [keysOf(each, objects), addonOf(each.manifest), moves.get(each)];
@@ -227,7 +232,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   const taken = byKey(following, objects);
   // An applied object may have moved into a rolled-back add-on, and then disappeared from the source through a removal or a
   // file error. Keep such an object as it is applied.
-  const movedIn = [...running].flatMap(([key, ran]) => {
+  const movedIn = [...byKey(objects.running, objects)].flatMap(([key, ran]) => {
     const addon = ownerOf(ran);
     const [revision, { version }] = [revisionOf(addon, ran), decisions.of(addon)];
     if (revision === undefined || taken.has(key) || restored.has(key)) return [];
@@ -325,6 +330,11 @@ export function keysOf({ manifest }: Declared, { defaultNamespace, clusterScoped
   const namespaced = refKey({ group, kind, namespace: namespaceOf(manifest) ?? defaultNamespace, name });
   const bare = refKey({ group, kind, namespace: "", name });
   return clusterScoped?.has(groupKindKey({ group, kind })) ? [bare, namespaced] : [namespaced, bare];
+}
+
+/** The last applied manifest of each object that exists, by key. */
+export function lastApplied(objects: Objects): ReadonlyMap<string, Declared> {
+  return byKey([...(objects.leaving ?? []), ...objects.running], objects);
 }
 
 function byKey(declared: readonly Declared[], objects: Objects): ReadonlyMap<string, Declared> {

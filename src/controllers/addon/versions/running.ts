@@ -1,9 +1,10 @@
 import { type Change, type Declared, isEmptySource } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
-import { hasInvalidFiles } from "../candidates/pipeline.ts";
-import { keysOf, type Objects, type Scopes } from "./coverage.ts";
+import { keysOf, lastApplied, type Objects, type Scopes } from "./coverage.ts";
 import { isAwaitingPin } from "./decide.ts";
 import type { Decided } from "./desired.ts";
+
+type Running = Required<Pick<Objects, "running" | "leaving">>;
 
 /** Tracks the objects that run in the cluster. A rollback keeps those that it does not undo as they are. */
 export class RunningObjects {
@@ -11,26 +12,27 @@ export class RunningObjects {
   #applied: readonly Declared[] = [];
   /** The objects that ran before, and may only seem to be removed from the source. See {@link update}. */
   #kept: readonly Declared[] = [];
-  #all: readonly Declared[] = [];
-  /** The keys of the objects that Keelson has deleted or orphaned since {@link all} was last read. */
+  #current: Running = { running: [], leaving: [] };
+  /** The keys of the objects that Keelson has deleted or orphaned since {@link current} was last read. */
   readonly #removed: Set<string> = new Set();
 
   constructor(defaultNamespace: string) {
     this.#namespace = { defaultNamespace };
   }
 
-  /** The same array is returned until the objects change. */
-  get all(): readonly Declared[] {
+  /** The same arrays are returned until the objects change. */
+  get current(): Running {
     if (this.#removed.size > 0) {
       const exists = (each: Declared): boolean => !keysOf(each, this.#namespace).some((key) => this.#removed.has(key));
-      this.#set(this.#applied, this.#kept.filter(exists));
+      this.#set(this.#applied, this.#kept.filter(exists), this.#current.leaving.filter(exists));
     }
-    return this.#all;
+    return this.#current;
   }
 
   /** Called with each step that the engine has run. */
   onChange({ key, outcome }: Change): void {
-    if (this.#kept.length > 0 && (outcome === "deleted" || outcome === "released")) this.#removed.add(key);
+    const isTracking = this.#kept.length + this.#current.leaving.length > 0;
+    if (isTracking && (outcome === "deleted" || outcome === "released")) this.#removed.add(key);
   }
 
   /**
@@ -38,7 +40,6 @@ export class RunningObjects {
    * whether it was removed from the source. That happens in these cases:
    * - The source is empty.
    * - This node's files are outdated.
-   * - A rolled-back add-on has an invalid file. The object may have moved into that file.
    * - The object's package has no active render, for example while its record is verified after a restore from a backup.
    *
    * A rejected version that has returned is in `declared` until its pin is stored, but is never applied. Its add-on
@@ -46,12 +47,7 @@ export class RunningObjects {
    */
   update(declared: readonly Declared[], objects: Objects, { directory, decisions }: Decided): void {
     const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
-    const isIgnored =
-      decisions.of().stage === "lagging" ||
-      isEmptySource(directory.addons.input) ||
-      [...decisions.all].some(
-        ([addon, { version }]) => version.kind === "revision" && hasInvalidFiles(addon, directory),
-      );
+    const isIgnored = decisions.of().stage === "lagging" || isEmptySource(directory.addons.input);
     const isRefused = ({ manifest }: Declared): boolean => isAwaitingPin(decisions.of(addonOf(manifest)));
     // An object that the source declares is not missing by accident. If it is not in `declared`, a rollback removes it.
     const inSource = new Set(isIgnored ? objects.source.map((each) => keysOf(each, objects)[0]) : []);
@@ -59,12 +55,19 @@ export class RunningObjects {
     this.#set(
       decisions.some(isAwaitingPin) ? declared.filter((each) => !isRefused(each)) : declared,
       objects.running.filter((each) => mayBeHidden(each) || unknown.has(addonOf(each.manifest)) || isRefused(each)),
+      decisions.some(({ version }) => version.kind === "revision") ? leavingAfter(declared, objects) : [],
     );
   }
 
-  #set(applied: readonly Declared[], kept: readonly Declared[]): void {
+  #set(applied: readonly Declared[], kept: readonly Declared[], leaving: readonly Declared[]): void {
     [this.#applied, this.#kept] = [applied, kept];
-    this.#all = kept.length === 0 ? applied : [...new Set([...kept, ...applied])];
+    this.#current = { running: kept.length === 0 ? applied : [...new Set([...kept, ...applied])], leaving };
     this.#removed.clear();
   }
+}
+
+/** See `Objects.leaving`. */
+function leavingAfter(declared: readonly Declared[], objects: Objects): readonly Declared[] {
+  const present = new Set([...declared, ...objects.source].map((each) => keysOf(each, objects)[0]));
+  return [...lastApplied(objects)].flatMap(([key, each]) => (present.has(key) ? [] : each));
 }
