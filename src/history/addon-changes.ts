@@ -173,8 +173,9 @@ interface AddonVersion {
 
 /**
  * Finds the last `VERSIONS_PER_ADDON` versions of each add-on, and returns the numbers of the revisions in which they became
- * active or finished their prunes. Removing an add-on does not count as a version. If two consecutive versions have the same
- * content, only the later one counts. Add-ons that never changed are skipped.
+ * active or finished their prunes. Removing an add-on does not count as a version. Consecutive versions with the same
+ * content count as one. Its first revision is kept too, because that shows which objects the version introduced. Add-ons that
+ * never changed are skipped.
  */
 export function revisionsOfVersions(
   history: readonly RevisionChanges[],
@@ -214,12 +215,12 @@ function notePrunes(
 }
 
 function lastThatRan(versions: readonly AddonVersion[]): readonly number[] {
-  const ran = versions
-    .filter(({ content, since }) => content !== undefined && since !== undefined)
-    .filter(({ content }, at, all) => content !== all[at + 1]?.content);
+  const all = versions.filter(({ content, since }) => content !== undefined && since !== undefined);
+  const ran = all.filter(({ content }, at) => content !== all[at + 1]?.content);
+  const firsts = all.filter(({ content }, at) => content !== all[at - 1]?.content);
   const contents = ran.map(({ content }) => content);
   return ran.flatMap(({ since = 0, prunedIn = since }, at) =>
-    fillsHistory(contents.slice(at + 1)) ? [] : [since, prunedIn],
+    fillsHistory(contents.slice(at + 1)) ? [] : [firsts[at]?.since ?? since, since, prunedIn],
   );
 }
 
