@@ -122,10 +122,10 @@ export class LostState {
    * number. Numbering starts over.
    */
   async #renumbered({ newest }: Loss, { signal }: Term): Promise<number | undefined> {
-    const { store, revisions, engine, healthy, rollback, records } = this.#loop.parts;
+    const { store, revisions, engine, healthy, rollback, records, unrecorded } = this.#loop.parts;
     // Revisions may have existed even if `newest` is undefined. This leader may not have stored one yet, for example because
     // a render is slow.
-    const hadRevisions = newest !== undefined || healthy.size + records.revisions.length > 0;
+    const hadRevisions = (newest ?? unrecorded.addons) !== undefined || healthy.size + records.revisions.length > 0;
     if (!hadRevisions || revisions === undefined) return undefined;
     const isKnown = ({ revision, time }: RevisionSummary): boolean =>
       newest === undefined || (revision === newest.revision && time === newest.time);
