@@ -19,7 +19,16 @@ export { type LoadedText, loadDocument, loadText, MAX_FILE_BYTES } from "./load-
 export { DocumentLines, lineOf } from "./locate.ts";
 export { createPatch, manualPatch, type PatchedField, patchedFields, strategicMerge } from "./merge/index.ts";
 export type { Finding, Normalised } from "./normalise.ts";
-export { addonOf, addonOfFile, inPackage, namespaceOf, refOfManifest, treeOf, withPackage } from "./package-object.ts";
+export {
+  addonOf,
+  addonOfFile,
+  inPackage,
+  inPlaceOf,
+  namespaceOf,
+  refOfManifest,
+  treeOf,
+  withPackage,
+} from "./package-object.ts";
 export { buildProblem, contentDigest } from "./problem.ts";
 export { readValues } from "./read-values.ts";
 export type {

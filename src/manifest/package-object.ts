@@ -1,5 +1,13 @@
 import type { KubeObject, ObjectRef } from "../object/index.ts";
-import { detach, digestOf, groupVersionKindOf, MODE_LABEL, PACKAGE_LABEL, parseJson } from "../object/index.ts";
+import {
+  detach,
+  digestOf,
+  groupVersionKindOf,
+  MODE_LABEL,
+  PACKAGE_LABEL,
+  parseJson,
+  stringifyJson,
+} from "../object/index.ts";
 import type { ManifestObject, PackageRef } from "./snapshot.ts";
 
 /**
@@ -17,6 +25,20 @@ export function inPackage(manifest: ManifestObject, of: PackageRef): ManifestObj
  */
 export function withPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
   return { ...manifest, package: of, labels: { [MODE_LABEL]: of.mode, ...manifest.labels, [PACKAGE_LABEL]: of.name } };
+}
+
+/** Returns an object as if it were declared in place of `plain`, which is the same object's manifest outside a package. */
+export function inPlaceOf(plain: ManifestObject, { package: former, ...manifest }: ManifestObject): ManifestObject {
+  const { origin, namespace } = plain;
+  if (former === undefined) return { ...manifest, origin };
+  const { [PACKAGE_LABEL]: _, ...labels } = manifest.labels;
+  const converted = (text: string): KubeObject => {
+    const tree = parseJson(text) as KubeObject;
+    return { ...tree, metadata: { ...tree.metadata, labels, ...(namespace !== undefined && { namespace }) } };
+  };
+  const tree = converted(manifest.body);
+  const initial = manifest.initial === undefined ? {} : { initial: stringifyJson(converted(manifest.initial)) };
+  return { ...manifest, ...initial, origin, namespace, labels, body: stringifyJson(tree), digest: digestOf(tree) };
 }
 
 /** Parses an object's body, and adds the labels of its package. */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Revision } from "../../../history/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
 import { configMap, directoryOf } from "../samples.case.ts";
 import { declaredOf, isDroppedIn, movesOf } from "./coverage.ts";
 import { Decisions, SOURCE } from "./decide.ts";
@@ -36,11 +37,11 @@ function pinned({
       ["db/", { version, stage: "pinned" }],
     ]),
   );
-  const enforced = declaredOf(decisions, moves, objects).map(
-    ({ manifest }) => `${manifest.name}=${manifest.labels.version}`,
-  );
+  const manifests = declaredOf(decisions, moves, objects).map(({ manifest }) => manifest);
+  const enforced = manifests.map(({ name, labels }) => `${name}=${labels.version}`);
+  const addons = manifests.map(addonOf);
   const digests = digestsOf("db/", files, moves, objects);
-  return { enforced: enforced.sort().join(" "), digest: digests?.input, moved: digests?.objects?.moved };
+  return { addons, enforced: enforced.sort().join(" "), digest: digests?.input, moved: digests?.objects?.moved };
 }
 
 const UPGRADED = { target: "base/k=1 db/a=1", covers: "a new", running: "base/k=1 db/a=1" };
@@ -73,6 +74,10 @@ describe("the pin of an add-on", () => {
     },
   ])("$name", ({ result, name: _, ...given }) => {
     expect(pinned({ ...UPGRADED, ...given }).enforced).toBe(result);
+  });
+
+  it.each(["db/k=2 db/a=2", "20-db/k=2 20-db/a=2"])("takes an edited object from its former add-on: %s", (source) => {
+    expect(pinned({ ...UPGRADED, source })).toMatchObject({ enforced: "a=1 k=1", addons: ["db/", "db/"] });
   });
 
   it("keeps an object that moved in, and covers a renamed folder, if an earlier release wrote it", () => {

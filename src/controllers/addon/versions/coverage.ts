@@ -3,7 +3,7 @@
 import { basename } from "node:path";
 import type { Declared } from "../../../engine/index.ts";
 import type { Revision } from "../../../history/index.ts";
-import { addonOf, namespaceOf, refOfManifest } from "../../../manifest/index.ts";
+import { addonOf, inPlaceOf, namespaceOf, refOfManifest } from "../../../manifest/index.ts";
 import { groupKindKey, groupVersionKindOf, refKey } from "../../../object/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { addonNamed } from "../state/addon.ts";
@@ -221,7 +221,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     // If the rollback does not list its objects, keep the applied manifest (`ran`). Only that manifest still names the
     // object's former add-on, so replacing it would erase the evidence that the object has moved.
     const isListed = version.kind === "revision" && version.covers !== undefined;
-    return (isListed || isInRevision) && hasOnlyMoved(ran, each, moved) ? underPinnedName(each, moved) : ran;
+    return isListed || isInRevision ? afterMove(ran, each, moved) : ran;
   };
   const following = withoutRepeats(
     source.map((each) => [each, versionOf(each)]),
@@ -283,16 +283,20 @@ function withoutRepeats(
 }
 
 /**
- * Whether an object has moved to another add-on but is otherwise unchanged. `ran` is the applied manifest, and `declared`
- * is the one in the source. Renaming a rolled-back add-on does not count as a move: its objects stay under the former name.
+ * Returns an object that keeps its applied content (`ran`), as a part of the add-on that has `declared` it now. Under its
+ * former add-on, it would count as a version of that add-on even after the rest was removed. Renaming a rolled-back add-on
+ * is no move: its objects stay under the former name.
  */
-function hasOnlyMoved(ran: Declared, declared: Declared, moved: Move | undefined): boolean {
-  // Compare the contents too, because an object's digest changes if it moves into or out of a package.
+function afterMove(ran: Declared, declared: Declared, moved: Move | undefined): Declared {
   const [before, after] = [ran.manifest, declared.manifest];
+  if (addonOf(before) === moved?.addon) return ran;
+  // Compare the contents too, because an object's digest changes if it moves into or out of a package.
   const isSame =
     before.digest === after.digest ||
     (ran.mode === declared.mode && contentDigestOf(before, "") === contentDigestOf(after, ""));
-  return isSame && addonOf(before) !== moved?.addon;
+  if (isSame) return underPinnedName(declared, moved);
+  if (after.package !== undefined) return ran;
+  return underPinnedName({ mode: ran.mode, manifest: inPlaceOf(after, before) }, moved);
 }
 
 /**
