@@ -114,14 +114,19 @@ async function notYetReplaced(
     .filter((objects) => objects.length > 0);
   try {
     let isFound = false;
+    /** The digests in the revision that was read last, if that was fully applied. */
+    let applied: string | undefined;
     for (const { revision, renders, otherInputs, failed, unapplied } of (await store.list(signal)).toReversed()) {
       const stored = new Set(await digestsIn(revision, name, { revisions: store, signal }));
       const hasObjects = versions.some((own) => own.every(({ digest }) => stored.has(digest)));
       isFound ||= renders?.[name] === undefined ? hasObjects || otherInputs?.[name] === input : renders[name] === id;
       if (!isFound) continue;
+      // Stop after the first version that was fully applied. Judge it by its oldest revision, because a later one does not
+      // count a rejected object as failed while a hook or a pause suspends it.
+      const version = [...stored].sort().join();
+      if ((applied ?? version) !== version) break;
       for (const digest of stored) digests.add(digest);
-      // Stop at the first revision that was fully applied.
-      if (failed === 0 && unapplied?.includes(name) !== true) break;
+      applied = failed === 0 && unapplied?.includes(name) !== true ? version : undefined;
     }
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
