@@ -9,6 +9,7 @@ import {
   isNewVersion,
   type Members,
   type RevisionSummary,
+  renamedAddons,
 } from "../../history/index.ts";
 import { findAddon, requireAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
@@ -77,10 +78,27 @@ export async function readLineage(
     const members = new Map([...all].filter(([, entry]) => addonOfEntry(entry) === own));
     const isAlone = [...changes].every(([other, each]) => other === own || !isNewVersion(each));
     const upgrade = isNewVersion(change) ? change : changeOfInput(own, steps[at - 1]?.summary, summary);
-    stored.unshift({ summary, name, members, all, change: upgrade, isAlone });
-    name = change?.formerName ?? name;
+    const each = { summary, name, members, all, change: upgrade, isAlone };
+    stored.unshift(each);
+    name = change?.formerName ?? (change?.added === members.size ? nameBefore(each, read.slice(0, at)) : name);
   }
   return { addon, stored };
+}
+
+/**
+ * The name that an add-on had when it was last installed. It may have returned under another name. That requires that the
+ * two share most of their objects, because an unrelated replacement can have a few of the same.
+ */
+export function nameBefore(
+  { name, members, all }: Pick<AddonInRevision, "name" | "members" | "all">,
+  earlier: readonly { readonly all: Members }[],
+): string {
+  const keys = [...members.keys()].filter((key) => !key.startsWith("Namespace/"));
+  const last = earlier.findLast((each) => keys.some((key) => each.all.has(key)))?.all ?? new Map();
+  const [former] = [...renamedAddons(last, all)].find(([, addon]) => addon === name) ?? [];
+  const had = [...last].flatMap(([key, entry]) => (addonOfEntry(entry) === former ? key : []));
+  const shared = keys.filter((key) => had.includes(key)).length;
+  return former !== undefined && 2 * shared > Math.max(had.length, members.size) ? former : name;
 }
 
 /**
