@@ -6,7 +6,7 @@ import type { ChangeLog } from "../../log/index.ts";
 import { Burst, type Term } from "../../runtime/index.ts";
 import type { AddonLoop } from "./loop.ts";
 import { NOT_ROLLED_BACK, writeActiveRevisions } from "./state/active-revisions.ts";
-import { parseControl, subjectOf } from "./state/control.ts";
+import { type Control, parseControl, subjectOf } from "./state/control.ts";
 import { SYSTEM_NAMESPACE } from "./state/identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn, writeOwn } from "./state/own-config-map.ts";
 import type { SetClaim } from "./state/set-claim.ts";
@@ -152,19 +152,21 @@ export class LostState {
     if (stored.length > 0) await writeActiveRevisions(term, names, stored);
     // If no new revision is stored yet, do not reload the active versions. Their objects exist only in memory, and are
     // needed to create that revision.
-    const active = renumbered === NO_REVISION ? undefined : stored;
+    // Otherwise let the loop store the active revisions once more, because one of its writes may have restored the old numbers.
+    const reload = (control: Control): Promise<void> =>
+      renumbered === NO_REVISION ? versions.onControl(control) : versions.onControl(control, [], stored);
     // If the control ConfigMap was already restored, read it again, because users may have changed its entries since.
     const control =
       loss.control ??
       (loss.awaitsRevision ? await readOwn(term.client, names.controlConfigMap, term.signal) : undefined);
-    if (control === undefined) return versions.onControl(records.control, active);
+    if (control === undefined) return reload(records.control);
     const entries = Object.entries(control.data).map(([key, text]) => {
       const pin = renumbered !== undefined && subjectOf(key, text).kind === "pin" ? parsedPin(text) : undefined;
       const isStale = pin !== undefined && (loss.control !== undefined || pin.revision === NO_REVISION);
       return [key, isStale ? JSON.stringify({ ...pin, revision: renumbered }) : text];
     });
     const write = { data: Object.fromEntries(entries), manager: `${names.manager}-status`, signal: term.signal };
-    await versions.onControl(parseControl(await writeOwn(term.client, names.controlConfigMap, write)), active);
+    await reload(parseControl(await writeOwn(term.client, names.controlConfigMap, write)));
   }
 }
 
