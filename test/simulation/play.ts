@@ -65,7 +65,7 @@ export function play(options: SimulationOptions): Promise<Failure | undefined> {
       }
       return undefined;
     } catch (error) {
-      if (!(error instanceof Violation)) throw error;
+      if (!(error instanceof Violation)) return { check: "Crash", message: String((error as Error).stack), steps };
       return { check: error.check, message: error.message, steps };
     } finally {
       await simulation.both((world) => world.close());
