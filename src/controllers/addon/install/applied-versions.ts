@@ -36,7 +36,8 @@ import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
 
 /** See {@link isContradicted}. */
 interface RecordSurroundings {
-  readonly running: Revision | undefined;
+  /** The revisions that a rollback has applied, or is about to apply. */
+  readonly restored: readonly Revision[];
   readonly replaced: readonly Render[];
   readonly isWanted: boolean;
 }
@@ -55,7 +56,7 @@ interface RecordSurroundings {
  */
 export async function isContradicted(
   { name, active, next }: PackageRecord,
-  { running, replaced, isWanted }: RecordSurroundings,
+  { restored, replaced, isWanted }: RecordSurroundings,
   context: DryRunContext & { readonly revisions: RevisionReader | undefined },
 ): Promise<boolean> {
   if (active === undefined) return false;
@@ -68,7 +69,7 @@ export async function isContradicted(
   // Also accept the objects without overrides: an override may have been added after the live objects were applied.
   const own = new Set([...rendered, ...objects].map(({ digest }) => digest));
   const isEarlierHarmless = isWanted || applied.some((digest) => own.has(digest) && !earlier.has(digest));
-  const pinned = running?.contents.map(({ manifest }) => manifest.digest) ?? [];
+  const pinned = restored.flatMap(({ contents }) => contents.map(({ manifest }) => manifest.digest));
   const known = new Set([...own, ...pinned, ...(isEarlierHarmless ? earlier : [])]);
   const others = applied.filter((digest) => !known.has(digest));
   if (others.length === 0 || context.revisions === undefined) return others.length > 0;

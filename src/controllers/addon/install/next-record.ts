@@ -71,9 +71,10 @@ export async function syncedRecord(
  */
 export async function verifiedRecord(record: PackageRecord, context: ChangeContext): Promise<PackageRecord> {
   const [{ situation, overridden, revisions, clock }, { term }] = [context.ports, context];
-  const [{ name, active }, { found, running, requests }] = [record, situation()];
+  const [{ name, active }, { found, running, applied, requests }] = [record, situation()];
+  const restored = [running ?? [], applied ?? []].flat();
   const [replaced, isWanted] = [await earlierOf(record, context), found?.input === active?.input];
-  if (await isContradicted(record, { running, replaced, isWanted }, { ...term, overridden, revisions }))
+  if (await isContradicted(record, { restored, replaced, isWanted }, { ...term, overridden, revisions }))
     return { name, isInstalled: true, refreshed: requests.refresh };
   return { ...record, isRestored: undefined, verifiedAt: clock.now() };
 }

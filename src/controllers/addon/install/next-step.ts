@@ -39,6 +39,8 @@ export interface Situation {
    * source is ready.
    */
   readonly running?: Revision | undefined;
+  /** The revision that was applied last. It differs from `running` while a pause delays a rollback. */
+  readonly applied?: Revision | undefined;
   /** True if a user chose the `running` revision. */
   readonly isReviewed?: boolean;
   /**

@@ -51,7 +51,9 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   /** How long a package's files must stay unchanged before they count as completely written (`--prune-settle`). */
   readonly settleMs: number;
   /** Which version the package may run, given any pin and whether this node's files are out of date. */
-  readonly versionOf: (name: string) => Pick<Situation, "isFollowing" | "running" | "isReviewed" | "barred">;
+  readonly versionOf: (
+    name: string,
+  ) => Pick<Situation, "isFollowing" | "running" | "applied" | "isReviewed" | "barred">;
   /** See `Situation.isRemoved`. */
   readonly isRemoved: (name: string) => boolean;
   /** What the package must wait for before it is rendered: its dependencies, or the fix of an override. */

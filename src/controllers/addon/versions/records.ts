@@ -27,6 +27,8 @@ export interface RecordsPorts {
 interface Rollback {
   /** The stored revision that is applied instead of the package's rendered manifests. */
   readonly running: Revision | undefined;
+  /** The active revision. It differs from `running` while a pause keeps a pinned revision from being applied. */
+  readonly applied: Revision | undefined;
   /** True if a user chose the `running` revision, false for an automatic rollback. */
   readonly isReviewed: boolean;
   /** The digests of rolled-back versions of the package, which must not be rendered again. */
@@ -202,6 +204,7 @@ export class AddonRecords {
     const version = pin?.version ?? active;
     return {
       running: version.kind === "revision" ? version.revision : undefined,
+      applied: active.kind === "revision" ? active.revision : undefined,
       isReviewed: version.kind === "revision" && !version.isAutomatic,
       // Block rolled-back versions only if there is a pinned revision or a healthy version to apply instead.
       barred: pin?.rejected ?? (healthy === undefined ? [] : rejected),
