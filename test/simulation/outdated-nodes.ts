@@ -2,7 +2,7 @@
 import { pathOf, SYSTEM } from "./cluster.ts";
 import { tinyAddon } from "./files.ts";
 import type { Simulation } from "./simulation.ts";
-import { changed, isSameSource, type Source, stampOf } from "./source.ts";
+import { changed, isSameSource, type Source } from "./source.ts";
 import type { Node, World } from "./world.ts";
 
 export const LAG_ENDS_MS = 21_000;
@@ -11,13 +11,12 @@ const OWN_LEASE = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
 /** The source that each node had when it went down. */
 const lastSources = new WeakMap<Node, Source>();
 
-/** The source without its typos, and without the edits since `last` that they have kept from being applied. */
-function withoutTypos(simulation: Simulation, last: Source): Source {
-  return simulation.addons.reduce((all, addon) => {
-    const isHidden = all.addons[addon.id]!.hasTypo && simulation.running(addon) === stampOf(last, addon.id);
-    const { release } = (isHidden ? last : all).addons[addon.id]!;
-    return changed(all, addon.id, { hasTypo: false, release });
-  }, simulation.source);
+/** The source without its typos, and without the edits that were made after them. */
+function withoutTypos({ source, sources }: Simulation): Source {
+  return Object.keys(source.addons).reduce((all, id) => {
+    const { release } = sources.findLast(({ addons }) => !addons[id]!.hasTypo)!.addons[id]!;
+    return changed(all, id, { hasTypo: false, release });
+  }, source);
 }
 
 export const followers = (world: World): Node[] => world.nodes.filter((node) => node !== world.leader && !node.isDown);
@@ -60,7 +59,7 @@ export async function lag(simulation: Simulation, n: number): Promise<void> {
   // A node that has missed only a typo does not lag, and would do what the typo delays: see docs/reference/laws.md. Give it
   // the files first.
   const last = lastSources.get(node) ?? simulation.source;
-  const hasMissedTypo = !isSameSource(last, simulation.source) && isSameSource(last, withoutTypos(simulation, last));
+  const hasMissedTypo = !isSameSource(last, simulation.source) && isSameSource(last, withoutTypos(simulation));
   if (hasMissedTypo && (held.length > 0 || (await delaysRequest(simulation)))) world.copy(node, leader.files);
   // An error that returns with the files counts as new, and so holds more prunes: see docs/reference/prune.md.
   const losesFiles = n === 5 && !simulation.addons.some(({ id }) => simulation.source.addons[id]!.hasTypo);
