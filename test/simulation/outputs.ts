@@ -1,6 +1,7 @@
 // Checks that the output of a command matches what happens in the cluster. See the invariants "Prediction" and "Truth" in
 // docs/reference/laws.md.
 import type { HeldReport } from "../../src/controllers/addon/index.ts";
+import { shortAddonName } from "../../src/controllers/addon/state/addon.ts";
 import { describeEffect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
 import { type Addon, has, releaseOf, stampOf } from "./source.ts";
@@ -123,7 +124,7 @@ export async function checkPlan(
       (after !== undefined && isKeptBack(after))
     );
   };
-  const waiting = steps.filter(({ after }) => after?.some(isKeptBack)).map(({ addon }) => addon);
+  const waiting = steps.filter(({ after }) => after?.map(shortAddonName).some(isKeptBack)).map(({ addon }) => addon);
   if (waiting.length === 0) await simulation.deletions.checkPlan(world, held);
   const [planned, due] = [linesOf(() => true), linesOf((addon) => !waiting.includes(addon))];
   const effects = simulation.effectsIn(world).filter(({ what }) => what !== "started");
