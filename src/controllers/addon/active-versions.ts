@@ -247,6 +247,7 @@ export class ActiveVersions {
       [...engine.desired.objects].flatMap(([key, { manifest }]) => (addonOf(manifest) === name ? key : []));
     return {
       addon: storedAs,
+      names: [addon, ...formerNames],
       revision,
       reason,
       at: new Date(clock.now()).toISOString(),

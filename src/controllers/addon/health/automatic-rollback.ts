@@ -368,6 +368,7 @@ export class AutomaticRollback {
     if (
       await writeAutomaticPin(term, names, {
         addon: healthy.storedAs ?? addon,
+        names: [addon, ...(healthy.formerNames ?? [])],
         revision,
         reason,
         inputs: rejectedBy(digests, healthy),

@@ -24,6 +24,7 @@ import {
 } from "./control.ts";
 import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "./own-config-map.ts";
+import { rejectionsOf } from "./rejections.ts";
 
 /** Who made a request, when and why. `at` is RFC 3339. */
 export interface Statement {
@@ -134,6 +135,8 @@ export async function removePauses(
  */
 export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin, "objects"> {
   readonly addon: string;
+  /** The names that the add-on has had, newest first. The pin takes over their rejected versions. Default: none. */
+  readonly names?: readonly string[];
   readonly revision: number;
   readonly inputs: readonly Digest[];
   readonly version: Digest | undefined;
@@ -146,10 +149,10 @@ export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin
  * that version again.
  */
 export function pinFor(
-  { addon, revision, reason, at, objects, inputs }: AutomaticPin,
-  { setPin, pins = [], rejected: all }: Control,
+  { addon, names = [], revision, reason, at, objects, inputs }: AutomaticPin,
+  control: Control,
 ): (Pin & Pick<Rejections, "rejected">) | undefined {
-  const { rejected: before = [], barred = [] } = all?.get(addon) ?? {};
+  const [{ setPin, pins = [] }, { rejected: before, barred }] = [control, rejectionsOf([...names, addon], control)];
   if (setPin !== undefined || pins.some((each) => each.addon === addon)) return undefined;
   if (inputs.some((input) => before.includes(input) && !barred.includes(input))) return undefined;
   const rejected = withNewest(before, inputs);
@@ -165,14 +168,14 @@ export function writeAutomaticPin(term: Term, names: SetNames, rollback: Automat
   return compareAndSwap(term, names, (control) => {
     const pin = pinFor(rollback, control);
     if (pin === undefined) return undefined;
-    const { barred = [], versions = [], members: lists = [] } = control.rejected?.get(addon) ?? {};
+    const { versions = [], members: lists = [] } = control.rejected?.get(addon) ?? {};
     return {
       [addonKey("pin", addon)]: { ...pin, at },
       // Remove the failed version's digests from `barred`, so that only the pin blocks that version. A user can then allow
       // the version again just by removing the pin.
       ...updatingRejections(addon, control.rejected, {
         rejected: pin.rejected,
-        barred: barred.filter((each) => !inputs.includes(each)),
+        barred: pin.unresumed?.filter((each) => !inputs.includes(each)) ?? [],
         versions: withNewest(versions, [version ?? []].flat()),
         members: withMembers(lists, ifStorable(members)),
       }),

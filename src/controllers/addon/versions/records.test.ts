@@ -12,5 +12,5 @@ it("a renamed add-on has the rejected and resumed versions of its former name, u
 
   await records.load({ ...EMPTY_CONTROL, rejected });
 
-  expect(records.recordOf("pg/", false)).toMatchObject({ rejected: ["barred"], resumed: ["resumed later", "resumed"] });
+  expect(records.recordOf("pg/", false)).toMatchObject({ rejected: ["barred"], resumed: ["resumed", "resumed later"] });
 });

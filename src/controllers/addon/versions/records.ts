@@ -4,6 +4,7 @@ import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { type ActiveRevision, NOT_ROLLED_BACK } from "../state/active-revisions.ts";
 import { type Control, EMPTY_CONTROL, type InvalidEntry, isAbout, isSamePin, type Pin } from "../state/control.ts";
+import { rejectionsOf } from "../state/rejections.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { type AddonRecord, type Decisions, SOURCE, UNKNOWN, type Version } from "./decide.ts";
 
@@ -179,6 +180,8 @@ export class AddonRecords {
     const controlError = this.#invalidFor(addon) ?? (loaded?.error && describeUnreadable(loaded.pin, loaded.error));
     const fallback = controlError === undefined || isPackage ? SOURCE : (this.#newest ?? UNKNOWN);
     const isAutomatic = loaded?.pin.rejected !== undefined;
+    const { version: healthy, formerNames = [] } = this.#ports.healthy.get(addon) ?? {};
+    const { rejected, barred } = rejectionsOf([addon, ...formerNames], this.#control);
     return {
       addon,
       active: this.#activeOf(addon)?.version ?? fallback,
@@ -193,9 +196,10 @@ export class AddonRecords {
         },
       },
       controlError,
-      healthy: this.#ports.healthy.get(addon)?.version,
+      healthy,
       members: this.#control.rejected?.get(addon)?.members,
-      ...rejectionsOf([addon, ...(this.#ports.healthy.get(addon)?.formerNames ?? [])], this.#control),
+      rejected: barred,
+      resumed: rejected.filter((each) => !barred.includes(each)),
     };
   }
 
@@ -267,18 +271,6 @@ export class AddonRecords {
     const newest = keepsRevisions ? (await read("the revisions", list)).at(-1) : undefined;
     return newest === undefined || newest.isImported ? UNKNOWN : versionOf(await this.#load(newest.revision), false);
   }
-}
-
-/**
- * The rejected versions of an add-on, split into those that are blocked and those that a user has resumed. `names` has the
- * add-on's name and then its former names, newest first. The first name that lists a version decides.
- */
-function rejectionsOf(names: readonly string[], control: Control): Pick<AddonRecord, "rejected" | "resumed"> {
-  const isBarred = new Map<Digest, boolean>();
-  for (const { rejected, barred = [] } of names.flatMap((name) => control.rejected?.get(name) ?? []))
-    for (const each of [...rejected, ...barred]) if (!isBarred.has(each)) isBarred.set(each, barred.includes(each));
-  const all = [...isBarred.keys()];
-  return { rejected: all.filter((each) => isBarred.get(each)), resumed: all.filter((each) => !isBarred.get(each)) };
 }
 
 function concernsVersions({ kind }: InvalidEntry): boolean {
