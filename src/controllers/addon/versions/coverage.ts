@@ -216,7 +216,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const isInRevision = contents.get(revision)?.has(key) === true;
     if (moved?.isKept !== true && !isInRevision) return undefined;
     const ran = running.get(key);
-    if (ran === undefined) return isInRevision ? each : undefined;
+    if (ran === undefined) return isInRevision ? underPinnedName(each, moved) : undefined;
     const { version } = decisions.of(moved?.addon ?? addon);
     // If the rollback does not list its objects, keep the applied manifest (`ran`). Only that manifest still names the
     // object's former add-on, so replacing it would erase the evidence that the object has moved.
