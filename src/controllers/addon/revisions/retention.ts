@@ -93,13 +93,14 @@ export class Retention {
       return row?.live !== undefined && row.desired === undefined;
     };
     const leaving = history.flatMap(({ changes }) => [...changes].filter(([, { removed }]) => removed.some(isLeft)));
-    const present = addonsOf(await membersOf(all.at(-1)));
-    const removed = leaving.flatMap(([addon]) => (present.has(addon) ? [] : addon));
+    const newest = await membersOf(all.at(-1));
+    const declared = addonsOf(new Map([...newest].filter(([, { isLeaving }]) => !isLeaving)));
+    const removed = leaving.flatMap(([addon]) => (declared.has(addon) ? [] : addon));
     // If a removed add-on was renamed after its last version, only the revision of that rename has its current name.
     const renames = removed.flatMap(
       (addon) => history.findLast(({ changes }) => changes.get(addon)?.formerName !== undefined)?.revision ?? [],
     );
-    const kept = new Set([...needed, ...renames, ...revisionsOfVersions(history, [...present, ...removed])]);
+    const kept = new Set([...needed, ...renames, ...revisionsOfVersions(history, [...addonsOf(newest), ...removed])]);
     // If a kept revision contains an uninstalled add-on, also keep that add-on's last versions. Otherwise only an older
     // version might remain. If the add-on were then reinstalled and rolled back, the rollback would go to that older
     // version.
