@@ -17,6 +17,8 @@ export class Beliefs {
    * installation as a version, so such a chart has a different version history in each run.
    */
   readonly misplaced: Set<string> = new Set();
+  /** The revisions of the undisturbed run in which a chart has an edited hook. A stamp does not identify such a version. */
+  readonly withOtherHook: Set<number | undefined> = new Set();
   isSetPinned = false;
   /** True while an extra chart cannot be applied. That chart is not under test, and only one of the two runs has it. */
   hasBrokenNeighbour = false;

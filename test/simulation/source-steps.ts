@@ -110,6 +110,7 @@ async function editHookAndRollBack(simulation: Simulation, addon: Addon): Promis
   const layouts = worlds.map((world) => world.layoutOf(addon));
   for (const [at, world] of worlds.entries()) world.layouts.set(addon.id, { ...layouts[at]!, hasOtherHook: true });
   await simulation.publishToBoth();
+  beliefs.withOtherHook.add((await simulation.calm.status())?.revision);
   await simulation.command(["rollback", "ADDON", "--yes"], addon);
   await simulation.settle();
   const message = `rollback ${addon.id} must go to ${running}, but went to ${simulation.running(addon)}`;
@@ -147,7 +148,9 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, beliefs, calm } = simulation;
   const { id } = addon;
   const stamp = simulation.running(addon);
-  if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id)) return;
+  const pins = (await calm.status())?.pins;
+  const hasOtherHook = pins?.some((pin) => pin.addon === id && beliefs.withOtherHook.has(pin.revision));
+  if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id) || hasOtherHook) return;
   // Skip an uninstalled add-on if a rollback may have recreated its objects. Restoring its files would be a new
   // installation, not an undo. The recreated objects can outlast the rollback's pin: they stay if the version in the source
   // cannot be installed.
