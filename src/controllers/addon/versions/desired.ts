@@ -121,7 +121,7 @@ function policiesOf(
       passwords: isPackage ? { has: (key: string) => guards.passwordsOf?.(addon)?.has(key) === true } : undefined,
     };
     if (keepsAll({ stage, version })) return { ...always, keep: reason };
-    if (version.kind === "revision") return { ...always, ...policyOfRevision(version, stage) };
+    if (version.kind === "revision") return { ...always, ...policyOfRevision(addon, version, stage) };
     const own = view ?? nameless;
     const isUnknown = own !== undefined && own.rendered === undefined;
     return {
@@ -170,7 +170,13 @@ function keepsAll(decision: Decision): boolean {
   return decision.stage === "control-error" || isAwaitingPin(decision);
 }
 
-function policyOfRevision({ revision, isAutomatic, covers }: RevisionVersion, stage: Stage): RemovalPolicy {
+function policyOfRevision(addon: string, version: RevisionVersion, stage: Stage): RemovalPolicy {
+  const { revision, isAutomatic, covers } = version;
+  // A revision stays active after its pin until the source's version is ready. If it lacks the add-on, for example because
+  // it replaced a lost one, that is no request to uninstall the add-on.
+  const isRequested = ["pinned", "rolled-back", "lagging"].includes(stage);
+  if (!isRequested && !revision.contents.some(({ manifest }) => addonOf(manifest) === addon))
+    return { unknown: `the new version of ${addon} is not ready yet` };
   return {
     keepsData: isAutomatic,
     isReviewed: !isAutomatic && stage !== "lagging",
