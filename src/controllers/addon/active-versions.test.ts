@@ -1,14 +1,14 @@
 import { basename } from "node:path";
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../async/index.ts";
-import type { Change, DesiredInput } from "../../engine/index.ts";
+import type { DesiredInput, Engine, ObjectRow } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { Revision } from "../../history/index.ts";
 import { ChangeLog, silentLogger } from "../../log/index.ts";
 import { ActiveVersions } from "./active-versions.ts";
 import { LagCheck, type LagCheckPorts } from "./revisions/lag.ts";
 import type { Lag } from "./revisions/node-lag.ts";
-import { configMap, desiredSet, directoryOf } from "./samples.case.ts";
+import { configMap, desiredSet, directoryOf, live } from "./samples.case.ts";
 import { EMPTY_CONTROL, parseControl } from "./state/control.ts";
 import { namesOf } from "./state/identity.ts";
 import { AddonRecords, type RecordsPorts } from "./versions/records.ts";
@@ -53,10 +53,15 @@ function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: La
     signal: new AbortController().signal,
   };
   const records = new AddonRecords({ ...common, keepsRevisions: true });
-  const state = { isSuspended: false };
+  const state = { isSuspended: false, areLive: true };
   const versions: ActiveVersions = new ActiveVersions({
     ...common,
-    engine: { declare: async (input) => void inputs.push(input), desired: desiredSet([]) },
+    engine: {
+      declare: async (input) => void inputs.push(input),
+      desired: desiredSet([]),
+      health: { isSynced: true } as Engine["health"],
+      object: () => (state.areLive ? ({ live: live({}) } as ObjectRow) : undefined),
+    },
     records,
     lag: new LagCheck({ ...common, nodes, onEnd: () => void versions.declare() }),
     guards: { holdOf: () => undefined, isOrphaned: () => false, waitOf: () => undefined },
@@ -123,16 +128,16 @@ describe("ActiveVersions", () => {
   });
 
   it.each([
-    { name: "keeps it", between: [], result: "k a" },
-    { name: "does not create it again once it is pruned", between: ["deleted"], result: "a" },
-  ])("$name if an object is missing for a while as it moves into a pinned add-on", async ({ between, result }) => {
-    const { versions, declared } = fixture({ 7: ["db/a"] });
+    { name: "keeps it", areLive: true, result: "k a" },
+    { name: "does not create it again once it is gone", areLive: false, result: "a" },
+  ])("$name if an object is missing for a while as it moves into a pinned add-on", async ({ areLive, result }) => {
+    const { versions, declared, state } = fixture({ 7: ["db/a"] });
     const pin = { addon: "db/", revision: 7, objects: ["ConfigMap/default/a"] };
     await versions.onControl(controlOf({ "pin.mine.json": pin }), []);
     await versions.onDirectory(filesOf("db/a", "base/k"));
 
     await versions.onDirectory(filesOf("db/a"));
-    for (const outcome of between) versions.running.onChange({ key: "ConfigMap/default/k", outcome } as Change);
+    state.areLive = areLive;
     await versions.onDirectory(filesOf("db/a", "db/k"));
 
     expect(declared()).toEqual(["k a", "a", result]);

@@ -35,7 +35,7 @@ import { KnownScopes } from "./versions/scopes.ts";
 
 /** The dependencies of {@link ActiveVersions}. */
 export interface ActiveVersionsPorts {
-  readonly engine: Pick<Engine, "declare" | "desired">;
+  readonly engine: Pick<Engine, "declare" | "desired" | "health" | "object">;
   readonly records: AddonRecords;
   readonly lag: LagCheck;
   readonly healthy: Map<string, HealthyVersion>;
@@ -84,7 +84,9 @@ export class ActiveVersions {
 
   constructor(ports: ActiveVersionsPorts) {
     this.#ports = ports;
-    this.running = new RunningObjects(ports.defaultNamespace);
+    const { engine, defaultNamespace } = ports;
+    const mayExist = (key: string): boolean => !engine.health.isSynced || engine.object(key)?.live !== undefined;
+    this.running = new RunningObjects(defaultNamespace, mayExist);
   }
 
   /** The latest choice of version for each add-on. The engine may not have applied it yet: see {@link enforced}. */

@@ -9,6 +9,7 @@ type Running = Required<Pick<Objects, "running" | "leaving">>;
 /** Tracks the objects that run in the cluster. A rollback keeps those that it does not undo as they are. */
 export class RunningObjects {
   readonly #namespace: Scopes;
+  readonly #mayExist: (key: string) => boolean;
   #applied: readonly Declared[] = [];
   /** The objects that ran before, and may only seem to be removed from the source. See {@link update}. */
   #kept: readonly Declared[] = [];
@@ -16,23 +17,25 @@ export class RunningObjects {
   /** The keys of the objects that Keelson has deleted or orphaned since {@link current} was last read. */
   readonly #removed: Set<string> = new Set();
 
-  constructor(defaultNamespace: string) {
+  /** `mayExist` is false for the key of an object that is known not to be in the cluster. */
+  constructor(defaultNamespace: string, mayExist: (key: string) => boolean) {
     this.#namespace = { defaultNamespace };
+    this.#mayExist = mayExist;
   }
 
   /** The same arrays are returned until the objects change. */
   get current(): Running {
-    if (this.#removed.size > 0) {
+    const leaving = this.#current.leaving.filter((each) => keysOf(each, this.#namespace).some(this.#mayExist));
+    if (this.#removed.size > 0 || leaving.length < this.#current.leaving.length) {
       const exists = (each: Declared): boolean => !keysOf(each, this.#namespace).some((key) => this.#removed.has(key));
-      this.#set(this.#applied, this.#kept.filter(exists), this.#current.leaving.filter(exists));
+      this.#set(this.#applied, this.#kept.filter(exists), leaving);
     }
     return this.#current;
   }
 
   /** Called with each step that the engine has run. */
   onChange({ key, outcome }: Change): void {
-    const isTracking = this.#kept.length + this.#current.leaving.length > 0;
-    if (isTracking && (outcome === "deleted" || outcome === "released")) this.#removed.add(key);
+    if (this.#kept.length > 0 && (outcome === "deleted" || outcome === "released")) this.#removed.add(key);
   }
 
   /**
