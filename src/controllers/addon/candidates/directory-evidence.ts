@@ -7,8 +7,10 @@ import {
   type RemovalSource,
 } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
+import type { IndexEntry } from "../../../history/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
+import { DESCRIPTOR_FILE, isInFolder } from "../../../source/index.ts";
 import type { SourceState } from "../state/saved-state.ts";
 import { type PackageView, valuesIn } from "./package-view.ts";
 import { factsOf, type SourceFacts, type SourceIdentity, type SourceParts } from "./source-facts.ts";
@@ -22,7 +24,7 @@ export interface EvidencePorts extends SourceIdentity {
   /** Scans the directory now, and resolves when the engine has the resulting desired set. */
   readonly scanNow: (signal: AbortSignal) => Promise<void>;
   /** The objects of the newest revision, by key. If omitted, no revision is consulted. */
-  readonly newestMembers?: (signal: AbortSignal) => Promise<ReadonlyMap<string, { readonly file: string }>>;
+  readonly newestMembers?: (signal: AbortSignal) => Promise<ReadonlyMap<string, Pick<IndexEntry, "file" | "package">>>;
 }
 
 /** A file that keeps changing, which delays all deletions. */
@@ -127,9 +129,11 @@ export class DirectoryEvidence implements RemovalSource {
       if (!isKeelsonError(error)) throw error;
     });
     for (const key of keys) {
-      const file = members?.get(key)?.file;
-      if (file !== undefined && this.inventory.of(key).files.length === 0)
-        this.inventory.setOrigin(key, { files: [file] });
+      const { file, package: of } = members?.get(key) ?? {};
+      if (file === undefined || this.inventory.of(key).files.length > 0) continue;
+      // Moving a package to another folder stores no revision, so name the current folder too.
+      const moved = this.#packages.filter(({ name, folder }) => name === of?.name && !isInFolder(file, folder));
+      this.inventory.setOrigin(key, { files: [...moved.map(({ folder }) => `${folder}/${DESCRIPTOR_FILE}`), file] });
     }
     if (members !== undefined) this.#memory.followRenames(() => members);
   }
