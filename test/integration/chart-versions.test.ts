@@ -105,6 +105,22 @@ describeWithControlPlane("the versions of a chart", (plane) => {
     },
   );
 
+  it("upgrades a resumed chart whose active revision has been deleted", async () => {
+    const { apply, keelson, effects } = fixture("unreadable");
+    for (const v of "12") await apply({ values: { v } });
+    await keelson("rollback", "unreadable", "--yes");
+    await apply({ values: { v: "2" } });
+    await keelson("resume", "unreadable");
+    for (const { metadata } of await admin.list(
+      `${SYSTEM}/secrets?labelSelector=keelson.dev/set=unreadable,keelson.dev/revision`,
+    ))
+      await admin.delete(`${SYSTEM}/secrets/${metadata.name}`);
+
+    await apply({ values: { v: "3" } });
+
+    expect((await effects()).value).toBe("3");
+  });
+
   itNightly("changes nothing if a resume is undone during a pause", async () => {
     const { apply, keelson, effects } = fixture("paused");
     for (const v of "12") await apply({ values: { v } });

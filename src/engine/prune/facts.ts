@@ -14,7 +14,8 @@ import type { Unapplied } from "./unapplied.ts";
 
 /**
  * Returns when an object's pause ends (wall clock, milliseconds); undefined if it is not paused. `file` is the last file
- * that declared the object, and `digest` is the digest of its manifest, if it has one.
+ * that declared the object, and `digest` is the digest of its manifest, if it has one. A `ref` with an empty kind asks
+ * whether the add-on is paused as a whole.
  */
 export type PausedUntil = (
   ref: ObjectRef,

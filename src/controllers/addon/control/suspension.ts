@@ -37,11 +37,14 @@ export function suspendedByInvalidPauses({ invalid }: Control): PausedUntil | un
   };
 }
 
-/** Suspends writes to each add-on whose active version cannot be read, and to objects whose add-on is unknown. */
+/**
+ * Suspends writes to each add-on whose active version cannot be read, and to objects whose add-on is unknown. Such an add-on
+ * is not paused as a whole, because a paused chart would never be rendered, and so never get another active version.
+ */
 export function suspendedByUnknownVersions(decisions: Decisions): PausedUntil | undefined {
   if (!decisions.some(({ version }) => version.kind === "unknown")) return undefined;
-  return (_ref, _file, of) =>
-    of?.addon === undefined || decisions.of(of.addon).version.kind === "unknown" ? UNTIL_RESUMED : undefined;
+  const isUnknown = (addon?: string): boolean => addon === undefined || decisions.of(addon).version.kind === "unknown";
+  return ({ kind }, _file, of) => (kind !== "" && isUnknown(of?.addon) ? UNTIL_RESUMED : undefined);
 }
 
 /**
