@@ -36,6 +36,7 @@ export interface RemovalGuards {
 const NOTHING: DesiredInput = { declared: [], mentioned: [], broken: [], isMissing: false, reduced: new Map() };
 const DEFERRED = { state: "progressing", message: "waiting for the end of its pause" } as const;
 const PROGRESS = { rendering: "soon", progressing: "waiting", failed: "failed" } as const;
+const addonsByRevision = new WeakMap<RevisionVersion["revision"], ReadonlySet<string>>();
 
 /** Builds the engine's input. */
 export function desiredInput(
@@ -175,13 +176,20 @@ function policyOfRevision(addon: string, version: RevisionVersion, stage: Stage)
   // A revision stays active after its pin until the source's version is ready. If it lacks the add-on, for example because
   // it replaced a lost one, that is no request to uninstall the add-on.
   const isRequested = ["pinned", "rolled-back", "lagging"].includes(stage);
-  if (!isRequested && !revision.contents.some(({ manifest }) => addonOf(manifest) === addon))
+  if (!isRequested && !addonsIn(revision).has(addon))
     return { unknown: `the new version of ${addon} is not ready yet` };
   return {
     keepsData: isAutomatic,
     isReviewed: !isAutomatic && stage !== "lagging",
     isUndone: (key) => covers?.includes(key) !== false && !revision.contents.some((each) => each.key === key),
   };
+}
+
+/** Cached, because the engine asks for a policy once for each desired object. */
+function addonsIn(revision: RevisionVersion["revision"]): ReadonlySet<string> {
+  const addons = addonsByRevision.get(revision) ?? new Set(revision.contents.map(({ manifest }) => addonOf(manifest)));
+  addonsByRevision.set(revision, addons);
+  return addons;
 }
 
 function pendingOf(view: PackageView, { version, stage, reason: why }: Decision): readonly PendingVersion[] {
