@@ -8,7 +8,7 @@ import { groupKindKey, groupVersionKindOf, refKey } from "../../../object/index.
 import type { PackageView } from "../candidates/package-view.ts";
 import { addonNamed } from "../state/addon.ts";
 import { contentDigestOf } from "./content.ts";
-import type { Decisions, RevisionVersion } from "./decide.ts";
+import type { Decisions, RevisionVersion, Version } from "./decide.ts";
 import { successorsOf } from "./successors.ts";
 
 /** What decides the namespace of an object, apart from its manifest. */
@@ -117,9 +117,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   }
   // Ignore a move if the object's new add-on is rolled back too, and that rollback lists the object. Example: `a` was
   // renamed to `b`, and an old revision of `a` is still active. A rollback of `b` then wins.
-  const isListedByOwn = (each: Declared): boolean =>
-    keysOf(each, objects).some((key) => versions.get(addonOf(each.manifest))?.covers?.includes(key));
-  return new Map([...moves].filter(([each]) => !isListedByOwn(each)));
+  return new Map([...moves].filter(([each]) => !isListedBy(versions.get(addonOf(each.manifest)), each, objects)));
 }
 
 /**
@@ -176,10 +174,9 @@ function aliasesIn({ all }: Decisions): ReadonlyMap<string, string> {
   );
 }
 
-/** Whether the rollback of `addon` lists the object. */
-function isListedBy(addon: string, each: Declared, decisions: Decisions, scopes: Scopes): boolean {
-  const { version } = decisions.of(addon);
-  return version.kind === "revision" && keysOf(each, scopes).some((key) => version.covers?.includes(key));
+/** Whether `version` belongs to a rollback that lists the object. */
+function isListedBy(version: Version | undefined, each: Declared, scopes: Scopes): boolean {
+  return version?.kind === "revision" && keysOf(each, scopes).some((key) => version.covers?.includes(key));
 }
 
 /** The objects that the engine reconciles: from the revision for rolled-back add-ons, and from the source for all others. */
@@ -198,7 +195,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
   const aliases = aliasesIn(decisions);
   const ownerOf = (each: Declared): string => {
     const [name, pinned] = [addonOf(each.manifest), aliases.get(addonOf(each.manifest))];
-    return pinned !== undefined && isListedBy(pinned, each, decisions, objects) ? pinned : name;
+    return pinned !== undefined && isListedBy(decisions.of(pinned).version, each, objects) ? pinned : name;
   };
   const offered = [...revisions]
     .toSorted((a, b) => a.revision - b.revision)
@@ -254,7 +251,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
  * wins.
  */
 function onePerObject(offered: readonly Declared[], decisions: Decisions, objects: Objects): readonly Declared[] {
-  const isListed = (each: Declared): boolean => isListedBy(addonOf(each.manifest), each, decisions, objects);
+  const isListed = (each: Declared): boolean => isListedBy(decisions.of(addonOf(each.manifest)).version, each, objects);
   const chosen = new Map<string, Declared>();
   for (const each of offered) {
     const [key] = keysOf(each, objects);
