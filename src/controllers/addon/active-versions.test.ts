@@ -73,6 +73,7 @@ function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: La
     names: namesOf(""),
     defaultNamespace: "default",
     installed: () => new Map(),
+    followRejected: () => undefined,
     isSettled: () => true,
     onPinChange: ({ kind }) => changes.push(kind),
     onDeclared: () => {},

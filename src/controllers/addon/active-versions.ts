@@ -10,7 +10,7 @@ import type { AddonSnapshot } from "./candidates/pipeline.ts";
 import type { Pauses } from "./control/pauses.ts";
 import { describePinChange, logPinChange, type PinChange, pinChanges } from "./control/pin-changes.ts";
 import { suspendedByUnknownVersions } from "./control/suspension.ts";
-import { followRejected } from "./health/renames.ts";
+import type { Renames } from "./health/renames.ts";
 import type { LagCheck } from "./revisions/lag.ts";
 import { type ActiveRevision, writeActiveRevisions } from "./state/active-revisions.ts";
 import { type Control, describeRollback } from "./state/control.ts";
@@ -25,10 +25,10 @@ import {
 import type { SetNames } from "./state/identity.ts";
 import type { HealthyVersion } from "./state/saved-state.ts";
 import { candidateOf, packageSucceeding } from "./versions/candidate.ts";
-import { isDroppedIn, type Moves, movesOf, type Objects, type Scopes } from "./versions/coverage.ts";
+import { isDroppedIn, keysOf, type Moves, movesOf, type Objects, type Scopes } from "./versions/coverage.ts";
 import { type Candidate, Decisions, decide, overrule, type RevisionVersion } from "./versions/decide.ts";
 import { type Decided, desiredInput, type RemovalGuards } from "./versions/desired.ts";
-import { digestsOf } from "./versions/digests.ts";
+import { digestsOf, plainAddonsWith } from "./versions/digests.ts";
 import type { AddonRecords } from "./versions/records.ts";
 import { RunningObjects } from "./versions/running.ts";
 import { KnownScopes } from "./versions/scopes.ts";
@@ -38,7 +38,8 @@ export interface ActiveVersionsPorts {
   readonly engine: Pick<Engine, "declare" | "desired" | "health" | "object">;
   readonly records: AddonRecords;
   readonly lag: LagCheck;
-  readonly healthy: Map<string, HealthyVersion>;
+  readonly healthy: ReadonlyMap<string, HealthyVersion>;
+  readonly followRejected: Renames["followRejected"];
   readonly guards: RemovalGuards;
   readonly evidence: Pick<DirectoryEvidence, "suspend">;
   readonly pauses: Pick<Pauses, "suspend" | "suspendAlso">;
@@ -79,7 +80,6 @@ export class ActiveVersions {
   /** True if the active revisions were read again after the add-on versions were last chosen. */
   #isStale = false;
   #cause: string | undefined;
-  #followed: { readonly directory: AddonSnapshot; readonly control: Control } | undefined;
   #moves: { readonly inputs: readonly unknown[]; readonly moves: Moves } | undefined;
 
   constructor(ports: ActiveVersionsPorts) {
@@ -161,19 +161,13 @@ export class ActiveVersions {
     const { records, lag, guards, evidence, pauses } = this.#ports;
     const [directory, last] = [this.#directory, this.#latest];
     if (directory === undefined || this.#stored === undefined || !lag.isKnown) return;
-    // Search for renames only after a change, because the search can compute the digests of all add-ons.
-    if (
-      lag.lag === undefined &&
-      (this.#followed?.directory !== directory || this.#followed.control !== records.control)
-    ) {
-      this.#followed = { directory, control: records.control };
-      followRejected(this.#ports.healthy, records.control, directory);
-    }
     const objects = this.#objectsOf(directory);
     const { decisions, moves } = this.#decide(directory, objects);
     const { stage, reason } = decisions.of();
     const isOutdated = this.#isStale || (records.pins.size > 0 && last?.clusterScoped !== objects.clusterScoped);
     if (!isOutdated && last?.directory === directory && isSame(last.decisions, decisions)) return last.declared;
+    const search = this.#ports.followRejected(directory, decisions, objects);
+    if (search !== undefined) return search.then(() => this.declare());
     this.#isStale = false;
     records.activate(decisions);
     evidence.suspend(stage === "lagging" ? reason : undefined);
@@ -241,23 +235,24 @@ export class ActiveVersions {
   #rollbackOf(addon: string, { directory, decisions }: Decided): AutomaticPin | undefined {
     const { healthy, clock, engine } = this.#ports;
     const { action, reason } = decisions.of(addon);
-    const { revision, storedAs = addon, formerNames = [] } = healthy.get(addon) ?? {};
+    const { revision, storedAs = addon } = healthy.get(addon) ?? {};
     if (action !== "pin" || revision === undefined) return undefined;
     const view = directory.packages.find(({ name }) => name === addon);
     const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory, undefined, this.#scopes);
-    const keysOf = (name: string): readonly string[] =>
-      [...engine.desired.objects].flatMap(([key, { manifest }]) => (addonOf(manifest) === name ? key : []));
+    const desired = [...engine.desired.objects.values()];
+    const own = desired.filter(({ manifest }) => addonOf(manifest) === addon);
+    const declared = directory.addons.input.declared.filter(({ manifest }) => addonOf(manifest) === addon);
+    const keys = new Set(declared.flatMap((each) => keysOf(each, this.#scopes)));
     return {
       addon: storedAs,
-      names: [addon, ...formerNames],
       revision,
       reason,
       at: new Date(clock.now()).toISOString(),
       inputs: [digests?.input ?? view?.keys?.files ?? []].flat(),
       version: digests?.version,
       members: digests?.objects?.members,
-      // If the add-on has just been renamed, the engine still lists its objects under a former name, so try those names too.
-      objects: [addon, ...formerNames].map(keysOf).find(({ length }) => length > 0) ?? [],
+      // If the add-on has just been renamed, the engine still lists its objects under the former name.
+      objects: (own.length > 0 ? own : desired.filter(({ key }) => keys.has(key))).map(({ key }) => key),
     };
   }
 
@@ -300,6 +295,7 @@ export class ActiveVersions {
       ...installed.keys(),
       ...directory.staleOverrides,
       ...records.names,
+      ...plainAddonsWith(records.verdicts.rejected, directory.addons.input.declared),
       ...(lag.lag?.unrecorded ?? []),
     ]);
     const all = [...names].map((addon) => [addon, records.recordOf(addon, packages.has(addon))] as const);

@@ -132,7 +132,7 @@ export class SetParts {
     });
     this.versions = this.#buildVersions();
     this.pods = new PodReader({ client, clock, engine: this.engine, signal });
-    const view = { ...ports, ...this, enforced: () => this.versions.enforced, onChange };
+    const view = { ...ports, ...this, enforced: () => this.versions.enforced, onChange, signal };
     this.dependencies = new Dependencies(
       { ...view, memory: this.#order, store: revisions?.limit ? this.store : undefined },
       state?.dependencies,
@@ -360,6 +360,7 @@ export class SetParts {
       ...this,
       defaultNamespace: this.#ports.client.defaultNamespace,
       installed: () => this.packages.installed,
+      followRejected: (...decided) => this.rollback.renames.followRejected(...decided),
       guards: {
         ...this.packages.removalGuards,
         // In a plan, no prune waits for an upgrade: a plan shows the final result after all waits.

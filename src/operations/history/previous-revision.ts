@@ -56,7 +56,7 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   // Start over if the leader has stored a revision since `all` was read. If that revision records the add-on's newer
   // version, both `all` and `hasNewer` may have missed the version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
-  const rejectedVersions = [...new Set(lineage.flatMap(({ name }) => rejected?.get(name) ?? []))];
+  const rejectedVersions = [...(rejected?.values() ?? [])];
   const { stored, target } = await findTarget(ports, lineage, { until, hasNewer, rejected: rejectedVersions });
   const latest = latestIn(stored, until);
   if (target !== undefined && maySkipVersion(stored, target, latest, await isUninstalled(ports, stored))) {

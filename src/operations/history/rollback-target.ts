@@ -15,7 +15,7 @@ export interface TargetFacts {
   readonly latest: number;
   /** True if the add-on has a newer version that is not in any revision yet. */
   readonly hasNewer: boolean;
-  /** The versions that were rolled back automatically, under any name that the add-on has had. */
+  /** The versions that were rolled back automatically, under any name. */
   readonly rejected: readonly Rejections[];
 }
 

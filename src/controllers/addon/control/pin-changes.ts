@@ -1,6 +1,6 @@
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { Logger } from "../../../log/index.ts";
-import { type Authored, describeRollback, type Pin } from "../state/control.ts";
+import { type Authored, describeRollback, isSamePin, type Pin } from "../state/control.ts";
 import type { LoadedPin } from "../versions/records.ts";
 
 /** The beginning or end of a pin. */
@@ -16,7 +16,9 @@ export function pinChanges(
   resumed: Authored | undefined,
 ): readonly PinChange[] {
   const ended = [...before].filter(([addon]) => !after.has(addon));
-  const begun = [...after].filter(([addon, pin]) => before.get(addon) !== pin);
+  const isKnown = (known: LoadedPin | undefined, { pin, revision, error }: LoadedPin): boolean =>
+    isSamePin(known?.pin, pin) && known?.revision === revision && known?.error === error;
+  const begun = [...after].filter(([addon, loaded]) => !isKnown(before.get(addon), loaded));
   return [
     ...ended.map(([, { pin }]): PinChange => ({ kind: "resumed", pin, resumed })),
     ...begun.map(

@@ -23,7 +23,7 @@ import { UpgradeTimes } from "./upgrade-times.ts";
 /** The dependencies of {@link AutomaticRollback}. */
 export interface AutomaticRollbackPorts
   extends UpgradeFactsPorts,
-    Pick<RenamesPorts, "store">,
+    Pick<RenamesPorts, "store" | "signal">,
     Pick<CrashWatchPorts, "health"> {
   readonly names: SetNames;
   readonly log: Logger;
@@ -217,7 +217,7 @@ export class AutomaticRollback {
       const current = healthy.get(addon);
       if (current?.previous === undefined || !isBlamed()) continue;
       const { until: _, ...previous } = current.previous;
-      healthy.set(addon, { ...previous, limitMs: current.limitMs, formerNames: current.formerNames });
+      healthy.set(addon, { ...previous, limitMs: current.limitMs });
       this.#timers.set(addon, new HealthTimer(current.version, clock.monotonic(), crash));
     }
   }
@@ -229,7 +229,6 @@ export class AutomaticRollback {
       healthy,
     } = this.#ports;
     const rows = rowsByAddon(engine);
-    this.renames.followUnchanged(rows);
     const isRecorded = this.#ports.revisionOf(engine.desired) !== undefined;
     const incomplete = current && incompleteAddons(engine, current);
     for (const addon of this.#timers.keys())
@@ -267,7 +266,6 @@ export class AutomaticRollback {
     const common = (): Omit<HealthyVersion, "revision"> => ({
       version,
       limitMs: limit,
-      formerNames: healthy?.formerNames,
       templates: this.#crashes.templatesOf(rows),
     });
     if (unready === undefined && healthy?.version === version)
@@ -368,7 +366,6 @@ export class AutomaticRollback {
     if (
       await writeAutomaticPin(term, names, {
         addon: healthy.storedAs ?? addon,
-        names: [addon, ...(healthy.formerNames ?? [])],
         revision,
         reason,
         inputs: rejectedBy(digests, healthy),

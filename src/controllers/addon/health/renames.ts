@@ -1,23 +1,33 @@
 // Keeps an add-on's healthy version when the add-on is renamed, even during an upgrade.
-import type { DesiredSet, Engine } from "../../../engine/index.ts";
+import { withTimeout } from "../../../async/index.ts";
+import type { DesiredObject, DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { addonOfEntry, type RevisionStore } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
+import { haveSameItems } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
-import type { Control, Rejections } from "../state/control.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
-import { plainInputsOf } from "../versions/digests.ts";
+import { keysOf, type Objects } from "../versions/coverage.ts";
+import type { Decisions } from "../versions/decide.ts";
+import { plainAddonsWith } from "../versions/digests.ts";
+import type { AddonRecords } from "../versions/records.ts";
 import { runsPods, successorsOf } from "../versions/successors.ts";
-import { rowsByAddon } from "./addon-rows.ts";
 import type { UpgradeFacts } from "./upgrade-facts.ts";
 
 /** The dependencies of {@link Renames}. */
 export interface RenamesPorts {
-  readonly engine: Pick<Engine, "objects" | "desired">;
+  readonly engine: Pick<Engine, "desired">;
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly healthy: Map<string, HealthyVersion>;
-  /** The number of the revision that records a desired set; undefined until that revision is stored. */
-  readonly revisionOf: (desired: DesiredSet) => number | undefined;
+  readonly records: Pick<AddonRecords, "verdicts">;
+  readonly signal: AbortSignal;
+}
+
+/** The objects among which a renamed add-on is searched. */
+interface Successors {
+  readonly objects: readonly Pick<DesiredObject, "key" | "manifest">[];
+  /** Whether an add-on has none of the `objects`. */
+  readonly isGone: (addon: string) => boolean;
 }
 
 /** A removed add-on `name`, its healthy version, and the number of its objects that its successor `addon` has. */
@@ -28,9 +38,9 @@ interface Rename {
   readonly objects: number;
 }
 
-type Facts = Pick<UpgradeFacts, "versionOf" | "isGone">;
+type Facts = Pick<UpgradeFacts, "isGone">;
 
-const MAX_FORMER_NAMES = 5;
+const SEARCH_WITHIN_MS = 5_000;
 
 /** When an add-on is renamed, transfers the record of its last healthy version to the new name. */
 export class Renames {
@@ -38,6 +48,8 @@ export class Renames {
   readonly #facts: Facts;
   /** The desired set that `followUpgraded` has already checked, so that it does not read the revisions again. */
   #read: DesiredSet | undefined;
+  /** The last search of {@link followRejected}, and what it depends on. `running` is unset once it has finished. */
+  #search: { readonly inputs: readonly unknown[]; running?: Promise<void> | undefined } | undefined;
 
   constructor(ports: RenamesPorts, facts: Facts) {
     this.#ports = ports;
@@ -46,7 +58,7 @@ export class Renames {
 
   /** Call this when the healthy versions have been replaced. */
   reset(): void {
-    this.#read = undefined;
+    [this.#read, this.#search] = [undefined, undefined];
   }
 
   /**
@@ -60,51 +72,68 @@ export class Renames {
     return names.find((name) => this.#facts.isGone(name));
   }
 
+  /** Searches the engine's desired set for renamed add-ons, once per set. */
+  async followUpgraded(signal: AbortSignal): Promise<void> {
+    const { desired } = this.#ports.engine;
+    if (this.#read === desired) return;
+    await this.#follow(
+      { objects: [...desired.objects.values()], isGone: (addon) => this.#facts.isGone(addon) },
+      signal,
+    );
+    this.#read = desired;
+  }
+
   /**
-   * Handles an add-on that was renamed but not changed: copies its healthy version to the new name, as soon as a stored
-   * revision contains that name.
+   * Searches the source for renamed add-ons if it has a blocked version, before anything is applied. That version can be
+   * refused only if the add-on has a healthy version to run instead. Returns undefined if there is nothing to wait for.
    */
-  followUnchanged(rows: ReadonlyMap<string, unknown>): void {
-    const { engine, healthy, revisionOf } = this.#ports;
-    const [revision, ended] = [revisionOf(engine.desired), [...healthy].filter(([addon]) => this.#facts.isGone(addon))];
-    if (revision === undefined || ended.length === 0) return;
-    for (const addon of [...rows.keys()].filter((name) => !healthy.has(name))) {
-      const former = ended.find(([, { version }]) => version === this.#facts.versionOf(addon));
-      if (former !== undefined) healthy.set(addon, { ...renamed(...former), revision, storedAs: undefined });
-    }
+  followRejected(directory: AddonSnapshot, decisions: Decisions, objects: Objects): Promise<void> | undefined {
+    const { records, healthy, signal } = this.#ports;
+    const blocked = plainAddonsWith(records.verdicts.rejected, objects.source);
+    if (blocked.length === 0) return undefined;
+    const declared = new Set(objects.source.map(({ manifest }) => addonOf(manifest)));
+    const isGone = (addon: string): boolean => !declared.has(addon) && decisions.of(addon).version.kind === "source";
+    const inputs = [directory, ...blocked, ...[...healthy.keys()].filter(isGone)];
+    if (this.#search !== undefined && haveSameItems(inputs, this.#search.inputs)) return this.#search.running;
+    const keyed = objects.source.flatMap((each) => keysOf(each, objects).map((key) => ({ ...each, key })));
+    this.#search = { inputs };
+    const search = this.#search;
+    // Unreadable revisions must not delay other add-ons. `followUpgraded` tries again, and reports the error.
+    search.running = this.#follow({ objects: keyed, isGone }, withTimeout(signal, SEARCH_WITHIN_MS))
+      .catch(() => {})
+      .then(() => {
+        search.running = undefined;
+      });
+    return search.running;
   }
 
   /**
    * Treats a new add-on as the upgrade of a removed add-on if it is that add-on's successor (see `successorsOf`). Reads
    * revisions only if add-ons were both added and removed.
    */
-  async followUpgraded(signal: AbortSignal): Promise<void> {
-    const { engine, healthy } = this.#ports;
-    const { desired } = engine;
-    if (this.#read === desired) return;
-    const rows = rowsByAddon(engine);
+  async #follow({ objects, isGone }: Successors, signal: AbortSignal): Promise<void> {
+    const { healthy } = this.#ports;
     // An add-on with an older healthy version of its own can still be a new name: the same rename may have happened before
     // and been undone by a rollback.
     const mayInherit = (addon: string, { revision }: HealthyVersion): boolean =>
       (healthy.get(addon)?.revision ?? 0) < revision;
     const found: Rename[] = [];
-    for (const [name, version] of [...healthy].filter(([addon]) => this.#facts.isGone(addon))) {
-      if (![...rows.keys()].some((addon) => mayInherit(addon, version))) continue;
-      const successors = await this.#successorsOf(name, version, { desired, signal });
+    for (const [name, version] of [...healthy].filter(([addon]) => isGone(addon))) {
+      if (!objects.some(({ manifest }) => mayInherit(addonOf(manifest), version))) continue;
+      const successors = await this.#successorsOf(name, version, { objects, signal });
       const successor = successors.find(({ addon }) => mayInherit(addon, version));
       if (successor !== undefined) found.push({ name, version, ...successor });
     }
     // If several add-ons were merged, the new one is the upgrade of the one that gave it the most objects.
     for (const { name, addon, version } of found.sort((a, b) => a.objects - b.objects))
-      healthy.set(addon, { ...renamed(name, version), storedAs: version.storedAs ?? name });
-    this.#read = desired;
+      healthy.set(addon, { ...version, previous: undefined, storedAs: version.storedAs ?? name });
   }
 
-  /** Finds the add-ons in the desired set that may be upgrades of the removed add-on `name`. */
+  /** Finds the add-ons that may be upgrades of the removed add-on `name`. */
   async #successorsOf(
     name: string,
     { revision, storedAs = name }: HealthyVersion,
-    { desired, signal }: { readonly desired: DesiredSet; readonly signal: AbortSignal },
+    { objects: all, signal }: Pick<Successors, "objects"> & { readonly signal: AbortSignal },
   ): Promise<readonly Pick<Rename, "addon" | "objects">[]> {
     const { store } = this.#ports;
     const ownersIn = async (number: number): Promise<ReadonlyMap<string, string>> => {
@@ -112,7 +141,7 @@ export class Renames {
       return new Map([...members].map(([key, entry]) => [key, addonOfEntry(entry)]));
     };
     const owners = await ownersIn(revision);
-    const moved = [...desired.objects.values()].filter(({ key }) => owners.get(key) === storedAs);
+    const moved = all.filter(({ key }) => owners.get(key) === storedAs);
     // Also exclude the add-ons in the last revision before the objects moved. They already ran, and a rollback under the
     // former name would delete their own objects.
     const others = new Set(owners.values());
@@ -128,46 +157,13 @@ export class Renames {
     const size = [...owners.values()].filter((addon) => addon === storedAs).length;
     // Workloads alone count only if the add-on was neither split nor merged. A rollback would otherwise restore some
     // workloads, and delete the new objects of the others.
-    const workloads = [...desired.objects.values()].filter(
-      ({ key, manifest }) => owners.has(key) && runsPods(manifest),
-    );
+    const workloads = all.filter(({ key, manifest }) => owners.has(key) && runsPods(manifest));
     const hasSameWorkloads = (addon: string): boolean =>
       workloads.every(({ key, manifest }) => (owners.get(key) === storedAs) === (addonOf(manifest) === addon));
     return successorsOf({ size, moved: moved.map(({ manifest }) => manifest), others })
       .map((addon) => ({ addon, objects: moved.filter(({ manifest }) => addonOf(manifest) === addon).length }))
       .filter(({ addon, objects }) => 2 * objects > size || hasSameWorkloads(addon));
   }
-}
-
-/**
- * Keeps a rejected version blocked, or resumed, after its add-on was renamed. If an add-on has exactly the objects of a removed
- * add-on's rejected version, the removed add-on becomes one of its former names. If that version is blocked, an add-on without
- * a healthy version gets that of the removed add-on.
- *
- * Call this before choosing the active versions, so that the rejected version is never applied.
- */
-export function followRejected(
-  healthy: Map<string, HealthyVersion>,
-  { rejected = new Map<string, Rejections>() }: Pick<Control, "rejected">,
-  directory: AddonSnapshot,
-): void {
-  const { declared } = directory.addons.input;
-  const removed = [...rejected].filter(([name]) => !declared.some(({ manifest }) => addonOf(manifest) === name));
-  for (const [addon, input] of removed.length === 0 ? [] : plainInputsOf(declared)) {
-    for (const [name, { barred }] of removed.filter(([, each]) => each.rejected.includes(input))) {
-      const [own, version] = [healthy.get(addon), healthy.get(name)];
-      const names = own?.formerNames ?? [];
-      if (own === undefined && version !== undefined && barred?.includes(input))
-        healthy.set(addon, { ...renamed(name, version), storedAs: version.storedAs ?? name });
-      if (own !== undefined && ![addon, ...names].some((each) => rejected.get(each)?.rejected.includes(input)))
-        healthy.set(addon, { ...own, formerNames: [...names.slice(0, MAX_FORMER_NAMES - 1), name] });
-    }
-  }
-}
-
-function renamed(name: string, version: HealthyVersion): HealthyVersion {
-  const formerNames = [name, ...(version.formerNames ?? [])].slice(0, MAX_FORMER_NAMES);
-  return { ...version, previous: undefined, formerNames };
 }
 
 function ifMissing(error: unknown): undefined {

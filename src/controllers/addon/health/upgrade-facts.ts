@@ -15,7 +15,7 @@ import { type OtherCause, otherCauseOf, podWarnings } from "./rollout-notes.ts";
 /** The dependencies of {@link UpgradeFacts}. */
 export interface UpgradeFactsPorts extends SetView {
   readonly pods: PodReader;
-  readonly records: Pick<AddonRecords, "recordOf">;
+  readonly records: Pick<AddonRecords, "recordOf" | "verdicts">;
   readonly healthy: ReadonlyMap<string, HealthyVersion>;
   /** The value of `--rollback-after`. If 0, only add-ons with `keelson.dev/rollback-after` are rolled back automatically. */
   readonly defaultMs: number;
@@ -123,7 +123,7 @@ export class UpgradeFacts {
    */
   retryOf(addon: string): string | undefined {
     const { pipeline, records, healthy } = this.#ports;
-    const { resumed = [], pin } = records.recordOf(addon, true);
+    const [{ resumed }, { pin }] = [records.verdicts, records.recordOf(addon, true)];
     // If the automatic pin still exists, no user has run `keelson resume`, which removes it. Keelson is about to end the pin
     // itself, because the source has a new version.
     if (resumed.length === 0 || pin?.rejected !== undefined) return undefined;

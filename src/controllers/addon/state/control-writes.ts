@@ -24,7 +24,7 @@ import {
 } from "./control.ts";
 import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "./own-config-map.ts";
-import { rejectionsOf } from "./rejections.ts";
+import { blocking, verdictsOf } from "./rejections.ts";
 
 /** Who made a request, when and why. `at` is RFC 3339. */
 export interface Statement {
@@ -70,7 +70,7 @@ export async function writePin(
   const own = await readOwn(client, names.controlConfigMap, signal);
   const ended = removing(own, (entry) => [addon, ...aliases].some((name) => pinsOf(name)(entry)));
   const key = addon === undefined ? CONTROL_KEYS.setPin : addonKey("pin", addon);
-  const replaced = parseControl(own).pins?.find((each) => addon !== undefined && each.addon === addon);
+  const replaced = parseControl(own).pins?.find((each) => [addon, ...aliases].includes(each.addon));
   const pin = { revision, addon, by, at, reason, objects: ifStorable(objects), unresumed: replaced?.unresumed };
   await request({ client, signal }, names, { ...ended, [key]: { ...pin, ...(aliases.length > 0 && { aliases }) } });
 }
@@ -135,8 +135,6 @@ export async function removePauses(
  */
 export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin, "objects"> {
   readonly addon: string;
-  /** The names that the add-on has had, newest first. The pin takes over their rejected versions. Default: none. */
-  readonly names?: readonly string[];
   readonly revision: number;
   readonly inputs: readonly Digest[];
   readonly version: Digest | undefined;
@@ -149,14 +147,14 @@ export interface AutomaticPin extends Pick<Statement, "at" | "reason">, Pick<Pin
  * that version again.
  */
 export function pinFor(
-  { addon, names = [], revision, reason, at, objects, inputs }: AutomaticPin,
-  control: Control,
+  { addon, revision, reason, at, objects, inputs }: AutomaticPin,
+  { setPin, pins = [], rejected: all }: Control,
 ): (Pin & Pick<Rejections, "rejected">) | undefined {
-  const [{ setPin, pins = [] }, { rejected: before, barred }] = [control, rejectionsOf([...names, addon], control)];
   if (setPin !== undefined || pins.some((each) => each.addon === addon)) return undefined;
-  if (inputs.some((input) => before.includes(input) && !barred.includes(input))) return undefined;
-  const rejected = withNewest(before, inputs);
-  const unresumed = rejected.filter((each) => barred.includes(each) || inputs.includes(each));
+  const { resumed } = verdictsOf(all?.values());
+  if (inputs.some((input) => resumed.includes(input))) return undefined;
+  const rejected = withNewest(all?.get(addon)?.rejected ?? [], inputs);
+  const unresumed = rejected.filter((each) => !resumed.includes(each));
   const covered = ifStorable(objects);
   const pin = { addon, revision, reason, at: Date.parse(at), by: AUTOMATIC, rejected, unresumed };
   return covered === undefined ? pin : { ...pin, objects: covered };
@@ -171,13 +169,15 @@ export function writeAutomaticPin(term: Term, names: SetNames, rollback: Automat
     const { versions = [], members: lists = [] } = control.rejected?.get(addon) ?? {};
     return {
       [addonKey("pin", addon)]: { ...pin, at },
-      // Remove the failed version's digests from `barred`, so that only the pin blocks that version. A user can then allow
-      // the version again just by removing the pin.
+      // Only the pin blocks the failed version. A user can then allow that version again just by removing the pin.
       ...updatingRejections(addon, control.rejected, {
-        rejected: pin.rejected,
-        barred: pin.unresumed?.filter((each) => !inputs.includes(each)) ?? [],
-        versions: withNewest(versions, [version ?? []].flat()),
-        members: withMembers(lists, ifStorable(members)),
+        changed: {
+          rejected: pin.rejected,
+          versions: withNewest(versions, [version ?? []].flat()),
+          members: withMembers(lists, ifStorable(members)),
+        },
+        blocked: pin.unresumed,
+        allowed: inputs,
       }),
     };
   });
@@ -185,19 +185,25 @@ export function writeAutomaticPin(term: Term, names: SetNames, rollback: Automat
 
 /**
  * Blocks all rejected versions of a pinned add-on, except the version that is being tried again. `retried` has that
- * version's digests, and is empty if there is none.
+ * version's digests, and is empty if there is none. The pin lists them from now on, so that they are blocked again if the
+ * source changes.
  */
 export function retargetPin(
   term: Term,
   names: SetNames,
   { pin, retried }: { readonly pin: Pin; readonly retried: readonly Digest[] },
 ): Promise<boolean> {
-  const { addon = "", unresumed = [] } = pin;
-  return compareAndSwap(term, names, ({ pins, rejected: all }) => {
-    if (!isAmong(pin, pins)) return undefined;
-    const { rejected = unresumed } = all?.get(addon) ?? {};
-    const barred = unresumed.filter((each) => !retried.includes(each));
-    return updatingRejections(addon, all, { rejected, barred });
+  const { addon = "" } = pin;
+  return compareAndSwap(term, names, ({ pins, rejected: all }, own) => {
+    const stored = storedAs(pin, pins);
+    if (stored === undefined) return undefined;
+    const unresumed = [...new Set([...(stored.unresumed ?? []), ...retried])];
+    const rejected = [...new Set([...(all?.get(addon)?.rejected ?? []), ...unresumed])];
+    const extended = unresumed.length === stored.unresumed?.length ? [] : entriesOf(own, pinsOf(addon));
+    return {
+      ...Object.fromEntries(extended.map(([key, text]) => [key, { ...JSON.parse(text), unresumed }])),
+      ...updatingRejections(addon, all, { changed: { rejected }, blocked: unresumed, allowed: retried }),
+    };
   });
 }
 
@@ -211,16 +217,17 @@ export function endAutomaticPin(
   { pin, at, tried }: { readonly pin: Pin; readonly at: string; readonly tried?: Digest | undefined },
 ): Promise<boolean> {
   const { addon = "" } = pin;
-  const rejected = pin.rejected?.filter((each) => each !== tried) ?? [];
-  return compareAndSwap(term, names, ({ pins, rejected: all }, own) =>
-    isAmong(pin, pins)
-      ? {
-          ...removing(own, pinsOf(addon)),
-          ...updatingRejections(addon, all, { rejected, barred: rejected }),
-          [CONTROL_KEYS.resume]: { by: `${AUTOMATIC} after a new change`, at },
-        }
-      : undefined,
-  );
+  return compareAndSwap(term, names, ({ pins, rejected: all }, own) => {
+    const stored = storedAs(pin, pins);
+    if (stored === undefined) return undefined;
+    const { rejected: listed = [], unresumed = [] } = stored;
+    const rejected = [...new Set([...listed, ...unresumed])].filter((each) => each !== tried);
+    return {
+      ...removing(own, pinsOf(addon)),
+      ...updatingRejections(addon, all, { changed: { rejected }, blocked: unresumed }),
+      [CONTROL_KEYS.resume]: { by: `${AUTOMATIC} after a new change`, at },
+    };
+  });
 }
 
 /** Records that a rejected version of an add-on has become healthy. `version` is the digest of its objects. */
@@ -228,13 +235,26 @@ export function writeRecovery(term: Term, names: SetNames, addon: string, versio
   return compareAndSwap(term, names, ({ rejected: all }) => {
     const { rejected, recovered = [] } = all?.get(addon) ?? {};
     if (rejected === undefined || recovered.includes(version)) return undefined;
-    return updatingRejections(addon, all, { rejected, recovered: withNewest(recovered, [version]) });
+    return updatingRejections(addon, all, { changed: { rejected, recovered: withNewest(recovered, [version]) } });
   });
 }
 
-/** The entry of an add-on's rejections with these fields changed. */
-function updatingRejections(addon: string, all: Control["rejected"], changed: Rejections): Entries {
-  return { [addonKey("rejected", addon)]: { addon, ...all?.get(addon), ...changed } };
+/** A change of the rejected versions. See {@link blocking} for `blocked` and `allowed`. */
+interface RejectionsChange {
+  /** The new fields of the add-on's own entry. */
+  readonly changed: Rejections;
+  readonly blocked?: readonly string[] | undefined;
+  readonly allowed?: readonly string[];
+}
+
+function updatingRejections(
+  addon: string,
+  all: Control["rejected"],
+  { changed, blocked = [], allowed = [] }: RejectionsChange,
+): Entries {
+  const own = [addon, { ...all?.get(addon), ...changed }] as const;
+  const lists = [own, ...blocking(new Map([...(all ?? []), own]), blocked, allowed)];
+  return Object.fromEntries(lists.map(([name, list]) => [addonKey("rejected", name), { addon: name, ...list }]));
 }
 
 /**
@@ -245,8 +265,9 @@ function ifStorable(objects: readonly string[] | undefined): readonly string[] |
   return objects !== undefined && objects.length <= MAX_COVERED ? objects : undefined;
 }
 
-function isAmong(pin: Pin, pins: readonly Pin[] = []): boolean {
-  return pins.some((each) => each.addon === pin.addon && isSamePin(each, pin));
+/** The stored form of `pin`; undefined if it has been removed or replaced. */
+function storedAs(pin: Pin, pins: readonly Pin[] = []): Pin | undefined {
+  return pins.find((each) => each.addon === pin.addon && isSamePin(each, pin));
 }
 
 function withNewest(list: readonly string[], newest: readonly string[]): readonly string[] {
@@ -272,9 +293,15 @@ function pausesOf(targets: readonly PauseTarget[] | undefined): (entry: EntrySub
   return (entry) => entry.kind === "pause" && (targets?.some((target) => isAbout(entry, target)) ?? true);
 }
 
+function entriesOf(
+  own: OwnConfigMap | undefined,
+  isMeant: (entry: EntrySubject) => boolean,
+): readonly (readonly [key: string, text: string])[] {
+  return Object.entries(own?.data ?? {}).filter(([key, text]) => isMeant(subjectOf(key, text)));
+}
+
 function removing(own: OwnConfigMap | undefined, isMeant: (entry: EntrySubject) => boolean): Entries {
-  const meant = Object.entries(own?.data ?? {}).filter(([key, text]) => isMeant(subjectOf(key, text)));
-  return Object.fromEntries(meant.map(([key]) => [key, null]));
+  return Object.fromEntries(entriesOf(own, isMeant).map(([key]) => [key, null]));
 }
 
 function encode(entries: Entries): Readonly<Record<string, string | null>> {

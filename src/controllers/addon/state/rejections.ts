@@ -1,17 +1,39 @@
-// Looks up the rejected versions of an add-on that may have been renamed. Pure.
-import type { Control, Rejections } from "./control.ts";
+// Reads and changes the lists of rejected versions. The lists are stored by add-on name, but a version is identified by its
+// digests alone. It therefore stays blocked, or resumed, however its add-on is renamed. Pure.
+import type { Rejections } from "./control.ts";
+
+/** The digests of rejected versions. */
+export interface Verdicts {
+  /** The versions that are blocked. */
+  readonly rejected: readonly string[];
+  /** The versions that a user has allowed again with `keelson resume`. */
+  readonly resumed: readonly string[];
+}
 
 /**
- * Merges the rejected versions that are stored under an add-on's names, oldest first. `names` has the add-on's name and then
- * its former names, newest first. The first name that lists a version decides whether that version is still blocked.
+ * Merges lists of rejected versions. They can disagree only if an earlier Keelson release wrote them. The version then counts
+ * as resumed, because it may be running.
  */
-export function rejectionsOf(
-  names: readonly string[],
-  control: Pick<Control, "rejected">,
-): Required<Pick<Rejections, "rejected" | "barred">> {
-  const isBarred = new Map<string, boolean>();
-  for (const { rejected, barred = [] } of names.toReversed().flatMap((name) => control.rejected?.get(name) ?? []))
-    for (const each of [...rejected, ...barred]) isBarred.set(each, barred.includes(each));
-  const all = [...isBarred.keys()];
-  return { rejected: all, barred: all.filter((each) => isBarred.get(each)) };
+export function verdictsOf(lists: Iterable<Rejections> = []): Verdicts {
+  const all = [...lists];
+  const resumed = new Set(all.flatMap(({ rejected, barred }) => rejected.filter((each) => !barred?.includes(each))));
+  return {
+    rejected: all.flatMap(({ barred = [] }) => barred.filter((each) => !resumed.has(each))),
+    resumed: [...resumed],
+  };
+}
+
+/** Blocks the `digests`, except those that are `allowed`, in every list that has them. Returns only those lists. */
+export function blocking(
+  lists: Iterable<readonly [addon: string, Rejections]>,
+  digests: readonly string[],
+  allowed: readonly string[],
+): readonly (readonly [addon: string, Rejections])[] {
+  return [...lists]
+    .filter(([, { rejected }]) => rejected.some((each) => digests.includes(each)))
+    .map(([addon, list]) => {
+      const isBlocked = (each: string): boolean | undefined =>
+        digests.includes(each) ? !allowed.includes(each) : list.barred?.includes(each);
+      return [addon, { ...list, barred: list.rejected.filter(isBlocked) }];
+    });
 }

@@ -95,8 +95,6 @@ export interface HealthyVersion {
   readonly storedAs?: string | undefined;
   /** A digest of the package input that this version was rendered from, if known. See `inputKey`. */
   readonly key?: Digest | undefined;
-  /** The add-on's former names. Versions that were rejected under those names stay rejected. */
-  readonly formerNames?: readonly string[] | undefined;
   /** The add-on's time limit for automatic rollback. */
   readonly limitMs: number;
   /** The digests of this version's Pod templates. Absent in state that earlier Keelson releases wrote. */

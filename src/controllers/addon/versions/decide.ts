@@ -240,7 +240,8 @@ function retargeting({ pin, rejected }: AddonRecord, candidate: Candidate): Pick
   const { isReady, digests, keys = [] } = candidate;
   const own = isReady && digests ? [digests.input, digests.declared, digests.render, digests.key] : keys;
   if (own.every((each) => each === undefined)) return {};
-  const all = pin?.unresumed ?? [];
+  // The source's version may have been rejected under another name of the add-on. The pin then does not list it yet.
+  const all = [...new Set(pin?.unresumed && [...pin.unresumed, ...rejected.filter((each) => own.includes(each))])];
   const isOutdated = all.some((each) => own.includes(each) === rejected.includes(each));
   return isOutdated ? { action: "retarget", retried: all.filter((each) => own.includes(each)) } : {};
 }
@@ -265,7 +266,8 @@ function isRejectedIn({ pin, rejected, resumed = [], healthy, members }: AddonRe
   const { digests } = candidate;
   if (digests === undefined || digests.version === healthy) return false;
   const isIt = (each: Digest): boolean => [digests.input, digests.declared, digests.render].includes(each);
-  if (pin?.rejected !== undefined) return pin.rejected.some(isIt) || hasOnlyMoved(members, candidate);
+  if (pin?.rejected !== undefined)
+    return [...pin.rejected, ...rejected, ...resumed].some(isIt) || hasOnlyMoved(members, candidate);
   return rejected.some(isIt) && !resumed.includes(digests.key ?? "");
 }
 

@@ -48,11 +48,16 @@ export function versionsOf(objects: Iterable<Declared>): ReadonlyMap<string, Dig
   return digestsByAddon(objects, (own) => versionDigest(own.map(memberOf)));
 }
 
-/** The `input` digest (see {@link digestsOf}) of each add-on that is not a package. It does not depend on the add-on's name. */
-export function plainInputsOf(declared: readonly Declared[]): ReadonlyMap<string, Digest> {
-  const plain = declared.filter(({ manifest }) => manifest.package === undefined);
-  return digestsByAddon(plain, plainInputOf);
+/** The add-ons of plain files that have one of these `input` digests (see {@link digestsOf}), which omit the add-on's name. */
+export function plainAddonsWith(inputs: readonly Digest[], declared: readonly Declared[]): readonly string[] {
+  if (inputs.length === 0) return [];
+  const isPlain = ({ manifest }: Declared): boolean => manifest.package === undefined;
+  const byAddon = plainInputs.get(declared) ?? digestsByAddon(declared.filter(isPlain), plainInputOf);
+  plainInputs.set(declared, byAddon);
+  return [...byAddon].flatMap(([addon, input]) => (inputs.includes(input) ? addon : []));
 }
+
+const plainInputs = new WeakMap<readonly Declared[], ReadonlyMap<string, Digest>>();
 
 function plainInputOf(own: readonly Declared[]): Digest {
   return digestOf(own.map(({ manifest }) => manifest.digest).sort());

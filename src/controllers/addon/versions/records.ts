@@ -4,7 +4,7 @@ import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { type ActiveRevision, NOT_ROLLED_BACK } from "../state/active-revisions.ts";
 import { type Control, EMPTY_CONTROL, type InvalidEntry, isAbout, isSamePin, type Pin } from "../state/control.ts";
-import { rejectionsOf } from "../state/rejections.ts";
+import { type Verdicts, verdictsOf } from "../state/rejections.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { type AddonRecord, type Decisions, SOURCE, UNKNOWN, type Version } from "./decide.ts";
 
@@ -47,6 +47,7 @@ interface Active {
 export class AddonRecords {
   readonly #ports: RecordsPorts;
   #control: Control = EMPTY_CONTROL;
+  #verdicts: Verdicts = verdictsOf();
   #pins: ReadonlyMap<string, LoadedPin> = new Map();
   #previewed: ReadonlyMap<string, LoadedPin> = new Map();
   #active: ReadonlyMap<string, Active> = new Map();
@@ -64,6 +65,11 @@ export class AddonRecords {
 
   get control(): Control {
     return this.#control;
+  }
+
+  /** The rejected versions of all add-ons. */
+  get verdicts(): Verdicts {
+    return this.#verdicts;
   }
 
   /** The pinned revisions, by add-on. The key "" is for a rollback of all add-ons. */
@@ -99,23 +105,24 @@ export class AddonRecords {
   get names(): readonly string[] {
     const { rejected, invalid } = this.#control;
     const named = invalid.flatMap(({ target }) => (target?.kind === "addon" ? [target.addon] : []));
-    const renamed = [...this.#ports.healthy].flatMap(([addon, { formerNames }]) =>
-      formerNames === undefined ? [] : addon,
-    );
-    return [...this.#pins.keys(), ...this.#active.keys(), ...(rejected?.keys() ?? []), ...named, ...renamed];
+    return [...this.#pins.keys(), ...this.#active.keys(), ...(rejected?.keys() ?? []), ...named];
   }
 
   /** The rejected versions that are healthy now, unless the control ConfigMap already says so. */
   get recoveries(): readonly (readonly [addon: string, version: Digest])[] {
     const { rejected } = this.#control;
     if (rejected === undefined) return [];
-    return [...this.#ports.healthy].flatMap(([addon, { version, key = "", formerNames = [] }]) =>
-      [addon, ...formerNames].flatMap((name) => {
-        const { rejected: inputs = [], versions = [], recovered = [] } = rejected.get(name) ?? {};
-        // Compare the input too: if a chart's rejected files return after a fix, they are rendered with new generated values.
-        const wasRejected = versions.includes(version) || inputs.includes(key);
-        return wasRejected && !recovered.includes(version) ? [[name, version] as const] : [];
-      }),
+    // Compare the input too: if a chart's rejected files return after a fix, they are rendered with new generated values.
+    const healthy = new Map(
+      [...this.#ports.healthy.values()].flatMap(({ version, key = version }) => [
+        [version, version],
+        [key, version],
+      ]),
+    );
+    return [...rejected].flatMap(([addon, { rejected: inputs, versions = [], recovered = [] }]) =>
+      [...new Set([...versions, ...inputs].flatMap((each) => healthy.get(each) ?? []))]
+        .filter((version) => !recovered.includes(version))
+        .map((version) => [addon, version] as const),
     );
   }
 
@@ -144,6 +151,7 @@ export class AddonRecords {
       ? ((stored === undefined ? this.#newest : undefined) ?? (await this.#loadNewest()))
       : undefined;
     [this.#control, this.#pins, this.#previewed, this.#newest] = [control, pins, new Map(), newest];
+    this.#verdicts = verdictsOf(control.rejected?.values());
     if (stored === undefined) return;
     this.#active = active;
     const before = [...pins.keys(), ...active.keys()].some(Boolean) ? await this.#loadNewest() : undefined;
@@ -161,7 +169,7 @@ export class AddonRecords {
   ): Promise<LoadedPin> {
     const known = this.#pins.get(pin.addon ?? "");
     const isKnown = known !== undefined && isSamePin(known.pin, pin);
-    if (isKnown && !isReload) return known;
+    if (isKnown && !isReload) return { ...known, pin };
     const loaded = loadedPin(pin, await load(pin.revision));
     return isKnown && loaded.error !== undefined ? known : loaded;
   }
@@ -180,8 +188,7 @@ export class AddonRecords {
     const controlError = this.#invalidFor(addon) ?? (loaded?.error && describeUnreadable(loaded.pin, loaded.error));
     const fallback = controlError === undefined || isPackage ? SOURCE : (this.#newest ?? UNKNOWN);
     const isAutomatic = loaded?.pin.rejected !== undefined;
-    const { version: healthy, formerNames = [] } = this.#ports.healthy.get(addon) ?? {};
-    const { rejected, barred } = rejectionsOf([addon, ...formerNames], this.#control);
+    const rejections = this.#control.rejected?.get(addon);
     return {
       addon,
       active: this.#activeOf(addon)?.version ?? fallback,
@@ -196,10 +203,10 @@ export class AddonRecords {
         },
       },
       controlError,
-      healthy,
-      members: this.#control.rejected?.get(addon)?.members,
-      rejected: barred,
-      resumed: rejected.filter((each) => !barred.includes(each)),
+      healthy: this.#ports.healthy.get(addon)?.version,
+      members: rejections?.members,
+      // The digests of a package include its name, so no other add-on's list can have them.
+      ...(isPackage || addon === "" ? verdictsOf(rejections && [rejections]) : this.#verdicts),
     };
   }
 
