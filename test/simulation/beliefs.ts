@@ -34,6 +34,8 @@ export class Beliefs {
    * pause. The version that was running then may be missing from the revisions.
    */
   hasLostUnapplied = false;
+  /** Add-ons that were missing from the source when the revisions were lost, and have not run the source's version since. */
+  readonly removedAtLoss: Set<string> = new Set();
   /**
    * Add-ons that were deleted when all add-ons were rolled back to an earlier revision. Keelson does not treat that as an
    * uninstall. So if such an add-on comes back, Keelson treats it as an upgrade and runs no install hook.

@@ -149,8 +149,11 @@ function requireProgress(simulation: Simulation, [status]: Statuses): void {
     if (awaitsAdoption(calm, addon, entry?.message)) continue;
     const said = `the status says ${entry?.state} (${entry?.stage}): ${entry?.message}`;
     simulation.require(running === wanted, "Truth/progress", `${addon.id} runs ${running}, not ${wanted}; ${said}`);
+    // The pause of another add-on holds the deletion of an object that has moved from there.
+    const awaitsPause = status?.held.objects.some((each) => each.addon === entry?.name && /paused/.test(each.reason));
     const isReady =
       entry?.state === "ready" ||
+      awaitsPause === true ||
       (entry?.held ?? 0) > 0 ||
       status?.objects.some(({ state }) => state === "waiting") === true;
     simulation.require(isReady, "Truth/status", `${addon.id} runs ${wanted} and is ready, but ${said}`);
@@ -291,8 +294,10 @@ export async function observe(simulation: Simulation): Promise<void> {
 function noteLineage({ beliefs, source }: Simulation, id: string, running: string | undefined): void {
   const lineage = beliefs.lineage.get(id) ?? [];
   // Detect a running version that is in no stored revision, and so cannot be a rollback target. This happens if the
-  // revisions were lost while a pause kept an earlier version running.
-  const isUnstored = lineage.length === 0 && beliefs.paused.has(id) && running !== stampOf(source, id);
+  // revisions were lost while a pause or a held deletion kept an earlier version running.
+  const isEarlier = running !== stampOf(source, id);
+  if (!isEarlier && !source.addons[id]!.isRemoved) beliefs.removedAtLoss.delete(id);
+  const isUnstored = lineage.length === 0 && (beliefs.paused.has(id) || beliefs.removedAtLoss.has(id)) && isEarlier;
   if (running === undefined || isUnstored || beliefs.isPinned(id) || source.addons[id]!.isRemoved)
     beliefs.lineage.delete(id);
   else if (lineage.at(-1) !== running) beliefs.lineage.set(id, [...lineage, running]);

@@ -141,11 +141,6 @@ function hasLostName({ source, beliefs, disturbed }: Simulation, addon: Addon): 
   return source.addons[addon.id]!.hasTypo === true && isRolledBack && isRenamed;
 }
 
-/** Whether an add-on was renamed and then removed. Its pause then has only its original name: see docs/guides/history.md. */
-function isRemovedAfterRename({ source, disturbed }: Simulation, addon: Addon): boolean {
-  return source.addons[addon.id]!.isRemoved === true && disturbed.nameOf(addon) !== addon.id;
-}
-
 /** Runs one of the commands that the status suggests, as printed. */
 async function followAdvice(simulation: Simulation, addon: Addon, pick: number): Promise<void> {
   if (hasLostName(simulation, addon)) return;
@@ -260,8 +255,7 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     isToggle: true,
     play: async (simulation, addon) => {
       if (!simulation.beliefs.paused.has(addon.id)) await order(simulation, addon, "pause", "--for=20d");
-      else if (!hasLostName(simulation, addon) && !isRemovedAfterRename(simulation, addon))
-        await order(simulation, addon, "unpause");
+      else if (!hasLostName(simulation, addon)) await order(simulation, addon, "unpause");
     },
   },
   refresh: {
@@ -333,6 +327,8 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
       const { beliefs, machine } = simulation;
       beliefs.lineage.clear();
       beliefs.revisions.length = 0;
+      for (const { id } of simulation.addons)
+        if (simulation.source.addons[id]!.isRemoved) beliefs.removedAtLoss.add(id);
       beliefs.hasLostUnapplied ||= !isPlain(simulation);
       await simulation.both(async (world) => {
         await world.cluster.delete(`/api/v1/namespaces/${SYSTEM}`);

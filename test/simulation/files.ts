@@ -205,10 +205,11 @@ function hostOf(manifests: readonly string[], { lendsExtra }: Layout): Delivery[
 
 export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt: (text: string) => string): Delivery {
   const { id, kind, after } = addon;
-  const { isRemoved, hasTypo, replicas, hasSecondOverride } = source.addons[id]!;
+  const { isRemoved, hasTypo, release, replicas, hasSecondOverride } = source.addons[id]!;
   if (isRemoved) return { files: {}, configMaps: {} };
   const folder = `addons/${layout.folder}`;
-  const [comment, typo] = [`# ${layout.comment}\n`, hasTypo ? "typo: [\n" : ""];
+  // The typo has the values, so that an edit of them changes the unreadable file wherever the layout keeps them.
+  const [comment, typo] = [`# ${layout.comment}\n`, hasTypo ? `typo: [ # ${release.note}\n` : ""];
   const override = `apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: ${id}, namespace: ${NAMESPACE}}\nspec: {replicas: ${replicas}}\n`;
   const files: Record<string, string> = replicas === 1 ? {} : { [`overrides/${id}.yaml`]: override };
   if (hasSecondOverride)

@@ -1,6 +1,6 @@
-import { identityOfTarget, type Pause, type PauseTarget } from "../../controllers/addon/index.ts";
+import { addonTarget, identityOfTarget, type Pause, type PauseTarget } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { parseObjectPattern, type Revision } from "../../history/index.ts";
+import { addonsOf, parseObjectPattern, type Revision } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
@@ -38,14 +38,6 @@ export async function pauseTarget(ports: HistoryPorts, what: string): Promise<Pa
   if (await isThere(ports, resource, ref)) return { kind: "object", ref };
   const message = `${describeRef(ref)}: not found in the cluster or the latest revision: check the name and -n; nothing was paused`;
   throw new KeelsonError("NotFound", message, { disposition: "user" });
-}
-
-/**
- * The pause target for an add-on. An add-on that is a single file is paused by its file name, so that the pause also works
- * with daemons of older Keelson releases.
- */
-function addonTarget(addon: string): PauseTarget {
-  return MANIFEST_NAME.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
 }
 
 /** The full name of an add-on that is in the status or the newest revision. Rejects with `NotFound` if neither has it. */
@@ -117,17 +109,19 @@ export async function readIdentity(
   return lineage === undefined ? {} : identityOfTarget(addonTarget(lineage.addon), declared);
 }
 
-/** The objects of the newest revision, or an empty list if it cannot be read. Pausing does not require access to revisions. */
-export function declaredIfReadable(ports: HistoryPorts): Promise<Revision["contents"]> {
-  return declaredIn(ports).catch((error: unknown) => {
+/** Like {@link declaredIn}, but empty if the revision cannot be read. Pausing does not require access to revisions. */
+export function declaredIfReadable(ports: HistoryPorts, addon?: string): Promise<Revision["contents"]> {
+  return declaredIn(ports, addon).catch((error: unknown) => {
     if (!isKeelsonError(error, "Forbidden", "NotFound", "Unreadable")) throw error;
     return [];
   });
 }
 
-/** The objects of the newest revision. */
-async function declaredIn(ports: HistoryPorts): Promise<Revision["contents"]> {
+/** The objects of the newest revision; if `addon` is given, of the newest that has this add-on. */
+async function declaredIn(ports: HistoryPorts, addon?: string): Promise<Revision["contents"]> {
   const [store, { signal }] = [storeOf(ports), ports];
-  const newest = (await store.list(signal)).at(-1);
-  return newest === undefined ? [] : (await store.load(newest.revision, signal)).contents;
+  for (const { revision } of (await store.list(signal)).toReversed())
+    if (addon === undefined || findAddon(addon, [...addonsOf(await store.members(revision, signal))]) !== undefined)
+      return (await store.load(revision, signal)).contents;
+  return [];
 }

@@ -6,8 +6,8 @@ import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts, Request } from "../history/history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-ports.ts";
 import { findAddon } from "../status/addon-name.ts";
-import { readListedName } from "../status/listed-addon.ts";
-import { rejectOlderDaemon } from "../status/stored-status.ts";
+import { pinnedName } from "../status/addon-status.ts";
+import { findStatusIfReadable, rejectOlderDaemon } from "../status/stored-status.ts";
 import { knownAddon } from "./pause-target.ts";
 import type { ResumeReport } from "./reports.ts";
 
@@ -22,17 +22,13 @@ export function resume(settings: Settings, io: OperationIo, addon?: string): Pro
 export async function requestResume(ports: HistoryPorts, { by, now }: Request, given?: string): Promise<ResumeReport> {
   const { client, signal } = ports;
   await rejectOlderDaemon(ports);
-  const text = given === undefined ? undefined : await readListedName(ports, given);
   const { suspended, setPin: hold = suspended, pins = [], invalid } = await controlOf(ports);
   const broken = invalid.filter(({ kind }) => kind === "pin" || kind === "rejected");
-  const named = [...pins.map((pin) => pin.addon), ...broken.map(({ target }) => target && targetId(target))];
-  const addon =
-    text === undefined
-      ? undefined
-      : findAddon(
-          text,
-          named.flatMap((name) => name ?? []),
-        );
+  const named = [...pins.map((pin) => pin.addon), ...broken.map(({ target }) => target && targetId(target))].flatMap(
+    (name) => name ?? [],
+  );
+  const text = given && (findAddon(given, named) ?? pinnedName((await findStatusIfReadable(ports)).report, given));
+  const addon = text === undefined ? undefined : findAddon(text, named);
   if (text !== undefined && hold !== undefined && addon === undefined) {
     const message = `the whole set is pinned to revision ${hold.revision}, not ${text} alone: run keelson resume without an add-on`;
     throw new KeelsonError("Refused", message);

@@ -1,6 +1,6 @@
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import type { PauseTarget } from "../../controllers/addon/index.ts";
+import type { Pause, PauseTarget } from "../../controllers/addon/index.ts";
 import {
   currentTargets,
   describeTarget,
@@ -17,7 +17,7 @@ import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts, Request } from "../history/history-ports.ts";
 import { controlOf, historyPorts } from "../history/history-ports.ts";
 import { asServed } from "../served-kind.ts";
-import { findAddon } from "../status/addon-name.ts";
+import { addonsOfRevision, findAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { declaredIfReadable, fileOf } from "./pause-target.ts";
@@ -40,8 +40,7 @@ async function requestUnpause(
   const { what, now } = request;
   const broken = invalid.filter(({ kind }) => kind === "pause");
   const all = [...pauses, ...broken].flatMap(({ target }) => target ?? []);
-  const declared = pauses.some(({ objects }) => objects !== undefined) ? await declaredIfReadable(ports) : [];
-  const renamed = new Map(pauses.map((pause) => [pause.target, currentTargets(pause, declared)]));
+  const renamed = await readCurrentTargets(ports, pauses, what);
   const namesOfTarget = (target: PauseTarget): readonly PauseTarget[] => [target, ...(renamed.get(target) ?? [])];
   const paused = all.flatMap(namesOfTarget).flatMap((target) => (target.kind === "object" ? [] : [targetId(target)]));
   const name = what === undefined ? undefined : await findPaused(ports, await fileOf(ports, what), paused);
@@ -60,6 +59,25 @@ async function requestUnpause(
   const ended = pauses.filter(({ target }) => targets?.includes(target) ?? true);
   const removed = broken.filter(({ target }) => targets?.some((each) => each === target) ?? true).map(({ key }) => key);
   return { ended: ended.filter(({ until }) => until > now).map(pauseReport), ...(removed.length > 0 && { removed }) };
+}
+
+/** The names of each pause's target in the newest revision, and in the newest that has the add-on `what`, which may be removed. */
+async function readCurrentTargets(
+  ports: HistoryPorts,
+  pauses: readonly Pause[],
+  what: string | undefined,
+): Promise<ReadonlyMap<PauseTarget, readonly PauseTarget[]>> {
+  const read = (addon?: string): ReturnType<typeof declaredIfReadable> | [] =>
+    pauses.some(({ objects }) => objects !== undefined) ? declaredIfReadable(ports, addon) : [];
+  const newest = await read();
+  const isRemoved = what !== undefined && findAddon(what, addonsOfRevision({ contents: newest })) === undefined;
+  const older = isRemoved ? await read(what) : [];
+  return new Map(
+    pauses.map((pause) => {
+      const former = currentTargets(pause, older).filter((each) => findAddon(what ?? "", [targetId(each)]));
+      return [pause.target, [...currentTargets(pause, newest), ...former]];
+    }),
+  );
 }
 
 async function findPaused(ports: HistoryPorts, text: string, paused: readonly string[]): Promise<string | undefined> {

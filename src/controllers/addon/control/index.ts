@@ -9,4 +9,4 @@
  */
 
 export { describeTarget, pausedUntil } from "./pauses.ts";
-export { currentTargets, identityOfTarget } from "./renamed-pauses.ts";
+export { addonTarget, currentTargets, identityOfTarget } from "./renamed-pauses.ts";

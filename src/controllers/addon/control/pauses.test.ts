@@ -16,7 +16,7 @@ function fixture() {
   const notified: (PausedUntil | undefined)[] = [];
   const changes: string[] = [];
   const pauses = new Pauses({
-    engine: { setPauses: (until) => notified.push(until), desired: desiredSet([]) },
+    engine: { setPauses: (until) => notified.push(until), desired: desiredSet([]), addonOf: () => undefined },
     clock,
     log: silentLogger,
     onChange: ({ kind, pause }) => changes.push(`${kind} ${pause.target.kind}`),

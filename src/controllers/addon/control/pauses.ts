@@ -4,11 +4,11 @@ import type { Logger } from "../../../log/index.ts";
 import { describeRef, equalJson, refKey } from "../../../object/index.ts";
 import type { Pause, PauseTarget } from "../state/control.ts";
 import { targetId } from "../state/control.ts";
-import { currentTargets } from "./renamed-pauses.ts";
+import { currentTargets, removedTarget } from "./renamed-pauses.ts";
 
 /** The dependencies of {@link Pauses}. Pause times are wall-clock times. */
 export interface PausesPorts {
-  readonly engine: Pick<Engine, "setPauses" | "desired">;
+  readonly engine: Pick<Engine, "setPauses" | "desired" | "addonOf">;
   readonly clock: Clock;
   readonly log: Logger;
   /** Called when a pause begins, is ended by a user, or expires. */
@@ -45,11 +45,13 @@ export class Pauses {
   /** The active pauses. If a paused file or folder was renamed, the pause is listed under each new name. */
   get current(): readonly Pause[] {
     const { engine } = this.#ports;
-    return [...this.#pauses.values()].flatMap((pause) =>
-      pause.objects === undefined
-        ? pause
-        : currentTargets(pause, engine.desired.objects.values()).map((target) => ({ ...pause, target })),
-    );
+    return [...this.#pauses.values()].flatMap((pause) => {
+      if (pause.objects === undefined) return pause;
+      const isRemoved = !pause.objects.some((key) => engine.desired.objects.has(key));
+      const removed = isRemoved ? removedTarget(pause, (key) => engine.addonOf(key)) : undefined;
+      const targets = removed === undefined ? currentTargets(pause, engine.desired.objects.values()) : [removed];
+      return targets.map((target) => ({ ...pause, target }));
+    });
   }
 
   /**

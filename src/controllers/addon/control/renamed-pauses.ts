@@ -44,6 +44,29 @@ export function currentTargets({ target, objects: paused, others }: Pause, objec
   );
 }
 
+/**
+ * Returns the target of a pause whose add-on was renamed and then removed: the new add-on that last had most of the paused
+ * objects. Undefined if there is none.
+ */
+export function removedTarget(
+  { target, objects = [], others }: Pause,
+  lastAddonOf: (key: string) => string | undefined,
+): PauseTarget | undefined {
+  // A file inside a folder is only a part of an add-on.
+  if (target.kind === "file" && target.file.includes("/")) return undefined;
+  const names = objects.map(lastAddonOf);
+  const name = [...new Set(names)].find((one) => 2 * names.filter((each) => each === one).length > names.length);
+  return name === undefined || others?.includes(name) !== false ? undefined : addonTarget(name);
+}
+
+/**
+ * The pause target for an add-on. An add-on that is a single file is paused by its file name, so that the pause also works
+ * with daemons of older Keelson releases.
+ */
+export function addonTarget(addon: string): PauseTarget {
+  return /\.(?:ya?ml|json)$/i.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
+}
+
 function keysByName(target: PauseTarget, objects: Objects): ReadonlyMap<string, readonly string[]> {
   const byName = new Map<string, string[]>();
   for (const { key, manifest } of target.kind === "object" ? [] : objects) {

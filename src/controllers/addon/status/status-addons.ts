@@ -79,7 +79,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
       const declaring = [...(input.moves ?? [])].flatMap(([{ manifest }, move]) =>
         move.addon === name ? addonOf(manifest) : [],
       );
-      const renamedTo = [...new Set(declaring)].filter((other) => !parts.has(other));
+      const renamedTo = [...new Set(declaring)].filter((other) => !files.some(({ addon }) => addon === other));
       const active = versionOf(name, input, asDeclared);
       const manifests = (rows.get(name) ?? []).map(({ desired }) => desired.manifest);
       const version = active.chart?.version ?? versionOfObjects(manifests);
