@@ -209,7 +209,8 @@ export class RevisionStore {
     const { digest, now, instance, failed, rollbackTo, source, charts, artifact, journal, unserved = [] } = draft;
     const { failedAddons = [], details, isRequested, layout } = draft;
     const renamed = own?.unapplied && renamedAddons(before.entries, index.entries);
-    const unapplied = unappliedAddons(draft, { difference, index, before: own, renamed, unpruned: draft.unpruned });
+    const [{ unpruned }, inputs] = [draft, draft.details?.inputs];
+    const unapplied = unappliedAddons(draft, { difference, index, before: own, renamed, unpruned, inputs });
     const isSameChange = own !== undefined && isRequested !== true && hasSameSource(draft, own);
     const continues = isSameChange && (own.isUnfinished === true || own.digest === digest);
     const summary: RevisionSummary = {

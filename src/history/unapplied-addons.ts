@@ -23,6 +23,8 @@ interface Comparison {
   readonly renamed?: ReadonlyMap<string, string> | undefined;
   /** The objects that only wait for their prune. They are no part of a new version, even if `before` lacks them. */
   readonly unpruned?: ReadonlySet<string> | undefined;
+  /** See `RevisionSummary.inputs`. Default: none. */
+  readonly inputs?: RevisionSummary["inputs"] | undefined;
 }
 
 /** Maximum number of unapplied add-ons in a summary. The summary is an annotation, whose size is limited. */
@@ -38,13 +40,14 @@ export function waitingAddons({ stuck = new Map(), unfinished = [] }: StuckObjec
  * any of these cases:
  * - It changed, and all its changed objects are stuck.
  * - It has changed workloads, and all of them are stuck. Other objects, such as ConfigMaps, may have been applied.
- * - It is unchanged, was unapplied in the previous revision, and is one of the {@link waitingAddons}.
+ * - It is unchanged, was unapplied in the previous revision, and is one of the {@link waitingAddons}. A chart with the same
+ *   input counts as unchanged until a workload is applied, because encrypting values changes its objects too.
  * - This is the first revision, and one of its objects is paused. The first two cases can miss such an add-on, because a
  *   first revision counts every object as changed, even objects that were already in the cluster.
  */
 export function unappliedAddons(
   objects: StuckObjects,
-  { difference, index, before, renamed, unpruned }: Comparison,
+  { difference, index, before, renamed, unpruned, inputs = {} }: Comparison,
 ): readonly string[] {
   const [{ stuck = new Map<string, string>(), paused = [], isWorkload = () => false }, waiting] = [
     objects,
@@ -62,7 +65,10 @@ export function unappliedAddons(
   for (const key of changed) {
     const entry = index.entries.get(key);
     if (entry === undefined || stuck.has(key)) continue;
-    if (isWorkload(key) || !withStuckWorkload.has(addonOfEntry(entry))) addons.delete(addonOfEntry(entry));
+    const addon = addonOfEntry(entry);
+    const isSameVersion =
+      addon in inputs && before?.unapplied?.includes(addon) && inputs[addon] === before.inputs?.[addon];
+    if (isWorkload(key) || !(withStuckWorkload.has(addon) || isSameVersion)) addons.delete(addon);
   }
   for (const key of before === undefined ? paused : []) addons.add(stuck.get(key) ?? "");
   return [...addons].sort().slice(0, MAX_UNAPPLIED);
