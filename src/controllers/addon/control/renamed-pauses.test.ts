@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { snapshotOf } from "../samples.case.ts";
-import { currentTargets, identityOfTarget } from "./renamed-pauses.ts";
+import { currentTargets, identityOfTarget, removedTarget } from "./renamed-pauses.ts";
 
 /** Builds objects from `{ folder: "names" }`. The object `web` is a Deployment, and all others are ConfigMaps. */
 function objectsOf(folders: Record<string, string>) {
@@ -29,4 +29,17 @@ it.each([
   const pause = { target, ...identity, until: 1, at: 0, by: "admin", reason: undefined };
 
   expect(currentTargets(pause, objectsOf(folders))).toEqual(expected.map((addon) => ({ kind: "addon", addon })));
+});
+
+it.each([
+  ["it was renamed", "next/ next/ next/ next/", { kind: "addon", addon: "next/" }],
+  ["it became a file", "web.yaml web.yaml web.yaml db/", { kind: "file", file: "web.yaml" }],
+  ["it was merged into an add-on that already ran", "db/ db/ db/ db/", undefined],
+  ["it was split in half", "one/ one/ two/ two/", undefined],
+])("the pause of a removed add-on has the right target if %s", (_, lastAddons, expected) => {
+  const target = { kind: "addon", addon: "web/" } as const;
+  const identity = identityOfTarget(target, objectsOf({ web: "web a b c", db: "d e" }));
+  const pause = { target, ...identity, until: 1, at: 0, by: "admin", reason: undefined };
+
+  expect(removedTarget(pause, (key) => lastAddons.split(" ")[identity.objects!.indexOf(key)])).toEqual(expected);
 });

@@ -120,6 +120,12 @@ const ROWS: readonly Row[] = [
     result: [at(3, true), "rolled-back", "activates"],
   },
   {
+    name: "5: a version that was rejected under another name is no fix, and can be resumed",
+    record: { pin: { ...AUTOMATIC, unresumed: [] }, rejected: ["earlier"] },
+    candidate: offered("earlier"),
+    result: [at(3, true), "rolled-back", "activates", "retarget"],
+  },
+  {
     name: "5: nor is a fix before its pre hooks",
     record: { pin: AUTOMATIC },
     candidate: stuck("hooks"),
