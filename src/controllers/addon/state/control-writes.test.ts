@@ -77,3 +77,16 @@ it("a user's rollback under a former name keeps blocking what the automatic one 
 
   expect(await verdicts()).toEqual({ rejected: ["v2"], resumed: [] });
 });
+
+it("two pins do not contend for a version that was rejected under a name which another add-on has now", async () => {
+  const { verdicts, reject, fix, offer } = await fixture();
+  await reject("db/", "v2");
+  await fix("db/");
+  await reject("db/", "other");
+  await reject("renamed/", "v3");
+
+  await offer("renamed/", "v2");
+  await offer("db/", "other");
+
+  expect(await verdicts()).toEqual({ rejected: ["v3"], resumed: ["v2", "other"] });
+});

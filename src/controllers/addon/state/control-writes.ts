@@ -194,14 +194,19 @@ export function retargetPin(
   { pin, retried }: { readonly pin: Pin; readonly retried: readonly Digest[] },
 ): Promise<boolean> {
   const { addon = "" } = pin;
-  return compareAndSwap(term, names, ({ pins, rejected: all }, own) => {
+  return compareAndSwap(term, names, ({ pins = [], rejected: all }, own) => {
     const stored = storedAs(pin, pins);
     if (stored === undefined) return undefined;
     const unresumed = [...new Set([...(stored.unresumed ?? []), ...retried])];
     const rejected = [...new Set([...(all?.get(addon)?.rejected ?? []), ...unresumed])];
-    const extended = unresumed.length === stored.unresumed?.length ? [] : entriesOf(own, pinsOf(addon));
+    // Another add-on may have the name under which a version was rejected. Its pin must not block that version again.
+    const relisted = pins.flatMap((each) => {
+      const listed = each === stored ? unresumed : each.unresumed?.filter((digest) => !retried.includes(digest));
+      const entries = listed?.length === each.unresumed?.length ? [] : entriesOf(own, pinsOf(each.addon));
+      return entries.map(([key, text]) => [key, { ...JSON.parse(text), unresumed: listed }]);
+    });
     return {
-      ...Object.fromEntries(extended.map(([key, text]) => [key, { ...JSON.parse(text), unresumed }])),
+      ...Object.fromEntries(relisted),
       ...updatingRejections(addon, all, { changed: { rejected }, blocked: unresumed, allowed: retried }),
     };
   });

@@ -30,7 +30,7 @@ export function blocking(
   allowed: readonly string[],
 ): readonly (readonly [addon: string, Rejections])[] {
   return [...lists]
-    .filter(([, { rejected }]) => rejected.some((each) => digests.includes(each)))
+    .filter(([, { rejected, barred = [] }]) => [...rejected, ...barred].some((each) => digests.includes(each)))
     .map(([addon, list]) => {
       const isBlocked = (each: string): boolean | undefined =>
         digests.includes(each) ? !allowed.includes(each) : list.barred?.includes(each);
