@@ -1,6 +1,6 @@
 import { addonTarget, identityOfTarget, type Pause, type PauseTarget } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { addonsOf, parseObjectPattern, type Revision } from "../../history/index.ts";
+import { parseObjectPattern, type Revision } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
@@ -109,19 +109,20 @@ export async function readIdentity(
   return lineage === undefined ? {} : identityOfTarget(addonTarget(lineage.addon), declared);
 }
 
-/** Like {@link declaredIn}, but empty if the revision cannot be read. Pausing does not require access to revisions. */
-export function declaredIfReadable(ports: HistoryPorts, addon?: string): Promise<Revision["contents"]> {
-  return declaredIn(ports, addon).catch((error: unknown) => {
-    if (!isKeelsonError(error, "Forbidden", "NotFound", "Unreadable")) throw error;
-    return [];
-  });
+/** The objects of the newest revision, or an empty list if it cannot be read. Pausing does not require access to revisions. */
+export function declaredIfReadable(ports: HistoryPorts): Promise<Revision["contents"]> {
+  return declaredIn(ports).catch(noneIfUnreadable);
 }
 
-/** The objects of the newest revision; if `addon` is given, of the newest that has this add-on. */
-async function declaredIn(ports: HistoryPorts, addon?: string): Promise<Revision["contents"]> {
-  const [store, { signal }] = [storeOf(ports), ports];
-  for (const { revision } of (await store.list(signal)).toReversed())
-    if (addon === undefined || findAddon(addon, [...addonsOf(await store.members(revision, signal))]) !== undefined)
-      return (await store.load(revision, signal)).contents;
+/** A `catch` handler for revisions that cannot be read. */
+export function noneIfUnreadable(error: unknown): readonly never[] {
+  if (!isKeelsonError(error, "Forbidden", "NotFound", "Unreadable")) throw error;
   return [];
+}
+
+/** The objects of the newest revision. */
+async function declaredIn(ports: HistoryPorts): Promise<Revision["contents"]> {
+  const [store, { signal }] = [storeOf(ports), ports];
+  const newest = (await store.list(signal)).at(-1);
+  return newest === undefined ? [] : (await store.load(newest.revision, signal)).contents;
 }

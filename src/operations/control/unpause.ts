@@ -11,16 +11,16 @@ import {
 } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { ObjectPattern } from "../../history/index.ts";
-import { matchesPattern, parseObjectPattern } from "../../history/index.ts";
+import { addonsOf, matchesPattern, parseObjectPattern } from "../../history/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts, Request } from "../history/history-ports.ts";
-import { controlOf, historyPorts } from "../history/history-ports.ts";
+import { controlOf, historyPorts, storeOf } from "../history/history-ports.ts";
 import { asServed } from "../served-kind.ts";
-import { addonsOfRevision, findAddon } from "../status/addon-name.ts";
+import { findAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
-import { declaredIfReadable, fileOf } from "./pause-target.ts";
+import { declaredIfReadable, fileOf, noneIfUnreadable } from "./pause-target.ts";
 import type { UnpauseReport } from "./reports.ts";
 
 /** Ends the pause of `what`, or all pauses if it is undefined. */
@@ -40,16 +40,20 @@ async function requestUnpause(
   const { what, now } = request;
   const broken = invalid.filter(({ kind }) => kind === "pause");
   const all = [...pauses, ...broken].flatMap(({ target }) => target ?? []);
-  const renamed = await readCurrentTargets(ports, pauses, what);
+  const declared = pauses.some(({ objects }) => objects !== undefined) ? await declaredIfReadable(ports) : [];
+  const renamed = new Map(pauses.map((pause) => [pause.target, currentTargets(pause, declared)]));
   const namesOfTarget = (target: PauseTarget): readonly PauseTarget[] => [target, ...(renamed.get(target) ?? [])];
   const paused = all.flatMap(namesOfTarget).flatMap((target) => (target.kind === "object" ? [] : [targetId(target)]));
   const name = what === undefined ? undefined : await findPaused(ports, await fileOf(ports, what), paused);
   const named = what === undefined || name !== undefined ? undefined : parseObjectPattern(what);
   const pattern = named === undefined ? undefined : await asServed(client, named, signal);
+  const meant = all.filter((target) => namesOfTarget(target).some((each) => isMeant(each, { name, pattern })));
   const targets =
     what === undefined
       ? undefined
-      : all.filter((target) => namesOfTarget(target).some((each) => isMeant(each, { name, pattern })));
+      : meant.length > 0
+        ? meant
+        : await findFormer(ports, what, pauses).catch(noneIfUnreadable);
   if (targets?.length === 0) {
     const others = pauses.flatMap(({ target, until }) => (until > now ? (renamed.get(target) ?? []) : []));
     const hint = others.length === 0 ? "" : `; paused: ${others.map(describeTarget).join(", ")}`;
@@ -61,27 +65,31 @@ async function requestUnpause(
   return { ended: ended.filter(({ until }) => until > now).map(pauseReport), ...(removed.length > 0 && { removed }) };
 }
 
-/** The names of each pause's target in the newest revision, and in the newest that has the add-on `what`, which may be removed. */
-async function readCurrentTargets(
-  ports: HistoryPorts,
-  pauses: readonly Pause[],
-  what: string | undefined,
-): Promise<ReadonlyMap<PauseTarget, readonly PauseTarget[]>> {
-  const read = (addon?: string): ReturnType<typeof declaredIfReadable> | [] =>
-    pauses.some(({ objects }) => objects !== undefined) ? declaredIfReadable(ports, addon) : [];
-  const newest = await read();
-  const isRemoved = what !== undefined && findAddon(what, addonsOfRevision({ contents: newest })) === undefined;
-  const older = isRemoved ? await read(what) : [];
-  return new Map(
-    pauses.map((pause) => {
-      const former = currentTargets(pause, older).filter((each) => findAddon(what ?? "", [targetId(each)]));
-      return [pause.target, [...currentTargets(pause, newest), ...former]];
-    }),
-  );
-}
-
 async function findPaused(ports: HistoryPorts, text: string, paused: readonly string[]): Promise<string | undefined> {
   return findAddon(text, paused) ?? findAddon(await readListedName(ports, text), paused);
+}
+
+/**
+ * Finds the pauses that have covered an add-on which the newest revision lacks. It was renamed during its pause, and then
+ * removed or rolled back.
+ */
+async function findFormer(
+  ports: HistoryPorts,
+  text: string,
+  pauses: readonly Pause[],
+): Promise<readonly PauseTarget[]> {
+  const store = storeOf(ports);
+  for (const { revision, time } of (await store.list(ports.signal)).toReversed()) {
+    const begun = pauses.filter(({ at }) => at <= Date.parse(time));
+    if (begun.length === 0) break;
+    const name = findAddon(text, [...addonsOf(await store.members(revision, ports.signal))]);
+    if (name === undefined) continue;
+    const { contents } = await store.load(revision, ports.signal);
+    return begun.flatMap((pause) =>
+      currentTargets(pause, contents).some((each) => targetId(each) === name) ? pause.target : [],
+    );
+  }
+  return [];
 }
 
 function isMeant(
