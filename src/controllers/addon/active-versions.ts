@@ -1,5 +1,5 @@
 import { type Clock, Limiter } from "../../async/index.ts";
-import type { DesiredInput, Engine } from "../../engine/index.ts";
+import type { Declared, DesiredInput, Engine } from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import { addonOf } from "../../manifest/index.ts";
@@ -239,10 +239,9 @@ export class ActiveVersions {
     if (action !== "pin" || revision === undefined) return undefined;
     const view = directory.packages.find(({ name }) => name === addon);
     const digests = view?.waitsFor === "rejected" ? undefined : digestsOf(addon, directory, undefined, this.#scopes);
-    const desired = [...engine.desired.objects.values()];
-    const own = desired.filter(({ manifest }) => addonOf(manifest) === addon);
-    const declared = directory.addons.input.declared.filter(({ manifest }) => addonOf(manifest) === addon);
-    const keys = new Set(declared.flatMap((each) => keysOf(each, this.#scopes)));
+    const isOwn = ({ manifest }: Declared): boolean => addonOf(manifest) === addon;
+    const running = [...engine.desired.objects.values()].filter(isOwn).map(({ key }) => key);
+    const declared = directory.addons.input.declared.filter(isOwn).map((each) => keysOf(each, this.#scopes)[0]);
     return {
       addon: storedAs,
       revision,
@@ -252,7 +251,7 @@ export class ActiveVersions {
       version: digests?.version,
       members: digests?.objects?.members,
       // If the add-on has just been renamed, the engine still lists its objects under the former name.
-      objects: (own.length > 0 ? own : desired.filter(({ key }) => keys.has(key))).map(({ key }) => key),
+      objects: running.length > 0 ? running : declared,
     };
   }
 

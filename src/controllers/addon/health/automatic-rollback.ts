@@ -26,6 +26,7 @@ export interface AutomaticRollbackPorts
     Pick<RenamesPorts, "store" | "signal">,
     Pick<CrashWatchPorts, "health"> {
   readonly names: SetNames;
+  readonly records: UpgradeFactsPorts["records"] & RenamesPorts["records"];
   readonly log: Logger;
   /** The number of the revision that records a desired set; undefined until that revision is stored. */
   readonly revisionOf: (desired: DesiredSet) => number | undefined;

@@ -19,7 +19,7 @@ export interface RenamesPorts {
   readonly engine: Pick<Engine, "desired">;
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly healthy: Map<string, HealthyVersion>;
-  readonly records: Pick<AddonRecords, "verdicts">;
+  readonly records: Pick<AddonRecords, "verdicts" | "control">;
   readonly signal: AbortSignal;
 }
 
@@ -102,9 +102,24 @@ export class Renames {
     search.running = this.#follow({ objects: keyed, isGone }, withTimeout(signal, SEARCH_WITHIN_MS))
       .catch(() => {})
       .then(() => {
+        this.#followLists(objects.source, isGone);
         search.running = undefined;
       });
     return search.running;
+  }
+
+  /**
+   * Treats an add-on as renamed if it has exactly a version that was rejected under a removed add-on's name. That version may
+   * have too few of the healthy version's objects to count as its successor.
+   */
+  #followLists(source: Objects["source"], isGone: Successors["isGone"]): void {
+    const { records, healthy } = this.#ports;
+    for (const [name, { barred = [] }] of records.control.rejected ?? []) {
+      const version = healthy.get(name);
+      if (version === undefined || !isGone(name)) continue;
+      for (const addon of plainAddonsWith(barred, source))
+        if (!healthy.has(addon)) healthy.set(addon, inherited(name, version));
+    }
   }
 
   /**
@@ -126,7 +141,7 @@ export class Renames {
     }
     // If several add-ons were merged, the new one is the upgrade of the one that gave it the most objects.
     for (const { name, addon, version } of found.sort((a, b) => a.objects - b.objects))
-      healthy.set(addon, { ...version, previous: undefined, storedAs: version.storedAs ?? name });
+      healthy.set(addon, inherited(name, version));
   }
 
   /** Finds the add-ons that may be upgrades of the removed add-on `name`. */
@@ -164,6 +179,10 @@ export class Renames {
       .map((addon) => ({ addon, objects: moved.filter(({ manifest }) => addonOf(manifest) === addon).length }))
       .filter(({ addon, objects }) => 2 * objects > size || hasSameWorkloads(addon));
   }
+}
+
+function inherited(name: string, version: HealthyVersion): HealthyVersion {
+  return { ...version, previous: undefined, storedAs: version.storedAs ?? name };
 }
 
 function ifMissing(error: unknown): undefined {
