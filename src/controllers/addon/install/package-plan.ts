@@ -50,7 +50,8 @@ export function planOf(state: PackageState, previewed: PackageRecord): PackagePl
   if (!isFollowing || render?.chart === undefined) return undefined;
   if (found === undefined ? !isRemoval(run) : isUnchanged(record, previewed)) return undefined;
   // The files have changed but were not rendered, for example because they are rejected. The remaining hooks will not run.
-  if (previewed === record && found !== undefined && isSuperseded(record, situation)) return undefined;
+  const isStored = render === latestOf(record) && run?.id === record.run?.id;
+  if (isStored && found !== undefined && isSuperseded(record, situation)) return undefined;
   const events = eventsOf(previewed);
   return {
     name,
