@@ -105,7 +105,12 @@ function isRevert({ sources, published, source }: Simulation): boolean {
       return changed(all, id, { hasTypo: false, ...(isRemoved && !hasOverride && { isRemoved }) });
     }, of);
   const isEdit = !isSameSource(visible(source), visible(sources.at(-2) ?? source));
-  return earlier.some((each) => isSameSource(each, source) || (isEdit && isSameSource(visible(each), visible(source))));
+  // A new process cannot tell which version is behind a typo.
+  const readable = (of: Source): Source =>
+    Object.entries(source.addons).reduce((all, [id, own]) => (own.hasTypo ? changed(all, id, own) : all), visible(of));
+  return earlier.some(
+    (each) => isSameSource(each, source) || (isEdit && isSameSource(readable(each), readable(source))),
+  );
 }
 
 /**
