@@ -184,11 +184,11 @@ export function revisionsOfVersions(
   const versions = new Map<string, AddonVersion[]>();
   /** For each add-on: its latest version, if that has not been applied yet. */
   const waiting = new Map<string, AddonVersion>();
+  const listOf = versionLists(versions);
   for (const { revision, unapplied = [], changes, contents, pruned } of history) {
     notePrunes(versions, { revision, changes, pruned });
     for (const [addon, change] of changes) {
-      const own = versions.get(change.formerName ?? addon) ?? [];
-      versions.set(addon, own);
+      const own = listOf(addon, change.formerName);
       const pending = waiting.get(change.formerName ?? "");
       if (pending !== undefined) waiting.set(addon, pending).delete(change.formerName ?? "");
       if (!isNewVersion(change)) continue;
@@ -201,6 +201,22 @@ export function revisionsOfVersions(
   }
   const changed = [...addons].map((addon) => versions.get(addon) ?? []).filter(({ length }) => length > 1);
   return new Set(changed.flatMap(lastThatRan));
+}
+
+/**
+ * Returns a function that finds or creates an add-on's list in `versions`. A renamed add-on keeps its list under both names,
+ * until another add-on takes the former name.
+ */
+function versionLists(versions: Map<string, AddonVersion[]>): (addon: string, formerName?: string) => AddonVersion[] {
+  const vacated = new Set<string>();
+  return (addon, formerName) => {
+    // If the renamed add-on has been removed, it may be returning under its former name.
+    if (vacated.delete(addon) && versions.get(addon)?.at(-1)?.content !== undefined) versions.delete(addon);
+    const own = versions.get(formerName ?? addon) ?? [];
+    if (formerName !== undefined) vacated.add(formerName);
+    versions.set(addon, own);
+    return own;
+  };
 }
 
 /** Sets `prunedIn` for the versions whose prunes a revision records, unless it has a new version of the add-on. */

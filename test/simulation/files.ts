@@ -44,7 +44,7 @@ function head(addon: Addon, type: string, name: string, annotations: readonly st
   return `apiVersion: ${apiVersion}\nkind: ${kind}\nmetadata:\n  name: ${name}\n  namespace: ${namespace}${labels}${lines && `\n  annotations:${lines}`}\n`;
 }
 
-const rollbackAfter = `keelson.dev/rollback-after: ${ROLLBACK_AFTER_MS / 1000}s`;
+export const rollbackAfter: string = `keelson.dev/rollback-after: ${ROLLBACK_AFTER_MS / 1000}s`;
 const podSpec = (image: string): string => `containers: [{name: main, image: "registry.test/${image}"}]`;
 
 /**

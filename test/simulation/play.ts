@@ -4,6 +4,7 @@ import { COMMAND_STEPS } from "./command-steps.ts";
 import { DETOURS } from "./detours.ts";
 import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
+import { FORMER_NAME_STEPS } from "./former-names.ts";
 import { RACE_STEPS } from "./races.ts";
 import { REPLACEMENTS } from "./replacements.ts";
 import { ROLLBACK_TRIPS } from "./rollback-trips.ts";
@@ -23,6 +24,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...ROUND_TRIPS,
   ...REPLACEMENTS,
   ...ROLLBACK_TRIPS,
+  ...FORMER_NAME_STEPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */

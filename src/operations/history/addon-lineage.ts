@@ -3,6 +3,7 @@ import { addedSince } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import {
   type AddonChange,
+  type AddonChanges,
   addonOfEntry,
   addonsOf,
   changesByAddon,
@@ -35,7 +36,7 @@ export interface AddonInRevision {
 export interface Lineage {
   /** The add-on's most recent name. */
   readonly addon: string;
-  /** One entry for each readable revision, oldest first. */
+  /** One entry for each readable revision, oldest first. Omits those in which another add-on had the name. */
   readonly stored: readonly AddonInRevision[];
 }
 
@@ -80,9 +81,32 @@ export async function readLineage(
     const upgrade = isNewVersion(change) ? change : changeOfInput(own, steps[at - 1]?.summary, summary);
     const each = { summary, name, members, all, change: upgrade, isAlone };
     stored.unshift(each);
+    if (isNameOfOther(stored, changes, steps[at - 1]?.all)) break;
     name = change?.formerName ?? (change?.added === members.size ? nameBefore(each, read.slice(0, at)) : name);
   }
   return { addon, stored };
+}
+
+/**
+ * Whether the add-on's name belonged to another add-on before the first of these revisions. That revision then renames the
+ * other add-on, which has none of the objects that this one is installed with.
+ */
+function isNameOfOther(
+  stored: readonly AddonInRevision[],
+  changes: AddonChanges,
+  before: Members = new Map(),
+): boolean {
+  const name = stored[0]?.name;
+  if (![...changes.values()].some(({ formerName }) => formerName === name)) return false;
+  const keys = [...(stored.find(({ members }) => members.size > 0)?.members.keys() ?? [])];
+  return keys.length > 0 && !keys.some((key) => before.has(key) && !key.startsWith("Namespace/"));
+}
+
+/** The names that an add-on has had in these revisions, unless another add-on has taken them since. */
+export function namesIn(stored: readonly AddonInRevision[]): readonly string[] {
+  const newest = stored.at(-1);
+  const taken = addonsOf(newest?.all ?? new Map());
+  return [...new Set(stored.map(({ name }) => name))].filter((name) => name === newest?.name || !taken.has(name));
 }
 
 /**
@@ -182,6 +206,6 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const undone = [...(newest?.members.keys() ?? []), ...added].filter(
     (key) => !originsOf(key).some((each) => each !== undefined && isOfOther(key, each)),
   );
-  const aliases = [...new Set(stored.map(({ name }) => name))].filter((name) => name !== addon);
+  const aliases = namesIn(stored).filter((name) => name !== addon);
   return { addon, aliases, objects: [...new Set([...restored, ...undone])].sort() };
 }

@@ -8,7 +8,7 @@ import { withClient } from "../../setup/index.ts";
 import { addonsIn } from "../status/addon-status.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
 import { unappliedOfAddon } from "./addon-history.ts";
-import { type AddonInRevision, hasOtherInput, readLineage } from "./addon-lineage.ts";
+import { type AddonInRevision, hasOtherInput, namesIn, readLineage } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, readUnrecorded, storeOf } from "./history-ports.ts";
 import { maySkipVersion, rollbackTarget, type TargetFacts } from "./rollback-target.ts";
@@ -44,7 +44,7 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
     controlOf(ports),
   ]);
   const { addon, stored: lineage } = await readLineage(ports, all, { text });
-  const pin = pins.find((each) => lineage.some(({ name }) => name === each.addon)) ?? setPin;
+  const pin = pins.find((each) => namesIn(lineage).some((name) => name === each.addon)) ?? setPin;
   if (pin?.rejected !== undefined) {
     const message = `${addon} was already rolled back to revision ${pin.revision}: fix its files, or name an older revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message);
@@ -114,7 +114,7 @@ function withInput(stored: readonly AddonInRevision[], target: number, latest: n
 async function isUninstalled(ports: HistoryPorts, stored: readonly AddonInRevision[]): Promise<boolean> {
   if (stored.at(-1)?.members.size !== 0) return false;
   const { report } = await findStatusIfReadable(ports);
-  return report === undefined || !addonsIn(report).some((listed) => stored.some(({ name }) => name === listed));
+  return report === undefined || !addonsIn(report).some((listed) => namesIn(stored).includes(listed));
 }
 
 /**

@@ -104,8 +104,24 @@ export class Retention {
     // If a kept revision contains an uninstalled add-on, also keep that add-on's last versions. Otherwise only an older
     // version might remain. If the add-on were then reinstalled and rolled back, the rollback would go to that older
     // version.
-    return new Set([...kept, ...revisionsOfVersions(history, addonsInRevisions(history, kept))]);
+    const complete = new Set([...kept, ...revisionsOfVersions(history, addonsInRevisions(history, kept))]);
+    return new Set([...complete, ...renamesBeforeReuse(history, complete)]);
   }
+}
+
+/**
+ * The revisions that rename an add-on whose former name was used again. Without them, the add-on's `kept` versions would seem
+ * to belong to the one that took its name.
+ */
+function renamesBeforeReuse(history: readonly RevisionChanges[], kept: ReadonlySet<number>): readonly number[] {
+  return history.flatMap(({ revision, changes }, at) => {
+    const isReused = (name: string): boolean =>
+      history.slice(at + 1).some((later) => later.contents.has(name) && !later.changes.get(name)?.formerName) &&
+      addonsInRevisions(history.slice(0, at), kept).has(name);
+    return [...changes.values()].some(({ formerName }) => formerName !== undefined && isReused(formerName))
+      ? revision
+      : [];
+  });
 }
 
 function directoryOf(summary: RevisionSummary): string {
