@@ -74,6 +74,16 @@ function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) 
   return simulation.publish(disturbed);
 }
 
+/** Renames an add-on's folder as `rsync --delete-after` does: both names exist for a moment. */
+async function renameByCopy(simulation: Simulation, addon: Addon): Promise<void> {
+  const { disturbed: world, machine } = simulation;
+  const before = world.checkout.files;
+  await relayout(simulation, addon, (fresh) => ({ folder: `${addon.id}-${fresh}` }));
+  world.deliver({ ...before, ...world.checkout.files });
+  await machine.sleep(1_200);
+  world.deliver();
+}
+
 /** Kills and restarts the leader. If `n` is odd and a follower is up, that follower becomes the leader. */
 async function crash(world: World, n: number): Promise<void> {
   const { leader } = world;
@@ -211,11 +221,13 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
   rename: {
     law: "Layout",
     weight: 4,
-    variants: ["folder", "folder", "file", "comment"],
+    variants: ["folder", "folder", "copy", "file", "comment"],
     play: (simulation, addon, { how }) =>
-      relayout(simulation, addon, (fresh) => ({
-        [how!]: how === "file" ? `file-${fresh}.yaml` : `${addon.id}-${fresh}`,
-      })),
+      how === "copy"
+        ? renameByCopy(simulation, addon)
+        : relayout(simulation, addon, (fresh) => ({
+            [how!]: how === "file" ? `file-${fresh}.yaml` : `${addon.id}-${fresh}`,
+          })),
   },
   "move-values": {
     law: "Layout",

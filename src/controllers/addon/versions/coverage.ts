@@ -57,7 +57,10 @@ export interface Move {
   readonly isKept: boolean;
   /** True if the rolled-back add-on was renamed, and the object is declared under the new name. */
   readonly isRenamed?: true;
-  /** True if the object came to the renamed add-on from another one. It is then no part of the add-on's version. */
+  /**
+   * True if the object is no part of the add-on's version: it came to the renamed add-on from another one, or it is in a copy
+   * of the add-on's files.
+   */
   readonly isMerged?: boolean;
   /** For an object that moved in (no `addon`): its manifest in the pinned revision, if it has one there. */
   readonly before?: Declared | undefined;
@@ -110,6 +113,8 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     for (const each of objects.source)
       if (renamed.includes(addonOf(each.manifest)))
         moves.set(each, { addon, isKept: !isCovered(each), isRenamed: true, isMerged: hasMovedIn(each) });
+    for (const each of copiesOf(declared, { ...objects, revision }))
+      moves.set(each, { addon, isKept: !isCovered(each), isMerged: true });
     const movedIn = own.filter((each) => hasMovedIn(each) && !moves.has(each));
     const all = byKey(movedIn.length === 0 ? [] : revision.contents, objects);
     for (const each of movedIn)
@@ -132,14 +137,35 @@ function newNamesOf(
   { source, running, revision, size }: Objects & { readonly revision: Revision; readonly size: number },
   aliases: readonly string[],
 ): readonly string[] {
-  const count = (all: readonly Declared[], addon: string): number =>
-    namesOf(all).filter((each) => each === addon).length;
   const known = new Set(namesOf(revision.contents));
   const hasMost = (addon: string): boolean => 2 * count(left, addon) > Math.min(size, count(source, addon));
   const others = new Set([...known, ...namesOf(running).filter((addon) => !aliases.includes(addon))]);
   const moved = left.map(({ manifest }) => manifest);
   const parts = [...new Set(namesOf(left))].filter((addon) => !known.has(addon) && hasMost(addon));
   return [...successorsOf({ size, moved, others }), ...parts];
+}
+
+/**
+ * Finds the objects of a rolled-back add-on (`own`) in copies of its files. A rename that copies first and deletes later
+ * leaves such a copy. It is an add-on that the revision lacks, and that shares most of its objects with the rolled-back one.
+ */
+function copiesOf(
+  own: ReadonlyMap<string, Declared>,
+  objects: Objects & { readonly revision: Revision },
+): readonly Declared[] {
+  const { source, revision } = objects;
+  const twins = source.filter((each) => {
+    const original = each.manifest.package === undefined ? own.get(keysOf(each, objects)[0]) : undefined;
+    return original !== undefined && addonOf(original.manifest) !== addonOf(each.manifest);
+  });
+  const isCopy = (addon: string): boolean =>
+    2 * count(twins, addon) > Math.max(own.size, count(source, addon)) && count(revision.contents, addon) === 0;
+  const copies = [...new Set(namesOf(twins))].filter(isCopy);
+  return twins.filter(({ manifest }) => copies.includes(addonOf(manifest)));
+}
+
+function count(all: readonly Declared[], addon: string): number {
+  return namesOf(all).filter((each) => each === addon).length;
 }
 
 function namesOf(all: readonly Declared[]): readonly string[] {
