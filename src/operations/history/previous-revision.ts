@@ -90,8 +90,10 @@ async function findTarget(
   const [found, latest] = [afterPrunes(stored, target), withInput(stored, target, latestIn(stored, until))].map(
     (revision) => stored.find(({ summary }) => summary.revision === revision),
   );
-  const hasSameKeys = equalJson([...(found?.members.keys() ?? [])].sort(), [...(latest?.members.keys() ?? [])].sort());
-  return hasSameKeys && (await isSameVersion(ports, found, latest))
+  // Omit Namespaces: a shared one belongs to whichever package comes first.
+  const keysOf = (version?: AddonInRevision): readonly string[] =>
+    [...(version?.members.keys() ?? [])].filter((key) => !key.startsWith("Namespace/")).sort();
+  return equalJson(keysOf(found), keysOf(latest)) && (await isSameVersion(ports, found, latest))
     ? findTarget(ports, stored, { ...facts, until: target })
     : { stored, target };
 }
