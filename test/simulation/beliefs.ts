@@ -34,7 +34,10 @@ export class Beliefs {
    * pause. The version that was running then may be missing from the revisions.
    */
   hasLostUnapplied = false;
-  /** Add-ons that were missing from the source when the revisions were lost, and have not run the source's version since. */
+  /**
+   * Add-ons that were removed, but still ran an earlier version, when the state was lost. Nothing stores that version any
+   * more. They leave this set once they run the source's version.
+   */
   readonly removedAtLoss: Set<string> = new Set();
   /**
    * Add-ons that were deleted when all add-ons were rolled back to an earlier revision. Keelson does not treat that as an

@@ -327,8 +327,13 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
       const { beliefs, machine } = simulation;
       beliefs.lineage.clear();
       beliefs.revisions.length = 0;
-      for (const { id } of simulation.addons)
-        if (simulation.source.addons[id]!.isRemoved) beliefs.removedAtLoss.add(id);
+      const { pins = [], hold } = (await simulation.calm.status()) ?? {};
+      for (const addon of simulation.addons) {
+        const isPinned = hold !== undefined || pins.some((pin) => pin.addon?.startsWith(addon.id));
+        const isEarlier = simulation.running(addon) !== stampOf(simulation.source, addon.id);
+        if (simulation.source.addons[addon.id]!.isRemoved && isEarlier && !isPinned)
+          beliefs.removedAtLoss.add(addon.id);
+      }
       beliefs.hasLostUnapplied ||= !isPlain(simulation);
       await simulation.both(async (world) => {
         await world.cluster.delete(`/api/v1/namespaces/${SYSTEM}`);

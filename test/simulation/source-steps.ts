@@ -150,7 +150,8 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   const stamp = simulation.running(addon);
   const pins = (await calm.status())?.pins;
   const hasOtherHook = pins?.some((pin) => pin.addon === id && beliefs.withOtherHook.has(pin.revision));
-  if (stamp === undefined || beliefs.isSetPinned || beliefs.refreshing.has(id) || hasOtherHook) return;
+  const isExcepted = [beliefs.refreshing, beliefs.removedAtLoss].some((each) => each.has(id));
+  if (stamp === undefined || beliefs.isSetPinned || isExcepted || hasOtherHook) return;
   // Skip an uninstalled add-on if a rollback may have recreated its objects. Restoring its files would be a new
   // installation, not an undo. The recreated objects can outlast the rollback's pin: they stay if the version in the source
   // cannot be installed.

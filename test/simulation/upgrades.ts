@@ -18,7 +18,9 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   const { leader } = world;
   // Skip the step if there are pins, pauses or errors, because the previous release has its own bugs with those.
   if (machine.previous === undefined || !isPlain(simulation)) return;
-  if (how === "objects" && simulation.beliefs.hasBrokenNeighbour) return;
+  // It records a chart that fails to render like a revert, which makes the files of a node that is down look newer.
+  const isNodeDown = world.nodes.some(({ isDown }) => isDown);
+  if ((how === "objects" || isNodeDown) && simulation.beliefs.hasBrokenNeighbour) return;
   await world.stop(leader);
   world.start(leader, machine.previous);
   await simulation.settle();
