@@ -88,7 +88,7 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
 
   it.each([
     { set: "both", what: "a pause", until: "2999-01-01T00:00:00Z" },
-    { set: "typo", what: "an invalid pause", until: "next year" },
+    { set: "garbled", what: "an invalid pause", until: "next year" },
   ])("is the pinned one at once if a rollback arrives together with the end of $what", async ({ set, until }) => {
     const file = `${set}.yaml`;
     const version = (value: string) => ({ [file]: plain(valued(set, value)) });
