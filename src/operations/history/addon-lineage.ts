@@ -14,7 +14,7 @@ import {
 } from "../../history/index.ts";
 import { findAddon, requireAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
-import { type HistoryPorts, readUnrecorded, storeOf } from "./history-ports.ts";
+import { controlOf, type HistoryPorts, readUnrecorded, storeOf } from "./history-ports.ts";
 import { hasRun, ifUnreadable } from "./stored-version.ts";
 
 /** An add-on in one revision. */
@@ -187,6 +187,12 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
     const message = `${addon} was not installed yet in ${place}, so a rollback would uninstall it: name a revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message, { object: place });
   }
+  const names = namesIn(stored);
+  // A pin is stored under the name in its revision, and would replace that of the add-on which has this name now.
+  if (!names.includes(addon) && (await controlOf(ports)).pins?.some((pin) => pin.addon === addon)) {
+    const message = `${text} was named ${addon} in ${place}, and the add-on that has this name now is rolled back: revert the files of ${text}, or run keelson resume ${addon} first`;
+    throw new KeelsonError("Refused", message, { object: place });
+  }
   const isOfOther = (key: string, { all, members }: AddonInRevision): boolean => all.has(key) && !members.has(key);
   // Restore the target revision's objects, except those that now belong to another add-on. If this add-on has no objects in
   // the newest revision, restore them all. The "other" add-on may then be this one under a new name, and a rollback under
@@ -206,6 +212,6 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const undone = [...(newest?.members.keys() ?? []), ...added].filter(
     (key) => !originsOf(key).some((each) => each !== undefined && isOfOther(key, each)),
   );
-  const aliases = namesIn(stored).filter((name) => name !== addon);
+  const aliases = names.filter((name) => name !== addon);
   return { addon, aliases, objects: [...new Set([...restored, ...undone])].sort() };
 }

@@ -51,6 +51,18 @@ describe("the pin of an add-on", () => {
     { name: "removes what the undone change introduced", source: "base/k=1 db/a=2 db/new=2", result: "a=1 k=1" },
     { name: "lets other add-ons change", source: "base/k=2 db/a=2", result: "a=1 k=2" },
     { name: "withholds a new object", source: "base/k=1 db/a=2 db/later=3", result: "a=1 k=1" },
+    {
+      name: "withholds a copy of its files",
+      source: "base/k=1 db/a=2 db/new=2 copy/a=2 copy/new=2",
+      result: "a=1 k=1",
+    },
+    {
+      name: "follows a rename although another add-on has taken the former name",
+      running: "base/k=1 pg/a=2 pg/new=2 db/other=1",
+      covers: "a new",
+      source: "base/k=1 pg/a=2 pg/new=2 db/other=2",
+      result: "a=1 k=1 other=1",
+    },
     { name: "keeps an object that moves in as it runs", source: "db/k=2 db/a=2", result: "a=1 k=1" },
     {
       name: "keeps one that is newer than its revision, too",

@@ -108,14 +108,17 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
     // A fix is declared a moment before its automatic pin is removed. A renamed add-on then runs under its new name.
     const restorable = left.map((each) => keysOf(each, objects)[0]).filter((key) => stored.has(key));
     const runsAs = isAutomatic ? namesOf(restorable.flatMap((key) => running.get(key) ?? [])) : aliases;
-    const renamed = own.length === 0 ? newNamesOf(left, { ...objects, revision, size: stored.size }, runsAs) : [];
+    // Unrelated files may have taken the former name. They are no new version of the rolled-back add-on.
+    const isNewcomer = (each: Declared): boolean =>
+      each.manifest.package === undefined && !isCovered(each) && !stored.has(keysOf(each, objects)[0]);
+    const renamed = own.every(isNewcomer) ? newNamesOf(left, { ...objects, revision, size: stored.size }, runsAs) : [];
     for (const each of left) moves.set(each, { addon, isKept: true });
     for (const each of objects.source)
       if (renamed.includes(addonOf(each.manifest)))
         moves.set(each, { addon, isKept: !isCovered(each), isRenamed: true, isMerged: hasMovedIn(each) });
     for (const each of copiesOf(declared, { ...objects, revision }))
       moves.set(each, { addon, isKept: !isCovered(each), isMerged: true });
-    const movedIn = own.filter((each) => hasMovedIn(each) && !moves.has(each));
+    const movedIn = own.filter((each) => (renamed.length > 0 || hasMovedIn(each)) && !moves.has(each));
     const all = byKey(movedIn.length === 0 ? [] : revision.contents, objects);
     for (const each of movedIn)
       moves.set(each, { addon: undefined, isKept: true, before: all.get(keysOf(each, objects)[0]) });
