@@ -10,7 +10,7 @@ import {
 } from "../../history/index.ts";
 import { versionInRevision } from "../status/addon-name.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
-import { type AddonInRevision, precedesInstallation, readLineage } from "./addon-lineage.ts";
+import { type AddonInRevision, namesIn, precedesInstallation, readLineage } from "./addon-lineage.ts";
 import { type HistoryPorts, isoOf, storeOf } from "./history-ports.ts";
 import type { AddonOutcome, HistoryReport } from "./reports.ts";
 import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
@@ -24,7 +24,7 @@ export async function historyOfAddon(
   { text, pinned }: { readonly text: string; readonly pinned: (addon: string) => number | undefined },
 ): Promise<HistoryReport> {
   const { addon, stored } = await readLineage(ports, all, { text });
-  const pin = [addon, ...stored.map(({ name }) => name)].map(pinned).find((revision) => revision !== undefined);
+  const pin = [addon, ...namesIn(stored)].map(pinned).find((revision) => revision !== undefined);
   const revisions: Row[] = [];
   for (const [at, each] of stored.entries()) {
     const isPinned = each.summary.revision === pin;
