@@ -1,5 +1,6 @@
 // Follows one add-on through the stored revisions, including renames.
 import { addedSince } from "../../controllers/addon/index.ts";
+import { isLongRunning } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import {
   type AddonChange,
@@ -12,6 +13,7 @@ import {
   type RevisionSummary,
   renamedAddons,
 } from "../../history/index.ts";
+import { parseRefKey } from "../../object/index.ts";
 import { findAddon, requireAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
 import { controlOf, type HistoryPorts, readUnrecorded, storeOf } from "./history-ports.ts";
@@ -111,7 +113,7 @@ export function namesIn(stored: readonly AddonInRevision[]): readonly string[] {
 
 /**
  * The name that an add-on had when it was last installed. It may have returned under another name. That requires that the
- * two share most of their objects, because an unrelated replacement can have a few of the same.
+ * two share most of their objects, or have the same workloads, because an unrelated replacement can have a few of the same.
  */
 export function nameBefore(
   { name, members, all }: Pick<AddonInRevision, "name" | "members" | "all">,
@@ -122,7 +124,14 @@ export function nameBefore(
   const [former] = [...renamedAddons(last, all)].find(([, addon]) => addon === name) ?? [];
   const had = [...last].flatMap(([key, entry]) => (addonOfEntry(entry) === former ? key : []));
   const shared = keys.filter((key) => had.includes(key)).length;
-  return former !== undefined && 2 * shared > Math.max(had.length, members.size) ? former : name;
+  const [before, after] = [had, keys].map((each) =>
+    each
+      .filter((key) => isLongRunning(parseRefKey(key)))
+      .sort()
+      .join(),
+  );
+  const isSame = 2 * shared > Math.max(had.length, members.size) || (before !== "" && before === after);
+  return former !== undefined && isSame ? former : name;
 }
 
 /**

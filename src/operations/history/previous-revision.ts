@@ -148,7 +148,7 @@ async function withoutEmptyChanges(
  */
 function afterPrunes(stored: readonly AddonInRevision[], revision: number): number {
   const since = stored.filter(({ summary }) => summary.revision >= revision);
-  const end = since.findIndex(({ change }, at) => at > 0 && change !== undefined);
+  const end = since.findIndex(({ change, members }, at) => at > 0 && (change !== undefined || members.size === 0));
   const own = end < 0 ? since : since.slice(0, end);
   const leaving = ({ members }: AddonInRevision): number =>
     [...members.values()].filter((each) => each.isLeaving).length;
