@@ -4,7 +4,6 @@ import { isLongRunning, isWorkload } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import {
   addonOfEntry,
-  type EarlierRender,
   type PackageRecord,
   type Render,
   type Revision,
@@ -138,7 +137,7 @@ async function notYetReplaced(
 /** What {@link compareInput} reads. */
 export interface RevisionInputPorts {
   /** Reads the stored revisions. Undefined if no revisions are kept. */
-  readonly revisions: RevisionReader | undefined;
+  readonly revisions: (RevisionReader & Pick<RevisionStore, "load">) | undefined;
   /** See `Pipeline.overrideDigests`. */
   readonly overrideDigests: (signal: AbortSignal) => Promise<readonly (Digest | undefined)[]>;
 }
@@ -315,21 +314,19 @@ export async function recordedDigests(
 }
 
 /**
- * The earlier render of the current files, if a rollback restored it and a second rollback then displaced it. Such a render
- * is in a revision that is newer than every revision of the record's active render.
+ * The revision in which a rollback restored the version of the current files, if a second rollback then displaced it. It is
+ * newer than every revision of the record's active render.
  */
-export async function displacedRender(
-  { name, active, earlier = [] }: PackageRecord,
+export async function displacedRevision(
+  { name, active }: PackageRecord,
   found: AliasedPackage,
   { revisions, signal }: { readonly revisions: RevisionReader | undefined; readonly signal: AbortSignal },
-): Promise<EarlierRender | undefined> {
-  const matching = earlier.filter(({ input }) => input === found.input);
-  if (matching.length === 0 || active?.id === undefined || revisions === undefined) return undefined;
+): Promise<RevisionSummary | undefined> {
+  if (active?.id === undefined || revisions === undefined) return undefined;
   const all = await revisions.list(signal);
   const last = all.findLastIndex(({ renders }) => renders?.[name] === active.id);
   const since = last < 0 ? [] : all.slice(last + 1);
-  const restored = since.findLast(({ inputs }) => inputs?.[name] === inputKey(mergedOf(found)));
-  return restored && matching.findLast(({ id }) => id === restored.renders?.[name]);
+  return since.findLast(({ inputs }) => inputs?.[name] === inputKey(mergedOf(found)));
 }
 
 /**

@@ -1,13 +1,20 @@
 // Computes a package's next record for the steps `render`, `sync` and `verify`. The caller stores it.
 import { randomUUID } from "node:crypto";
-import { KeelsonError } from "../../../errors/index.ts";
-import { type PackageRecord, type Render, type RenderStore, SECRETS } from "../../../history/index.ts";
+import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
+import {
+  type PackageRecord,
+  type Render,
+  type RenderStore,
+  type Revision,
+  type RevisionSummary,
+  SECRETS,
+} from "../../../history/index.ts";
 import { parseRefKey } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
 import {
   compareInput,
-  displacedRender,
+  displacedRevision,
   existedSince,
   isContradicted,
   type RevisionInputPorts,
@@ -88,7 +95,7 @@ export async function returnedRecord(
   found: AliasedPackage,
   { ports, term }: ChangeContext,
 ): Promise<PackageRecord | undefined> {
-  const [situation, { store, programs }] = [ports.situation(), ports];
+  const [situation, { store }] = [ports.situation(), ports];
   const [{ running }, context] = [situation, { ...ports, ...term }];
   // If the files match the render that a user has rolled back to, switch to that render before handling a pending
   // `keelson refresh`. In the other order, the switch would discard the refreshed render.
@@ -101,20 +108,35 @@ export async function returnedRecord(
   // Use the revision's render id to identify the running render. Revisions from earlier Keelson releases have no such id.
   // Without an id, check the live objects to find out whether the earlier render still runs.
   const isNamed = running?.renders?.[record.name] !== undefined;
+  const displaced = isNamed ? await displacedRevision(record, found, context) : undefined;
+  const matching = record.earlier?.filter(({ input }) => input === found.input);
   const earlier = isNamed
-    ? (returnedTo(record, situation) ?? (await displacedRender(record, found, context)))
-    : record.earlier?.findLast(({ input }) => input === found.input);
+    ? (returnedTo(record, situation) ??
+      (displaced && matching?.findLast(({ id }) => id === displaced.renders?.[record.name])))
+    : matching?.at(-1);
   const stored = earlier && synced(await store.open(earlier, term.signal), found);
   const kept = stored && (isNamed || (await isRunning(stored, record, { ports, term }))) ? stored : undefined;
   if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
-  const input = kept ? "other" : await compareInput(running, found, context);
-  const render = input === "other" ? kept : await (await programs()).fromRevision(running, found, context, input);
+  const render = kept ?? (await rebuiltRender(found, { running, displaced }, { ports, term }));
   if (render === undefined) return undefined;
   // If the package was uninstalled and then brought back by a rollback, run its install hooks again: the rollback restored
   // the package's objects, but not what those hooks had set up. `record.isInstalled` is also false for a package that was
   // only orphaned. `existedSince` recognizes that case, because orphaned objects were never deleted.
   const isInstalled = record.isInstalled || (await existedSince(running, render, term));
   return (isInstalled ? continuingWith : withRender)(record, render, randomUUID());
+}
+
+/** Rebuilds a render that the record no longer has, if the files match the `running` or the `displaced` revision. */
+async function rebuiltRender(
+  found: AliasedPackage,
+  { running, displaced }: { readonly running: Revision; readonly displaced: RevisionSummary | undefined },
+  { ports, term }: Pick<ChangeContext, "ports" | "term">,
+): Promise<Render | undefined> {
+  const context = { ...ports, ...term };
+  const input = await compareInput(running, found, context);
+  if (input !== "other") return (await ports.programs()).fromRevision(running, found, context, input);
+  const revision = displaced && (await ports.revisions?.load(displaced.revision, term.signal).catch(ifLost));
+  return revision && (await ports.programs()).fromRevision(revision, found, context, "same");
 }
 
 /**
@@ -309,4 +331,8 @@ export async function refreshedRecord(
   if (!isRefreshed(rendered, context.ports.situation())) return rendered;
   const earlier = rendered.earlier?.filter((each) => !isSameRender(each, rendered.active));
   return renderedRecord({ ...rendered, earlier }, found, context);
+}
+
+function ifLost(error: unknown): undefined {
+  if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
 }
