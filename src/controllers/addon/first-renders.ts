@@ -1,10 +1,11 @@
 // Brings the packages up to date before `keelson apply` writes its first object.
 import type { Clock } from "../../async/index.ts";
+import type { LiveRecord } from "../../engine/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { SetParts } from "./parts.ts";
 import { activeRevisionsOf, wereIgnored } from "./state/active-revisions.ts";
 import type { OwnConfigMap } from "./state/own-config-map.ts";
-import { decodeState, STATE_KEY } from "./state/saved-state.ts";
+import { decodeState, type SavedState, STATE_KEY } from "./state/saved-state.ts";
 
 const RENDER_WITHIN_MS = 4_000;
 
@@ -16,6 +17,7 @@ const RENDER_WITHIN_MS = 4_000;
 export async function endPreview(parts: SetParts, stored: OwnConfigMap | undefined, term: Term): Promise<void> {
   const { dependencies, packages, pipeline, versions, records, engine, evidence } = parts;
   const previewed = [...engine.desired.objects.keys()];
+  const deleted = engine.plan().steps.flatMap((step) => (step.kind === "delete" ? step.live : []));
   dependencies.isIgnored = false;
   await dependencies.lead(dependencies.state);
   packages.endPreview();
@@ -31,9 +33,22 @@ export async function endPreview(parts: SetParts, stored: OwnConfigMap | undefin
   // During the preview, the engine treated changes from earlier runs as applied. Reload the saved state, which records the
   // changes that are still pending.
   const state = decodeState(stored?.data[STATE_KEY]);
-  if (state !== undefined) engine.remember(state);
+  if (state !== undefined) engine.remember(withoutConfirmations(state, deleted));
   // Sync again, because the versions to apply may now differ from those that the preview compared.
   if (dependencies.isUsed || !packages.isEmpty) await engine.sync(term.signal);
+}
+
+/**
+ * Drops the need for a confirmation of the objects that the approved plan deletes. That need has ended for an object that was
+ * declared again meanwhile, for example by a returning package before its upgrade.
+ */
+function withoutConfirmations(state: SavedState, deleted: readonly LiveRecord[]): SavedState {
+  const ids = new Set(deleted.flatMap(({ key, uid }) => [key, uid]));
+  const missing = state.missing.missing.map((each) =>
+    ids.has(each.key) ? { ...each, needsConfirmation: false } : each,
+  );
+  const passedOver = state.passedOver?.filter((uid) => !ids.has(uid)) ?? [];
+  return { ...state, missing: { ...state.missing, missing }, passedOver };
 }
 
 /** Runs the pending renders now, so that a one-off run does not apply the old versions first and then replace them. */
