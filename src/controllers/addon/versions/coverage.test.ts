@@ -57,6 +57,18 @@ describe("the pin of an add-on", () => {
       result: "a=1 k=1",
     },
     {
+      name: "deletes nothing that a copy of its files declares",
+      running: "base/k=1 db/a=2 db/new=2",
+      source: "base/k=1 db/a=2 db/new=2 copy/a=2 copy/new=2",
+      result: "a=1 k=1 new=2",
+    },
+    {
+      name: "leaves an add-on alone that shares most objects, but has its own too",
+      running: "base/k=1 app/own=1 db/a=2 db/new=2",
+      source: "base/k=1 app/a=2 app/new=2 app/own=1 db/a=2 db/new=2",
+      result: "a=2 k=1 new=2 own=1",
+    },
+    {
       name: "follows a rename although another add-on has taken the former name",
       running: "base/k=1 pg/a=2 pg/new=2 db/other=1",
       covers: "a new",

@@ -117,7 +117,7 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
       if (renamed.includes(addonOf(each.manifest)))
         moves.set(each, { addon, isKept: !isCovered(each), isRenamed: true, isMerged: hasMovedIn(each) });
     for (const each of copiesOf(declared, { ...objects, revision }))
-      moves.set(each, { addon, isKept: !isCovered(each), isMerged: true });
+      moves.set(each, { addon, isKept: true, isMerged: true });
     const movedIn = own.filter((each) => (renamed.length > 0 || hasMovedIn(each)) && !moves.has(each));
     const all = byKey(movedIn.length === 0 ? [] : revision.contents, objects);
     for (const each of movedIn)
@@ -150,7 +150,7 @@ function newNamesOf(
 
 /**
  * Finds the objects of a rolled-back add-on (`own`) in copies of its files. A rename that copies first and deletes later
- * leaves such a copy. It is an add-on that the revision lacks, and that shares most of its objects with the rolled-back one.
+ * leaves such a copy. It is an add-on that the revision lacks, and that has most of the rolled-back objects and no others.
  */
 function copiesOf(
   own: ReadonlyMap<string, Declared>,
@@ -162,7 +162,9 @@ function copiesOf(
     return original !== undefined && addonOf(original.manifest) !== addonOf(each.manifest);
   });
   const isCopy = (addon: string): boolean =>
-    2 * count(twins, addon) > Math.max(own.size, count(source, addon)) && count(revision.contents, addon) === 0;
+    count(twins, addon) === count(source, addon) &&
+    2 * count(twins, addon) > own.size &&
+    count(revision.contents, addon) === 0;
   const copies = [...new Set(namesOf(twins))].filter(isCopy);
   return twins.filter(({ manifest }) => copies.includes(addonOf(manifest)));
 }
