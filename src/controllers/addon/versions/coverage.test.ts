@@ -69,6 +69,14 @@ describe("the pin of an add-on", () => {
       result: "a=2 k=1 new=2 own=1",
     },
     {
+      name: "is not renamed by a fix that replaces some objects and moves the others",
+      target: "db/conf1=1 db/a=1 db/b=1",
+      running: "db/conf1=1 db/a=1 db/b=1",
+      covers: "conf1 conf2 a b",
+      source: "db/conf3=3 common/a=1 common/b=1 common/own=1",
+      result: "a=1 b=1 conf1=1 own=1",
+    },
+    {
       name: "follows a rename although another add-on has taken the former name",
       running: "base/k=1 pg/a=2 pg/new=2 db/other=1",
       covers: "a new",

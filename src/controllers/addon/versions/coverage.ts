@@ -79,53 +79,63 @@ export function movesOf(versions: ReadonlyMap<string, RevisionVersion>, objects:
   const ranked = [...versions].toSorted(
     ([, a], [, b]) => Number(a.covers !== undefined) - Number(b.covers !== undefined),
   );
-  for (const [addon, { revision, covers, aliases = [], isAutomatic }] of ranked) {
-    const isOwn = ({ manifest }: Declared): boolean => addonOf(manifest) === addon;
-    const own = objects.source.filter(isOwn);
-    const [declared, stored] = [byKey(own, objects), byKey(revision.contents.filter(isOwn), objects)];
-    const listed = covers && new Set(covers);
-    // Whether the rollback applies to an object. The first matching rule decides:
-    // - If the rollback lists its objects, the object must be in that list.
-    // - If the object is applied, its applied manifest must belong to this add-on.
-    // - Otherwise, the object must be in the add-on's revision.
-    const isCovered = (each: Declared): boolean => {
-      const keys = keysOf(each, objects);
-      const ran = running.get(keys[0]);
-      if (listed !== undefined) return keys.some((key) => listed.has(key));
-      return ran === undefined ? stored.has(keys[0]) : isOwn(ran);
-    };
-    const hasMovedIn = (each: Declared): boolean => {
-      const [key] = keysOf(each, objects);
-      return !isCovered(each) && !stored.has(key) && running.has(key);
-    };
-    // An object that the add-on still declares has not moved, even if another add-on declares it too.
-    const isStillOwn = (each: Declared): boolean => {
-      const copy = declared.get(keysOf(each, objects)[0]);
-      return copy !== undefined && (isOwn(each) || listed === undefined || objects.isDropped?.(copy) !== true);
-    };
-    // Find the objects that the rollback applies to and that have moved out of the add-on.
-    const left = objects.source.filter((each) => isCovered(each) && !isStillOwn(each));
-    // A fix is declared a moment before its automatic pin is removed. A renamed add-on then runs under its new name.
-    const restorable = left.map((each) => keysOf(each, objects)[0]).filter((key) => stored.has(key));
-    const runsAs = isAutomatic ? namesOf(restorable.flatMap((key) => running.get(key) ?? [])) : aliases;
-    // Unrelated files may have taken the former name. They are no new version of the rolled-back add-on.
-    const isNewcomer = (each: Declared): boolean =>
-      each.manifest.package === undefined && !isCovered(each) && !stored.has(keysOf(each, objects)[0]);
-    const renamed = own.every(isNewcomer) ? newNamesOf(left, { ...objects, revision, size: stored.size }, runsAs) : [];
-    for (const each of left) moves.set(each, { addon, isKept: true });
-    for (const each of objects.source)
-      if (renamed.includes(addonOf(each.manifest)))
-        moves.set(each, { addon, isKept: !isCovered(each), isRenamed: true, isMerged: hasMovedIn(each) });
-    for (const each of copiesOf(declared, { ...objects, revision }))
-      moves.set(each, { addon, isKept: true, isMerged: true });
-    const movedIn = own.filter((each) => (renamed.length > 0 || hasMovedIn(each)) && !moves.has(each));
-    const all = byKey(movedIn.length === 0 ? [] : revision.contents, objects);
-    for (const each of movedIn)
-      moves.set(each, { addon: undefined, isKept: true, before: all.get(keysOf(each, objects)[0]) });
-  }
+  for (const rollback of ranked) addMoves(moves, rollback, { objects, running });
   // Ignore a move if the object's new add-on is rolled back too, and that rollback lists the object. Example: `a` was
   // renamed to `b`, and an old revision of `a` is still active. A rollback of `b` then wins.
   return new Map([...moves].filter(([each]) => !isListedBy(versions.get(addonOf(each.manifest)), each, objects)));
+}
+
+/** Adds the moves of one rollback. `running` has the result of {@link lastApplied}. */
+function addMoves(
+  moves: Map<Declared, Move>,
+  [addon, { revision, covers, aliases = [], isAutomatic }]: readonly [string, RevisionVersion],
+  { objects, running }: { readonly objects: Objects; readonly running: ReadonlyMap<string, Declared> },
+): void {
+  const isOwn = ({ manifest }: Declared): boolean => addonOf(manifest) === addon;
+  const own = objects.source.filter(isOwn);
+  const [declared, stored] = [byKey(own, objects), byKey(revision.contents.filter(isOwn), objects)];
+  const listed = covers && new Set(covers);
+  // Whether the rollback applies to an object. The first matching rule decides:
+  // - If the rollback lists its objects, the object must be in that list.
+  // - If the object is applied, its applied manifest must belong to this add-on.
+  // - Otherwise, the object must be in the add-on's revision.
+  const isCovered = (each: Declared): boolean => {
+    const keys = keysOf(each, objects);
+    const ran = running.get(keys[0]);
+    if (listed !== undefined) return keys.some((key) => listed.has(key));
+    return ran === undefined ? stored.has(keys[0]) : isOwn(ran);
+  };
+  const hasMovedIn = (each: Declared): boolean => {
+    const [key] = keysOf(each, objects);
+    return !isCovered(each) && !stored.has(key) && running.has(key);
+  };
+  // An object that the add-on still declares has not moved, even if another add-on declares it too.
+  const isStillOwn = (each: Declared): boolean => {
+    const copy = declared.get(keysOf(each, objects)[0]);
+    return copy !== undefined && (isOwn(each) || listed === undefined || objects.isDropped?.(copy) !== true);
+  };
+  // Find the objects that the rollback applies to and that have moved out of the add-on.
+  const left = objects.source.filter((each) => isCovered(each) && !isStillOwn(each));
+  // A fix is declared a moment before its automatic pin is removed. A renamed add-on then runs under its new name.
+  const restorable = left.map((each) => keysOf(each, objects)[0]).filter((key) => stored.has(key));
+  const runsAs = isAutomatic ? namesOf(restorable.flatMap((key) => running.get(key) ?? [])) : aliases;
+  // Unrelated files may have taken the former name.
+  const isNewcomer = (each: Declared): boolean =>
+    each.manifest.package === undefined && !isCovered(each) && !stored.has(keysOf(each, objects)[0]);
+  const found = own.every(isNewcomer) ? newNamesOf(left, { ...objects, revision, size: stored.size }, runsAs) : [];
+  // Such files may also be a fix that renames its objects, so the rename then needs more evidence.
+  const isCertain = (name: string): boolean => aliases.includes(name) || count(left, name) === covers?.length;
+  const renamed = own.length === 0 ? found : found.filter(isCertain);
+  for (const each of left) moves.set(each, { addon, isKept: true });
+  for (const each of objects.source)
+    if (renamed.includes(addonOf(each.manifest)))
+      moves.set(each, { addon, isKept: !isCovered(each), isRenamed: true, isMerged: hasMovedIn(each) });
+  for (const each of copiesOf(declared, { ...objects, revision }))
+    moves.set(each, { addon, isKept: true, isMerged: true });
+  const movedIn = own.filter((each) => (renamed.length > 0 || hasMovedIn(each)) && !moves.has(each));
+  const all = byKey(movedIn.length === 0 ? [] : revision.contents, objects);
+  for (const each of movedIn)
+    moves.set(each, { addon: undefined, isKept: true, before: all.get(keysOf(each, objects)[0]) });
 }
 
 /**
