@@ -54,7 +54,7 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
     if (entry.isLeaving || (was?.digest === entry.digest && was.mode === entry.mode)) continue;
     // Ignore a change to a package's Namespace. Several packages may declare the same Namespace, and a revision stores only
     // the first package's copy. If another package becomes the first, the Namespace looks changed although nobody edited it.
-    if (was?.package && entry.package && entry.mode === "EnsureExists" && key.startsWith("Namespace/")) continue;
+    if (was?.package && isPackageNamespace(key, entry)) continue;
     const change = changeOf(addonOfEntry(entry));
     change[was === undefined ? "added" : "changed"] += 1;
     const file = sourceName(entry);
@@ -64,6 +64,11 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
     if (!after.has(key) && entry.isLeaving !== true)
       changeOf(renamed.get(addonOfEntry(entry)) ?? addonOfEntry(entry)).removed.push(key);
   return changes;
+}
+
+/** Whether an object is a Namespace that a package only ensures to exist. */
+export function isPackageNamespace(key: string, entry: IndexEntry): boolean {
+  return entry.package !== undefined && entry.mode === "EnsureExists" && key.startsWith("Namespace/");
 }
 
 /**

@@ -27,6 +27,7 @@ export {
   fileAfterRename,
   fillsHistory,
   isNewVersion,
+  isPackageNamespace,
   type Members,
   plainPlacement,
   type RevisionChanges,

@@ -109,6 +109,20 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
     expect((await cluster.admin.get(pathOf(configMap(set))))!.metadata).toMatchObject({ resourceVersion });
   });
 
+  it("goes back one version if the last one has only added a Namespace", async () => {
+    const files = { "spaced/value.yaml": plain(valued("spaced", "1")) };
+    const daemon = await startDaemon(plane(), { ...OPTIONS, set: "spaced", files });
+    await revision(daemon, 1);
+    writeFiles(daemon.path, { "spaced/value.yaml": plain(valued("spaced", "2")) });
+    await revision(daemon, 2);
+    writeFiles(daemon.path, { "spaced/namespace.yaml": plain(object("v1", "Namespace", "spaced", {})) });
+    await revision(daemon, 3);
+
+    const { out } = await cluster.keelson("spaced", "rollback", "spaced", "--yes");
+
+    expect(out).toContain("is pinned to revision 2");
+  });
+
   itNightly("is not downgraded by apply or plan on a node with older files", async () => {
     const node = (name: string, more = {}) =>
       startDaemon(plane(), { ...OPTIONS, set: "lag", node: name, instance: name, files: release("lag", "1"), ...more });

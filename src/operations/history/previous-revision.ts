@@ -2,6 +2,7 @@
 import type { Settings } from "../../config/index.ts";
 import { unrecordedSince } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
+import { isPackageNamespace } from "../../history/index.ts";
 import { equalJson, type KubeObject, parseJson, withoutMasks } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
@@ -90,9 +91,9 @@ async function findTarget(
   const [found, latest] = [afterPrunes(stored, target), withInput(stored, target, latestIn(stored, until))].map(
     (revision) => stored.find(({ summary }) => summary.revision === revision),
   );
-  // Omit Namespaces: a shared one belongs to whichever package comes first.
+  // Omit a package's Namespace: if it is shared, it belongs to whichever package comes first.
   const keysOf = (version?: AddonInRevision): readonly string[] =>
-    [...(version?.members.keys() ?? [])].filter((key) => !key.startsWith("Namespace/")).sort();
+    [...(version?.members ?? [])].flatMap(([key, entry]) => (isPackageNamespace(key, entry) ? [] : key)).sort();
   return equalJson(keysOf(found), keysOf(latest)) && (await isSameVersion(ports, found, latest))
     ? findTarget(ports, stored, { ...facts, until: target })
     : { stored, target };
