@@ -2,6 +2,8 @@ import type { Digest, ObjectRef } from "../object/index.ts";
 
 /** How to treat the objects that one add-on no longer declares. With an empty policy, the prune rules alone decide. */
 export interface RemovalPolicy {
+  /** The name under which the add-on is rolled back, if it has been renamed. A pause of that name covers it too. */
+  readonly pinnedAs?: string | undefined;
   /** The add-on is still in the source. Default: not known. */
   readonly isPresent?: boolean | undefined;
   /**

@@ -33,8 +33,12 @@ export const PERMISSION_RULES: readonly Rule[] = [
   {
     name: "paused",
     doc: ["The object, its file or its add-on is paused.", "deleted when the pause ends"],
-    find: ({ live, file, addon }, { pausedUntil }) => {
-      const end = pausedUntil?.(live.ref, file, { addon, digest: undefined });
+    find: ({ live, file, addon, policy: { pinnedAs } }, { pausedUntil }) => {
+      const end =
+        pausedUntil?.(live.ref, file, { addon, digest: undefined }) ??
+        (pinnedAs === undefined
+          ? undefined
+          : pausedUntil?.(live.ref, pinnedAs, { addon: pinnedAs, digest: undefined }));
       return end === undefined
         ? undefined
         : { effect: "wait", isStuck: true, isFirm: true, message: describePause(end), until: "the pause ends" };

@@ -47,7 +47,11 @@ export function desiredInput(
   const { input } = directory.addons;
   const pinnedAs = pinnedNames({ decisions, moves }, objects.source);
   const byName = policiesOf(directory.packages, decisions, guards, pinnedInputs(decisions, objects.source, pinnedAs));
-  const policies: RemovalPolicies = { ...byName, of: (addon) => byName.of(pinnedAs.get(addon ?? "") ?? addon) };
+  const of: RemovalPolicies["of"] = (addon) => {
+    const name = pinnedAs.get(addon ?? "");
+    return name === undefined ? byName.of(addon) : { ...byName.of(name), pinnedAs: name };
+  };
+  const policies = { ...byName, of };
   const releases = releasesOf({ directory, decisions });
   const { stage } = decisions.of();
   const declared = declaredOf(decisions, moves, objects);
