@@ -45,7 +45,8 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
     controlOf(ports),
   ]);
   const { addon, stored: lineage } = await readLineage(ports, all, { text });
-  const pin = pins.find((each) => namesIn(lineage).some((name) => name === each.addon)) ?? setPin;
+  const names = namesIn(lineage);
+  const pin = pins.find((each) => names.includes(each.addon ?? "")) ?? setPin;
   if (pin?.rejected !== undefined) {
     const message = `${addon} was already rolled back to revision ${pin.revision}: fix its files, or name an older revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message);
@@ -117,7 +118,7 @@ function withInput(stored: readonly AddonInRevision[], target: number, latest: n
 async function isUninstalled(ports: HistoryPorts, stored: readonly AddonInRevision[]): Promise<boolean> {
   if (stored.at(-1)?.members.size !== 0) return false;
   const { report } = await findStatusIfReadable(ports);
-  return report === undefined || !addonsIn(report).some((listed) => namesIn(stored).includes(listed));
+  return report === undefined || !namesIn(stored).some((name) => addonsIn(report).includes(name));
 }
 
 /**
