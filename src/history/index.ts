@@ -82,7 +82,7 @@ export { contentOf, diffRevisions, type RevisionChange } from "./revision-diff.t
 export type { IndexEntry } from "./revision-index.ts";
 export { addonOfEntry } from "./revision-index.ts";
 export { failuresName, overridesName, renderName, SECRETS } from "./revision-secrets.ts";
-export { type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
+export { ifUnreadable, type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
 export { unservedKinds } from "./served.ts";
 export { FIRST_REVISION, listedRevisions, oldestListed } from "./set-history.ts";
 export { type StuckObjects, waitingAddons } from "./unapplied-addons.ts";

@@ -365,3 +365,8 @@ function indexOf(objects: readonly RevisionObject[], places: ReadonlyMap<Digest,
   }
   return { packs, entries };
 }
+
+/** A `catch` handler that ignores a damaged or just expired revision, so that the other revisions can still be read. */
+export function ifUnreadable(error: unknown): undefined {
+  if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
+}

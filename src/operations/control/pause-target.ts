@@ -1,12 +1,11 @@
 import { addonTarget, identityOfTarget, type Pause, type PauseTarget } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { parseObjectPattern, type Revision } from "../../history/index.ts";
+import { ifUnreadable, parseObjectPattern, type Revision } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
 import { readLineage } from "../history/addon-lineage.ts";
 import { type HistoryPorts, storeOf } from "../history/history-ports.ts";
-import { ifUnreadable } from "../history/stored-version.ts";
 import { servedKind } from "../served-kind.ts";
 import { addonsOfRevision, findAddon, requireAddon } from "../status/addon-name.ts";
 import { addonsIn, listedName } from "../status/addon-status.ts";

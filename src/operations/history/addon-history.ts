@@ -3,6 +3,7 @@ import { isKeelsonError } from "../../errors/index.ts";
 import {
   describeChange,
   FIRST_REVISION,
+  ifUnreadable,
   type PackageRecord,
   type RenderDetails,
   RenderStore,
@@ -13,7 +14,7 @@ import { findStatusIfReadable } from "../status/stored-status.ts";
 import { type AddonInRevision, namesIn, precedesInstallation, readLineage } from "./addon-lineage.ts";
 import { type HistoryPorts, isoOf, storeOf } from "./history-ports.ts";
 import type { AddonOutcome, HistoryReport } from "./reports.ts";
-import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
+import { storedVersionOf } from "./stored-version.ts";
 
 type Row = HistoryReport["revisions"][number];
 

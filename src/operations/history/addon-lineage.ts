@@ -8,6 +8,7 @@ import {
   addonOfEntry,
   addonsOf,
   changesByAddon,
+  ifUnreadable,
   isNewVersion,
   type Members,
   type RevisionSummary,
@@ -17,7 +18,7 @@ import { parseRefKey } from "../../object/index.ts";
 import { findAddon, requireAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
 import { controlOf, type HistoryPorts, readUnrecorded, storeOf } from "./history-ports.ts";
-import { hasRun, ifUnreadable } from "./stored-version.ts";
+import { hasRun } from "./stored-version.ts";
 
 /** An add-on in one revision. */
 export interface AddonInRevision {

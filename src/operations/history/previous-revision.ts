@@ -2,7 +2,7 @@
 import type { Settings } from "../../config/index.ts";
 import { unrecordedSince } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
-import { isPackageNamespace } from "../../history/index.ts";
+import { ifUnreadable, isPackageNamespace } from "../../history/index.ts";
 import { equalJson, type KubeObject, parseJson, withoutMasks } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
@@ -13,7 +13,7 @@ import { type AddonInRevision, hasOtherInput, namesIn, readLineage } from "./add
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, readUnrecorded, storeOf } from "./history-ports.ts";
 import { maySkipVersion, rollbackTarget, type TargetFacts } from "./rollback-target.ts";
-import { ifUnreadable, storedVersionOf } from "./stored-version.ts";
+import { storedVersionOf } from "./stored-version.ts";
 
 const MAX_ATTEMPTS = 10;
 

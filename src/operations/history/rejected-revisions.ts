@@ -1,6 +1,6 @@
-import type { RevisionSummary } from "../../history/index.ts";
+import { ifUnreadable, type RevisionSummary } from "../../history/index.ts";
 import { controlOf, type HistoryPorts, storeOf } from "./history-ports.ts";
-import { ifUnreadable, wasRejected } from "./stored-version.ts";
+import { wasRejected } from "./stored-version.ts";
 
 /**
  * Finds the add-on versions in these revisions that were rolled back automatically. Returns the add-ons' names by revision

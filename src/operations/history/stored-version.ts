@@ -1,5 +1,4 @@
 import { type Rejections, versionDigest } from "../../controllers/addon/index.ts";
-import { isKeelsonError } from "../../errors/index.ts";
 import { addonOfEntry, type IndexEntry, type Members, type RevisionSummary } from "../../history/index.ts";
 import { type Digest, parseRefKey } from "../../object/index.ts";
 import { isFromCrds } from "../../source/index.ts";
@@ -24,11 +23,6 @@ export function wasRejected(
   return (
     !recovered.includes(version) && (versions.includes(version) || rejected.includes(summary.inputs?.[name] ?? ""))
   );
-}
-
-/** A `catch` handler that ignores a damaged or just expired revision, so that the other revisions can still be read. */
-export function ifUnreadable(error: unknown): undefined {
-  if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
 }
 
 /**

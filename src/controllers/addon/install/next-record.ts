@@ -1,7 +1,8 @@
 // Computes a package's next record for the steps `render`, `sync` and `verify`. The caller stores it.
 import { randomUUID } from "node:crypto";
-import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
+import { KeelsonError } from "../../../errors/index.ts";
 import {
+  ifUnreadable,
   type PackageRecord,
   type Render,
   type RenderStore,
@@ -135,7 +136,7 @@ async function rebuiltRender(
   const context = { ...ports, ...term };
   const input = await compareInput(running, found, context);
   if (input !== "other") return (await ports.programs()).fromRevision(running, found, context, input);
-  const revision = displaced && (await ports.revisions?.load(displaced.revision, term.signal).catch(ifLost));
+  const revision = displaced && (await ports.revisions?.load(displaced.revision, term.signal).catch(ifUnreadable));
   return revision && (await ports.programs()).fromRevision(revision, found, context, "same");
 }
 
@@ -331,8 +332,4 @@ export async function refreshedRecord(
   if (!isRefreshed(rendered, context.ports.situation())) return rendered;
   const earlier = rendered.earlier?.filter((each) => !isSameRender(each, rendered.active));
   return renderedRecord({ ...rendered, earlier }, found, context);
-}
-
-function ifLost(error: unknown): undefined {
-  if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
 }
