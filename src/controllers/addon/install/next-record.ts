@@ -109,12 +109,10 @@ export async function returnedRecord(
   // Use the revision's render id to identify the running render. Revisions from earlier Keelson releases have no such id.
   // Without an id, check the live objects to find out whether the earlier render still runs.
   const isNamed = running?.renders?.[record.name] !== undefined;
-  const displaced = isNamed ? await displacedRevision(record, found, context) : undefined;
   const matching = record.earlier?.filter(({ input }) => input === found.input);
-  const earlier = isNamed
-    ? (returnedTo(record, situation) ??
-      (displaced && matching?.findLast(({ id }) => id === displaced.renders?.[record.name])))
-    : matching?.at(-1);
+  const returned = isNamed ? returnedTo(record, situation) : matching?.at(-1);
+  const displaced = isNamed && returned === undefined ? await displacedRevision(record, found, context) : undefined;
+  const earlier = displaced ? matching?.findLast(({ id }) => id === displaced.renders?.[record.name]) : returned;
   const stored = earlier && synced(await store.open(earlier, term.signal), found);
   const kept = stored && (isNamed || (await isRunning(stored, record, { ports, term }))) ? stored : undefined;
   if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
