@@ -48,12 +48,9 @@ async function requestUnpause(
   const named = what === undefined || name !== undefined ? undefined : parseObjectPattern(what);
   const pattern = named === undefined ? undefined : await asServed(client, named, signal);
   const meant = all.filter((target) => namesOfTarget(target).some((each) => isMeant(each, { name, pattern })));
-  const targets =
-    what === undefined
-      ? undefined
-      : meant.length > 0
-        ? meant
-        : await findFormer(ports, what, pauses).catch(noneIfUnreadable);
+  const isUnmatched = what !== undefined && meant.length === 0;
+  const former = isUnmatched ? await findFormer(ports, what, pauses).catch(noneIfUnreadable) : [];
+  const targets = what === undefined ? undefined : [...meant, ...former];
   if (targets?.length === 0) {
     const others = pauses.flatMap(({ target, until }) => (until > now ? (renamed.get(target) ?? []) : []));
     const hint = others.length === 0 ? "" : `; paused: ${others.map(describeTarget).join(", ")}`;

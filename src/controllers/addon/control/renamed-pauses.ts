@@ -1,5 +1,6 @@
 // Keeps a pause in effect after its add-on or file is renamed, or a folder becomes a package. Pure.
 import { addonOf, type ManifestObject } from "../../../manifest/index.ts";
+import { addonNamed } from "../state/addon.ts";
 import { type Pause, type PauseTarget, targetId } from "../state/control.ts";
 import { successorsOf } from "../versions/successors.ts";
 
@@ -64,7 +65,7 @@ export function removedTarget(
  * with daemons of older Keelson releases.
  */
 export function addonTarget(addon: string): PauseTarget {
-  return /\.(?:ya?ml|json)$/i.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
+  return addonNamed(addon, []).kind === "file" ? { kind: "file", file: addon } : { kind: "addon", addon };
 }
 
 function keysByName(target: PauseTarget, objects: Objects): ReadonlyMap<string, readonly string[]> {
