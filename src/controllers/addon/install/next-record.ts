@@ -116,7 +116,7 @@ export async function returnedRecord(
   const stored = earlier && synced(await store.open(earlier, term.signal), found);
   const kept = stored && (isNamed || (await isRunning(stored, record, { ports, term }))) ? stored : undefined;
   if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
-  const render = kept ?? (await rebuiltRender(found, { running, displaced }, { ports, term }));
+  const render = kept ?? (await rebuiltRender(found, { record, running, displaced }, { ports, term }));
   if (render === undefined) return undefined;
   // If the package was uninstalled and then brought back by a rollback, run its install hooks again: the rollback restored
   // the package's objects, but not what those hooks had set up. `record.isInstalled` is also false for a package that was
@@ -125,14 +125,22 @@ export async function returnedRecord(
   return (isInstalled ? continuingWith : withRender)(record, render, randomUUID());
 }
 
-/** Rebuilds a render that the record no longer has, if the files match the `running` or the `displaced` revision. */
+/** What a render can be rebuilt from. */
+interface RenderSources {
+  readonly record: PackageRecord;
+  readonly running: Revision;
+  readonly displaced: RevisionSummary | undefined;
+}
+
+/** Rebuilds a render that is no longer stored, if the files match the `running` or the `displaced` revision. */
 async function rebuiltRender(
   found: AliasedPackage,
-  { running, displaced }: { readonly running: Revision; readonly displaced: RevisionSummary | undefined },
+  { record, running, displaced }: RenderSources,
   { ports, term }: Pick<ChangeContext, "ports" | "term">,
 ): Promise<Render | undefined> {
   const context = { ...ports, ...term };
-  const input = await compareInput(running, found, context);
+  // Ask the record first, as `returnsToChosen` does. If the two disagreed, the package would be rendered again and again.
+  const input = returnedTo(record, ports.situation()) ? "same" : await compareInput(running, found, context);
   if (input !== "other") return (await ports.programs()).fromRevision(running, found, context, input);
   const revision = displaced && (await ports.revisions?.load(displaced.revision, term.signal).catch(ifUnreadable));
   return revision && (await ports.programs()).fromRevision(revision, found, context, "same");
