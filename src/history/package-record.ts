@@ -73,6 +73,11 @@ export interface PackageRecord<R = Render> {
  */
 export interface EarlierRender extends RenderDetails {
   readonly pack: PackRef;
+  /**
+   * The id that its objects had with the overrides applied, if any override changed them. It identifies the render in a
+   * revision of an earlier Keelson release, which stores only the overridden objects.
+   */
+  readonly overriddenId?: Digest | undefined;
 }
 
 /** An upgrade whose pre-upgrade hooks did not succeed. */

@@ -89,7 +89,9 @@ const HEAD: v.GenericSchema<string, Head> = v.pipe(
     active: v.optional(RENDER),
     next: v.optional(RENDER),
     run: v.optional(RUN),
-    earlier: v.optional(v.array(v.object({ ...RENDER.entries, sharesCapabilities: FLAG }))),
+    earlier: v.optional(
+      v.array(v.object({ ...RENDER.entries, sharesCapabilities: FLAG, overriddenId: v.optional(v.string()) })),
+    ),
     attempts: v.optional(
       v.array(v.object({ at: v.number(), chart: v.optional(CHART), failure: v.optional(v.string()) })),
     ),

@@ -254,10 +254,11 @@ export class Installer {
 
   async #save(changed: PackageRecord | undefined, term: Term): Promise<void> {
     const { name } = this.#record;
-    const { store, situation, clock } = this.#ports;
+    const { store, situation, clock, overridden } = this.#ports;
     const context = {
       runningId: situation().running?.renders?.[name],
       asEarlier: (render: Render) => store.asEarlier(render),
+      overridden,
       now: clock.now(),
     };
     const record = changed && withHistory(changed, this.#record, context);

@@ -10,6 +10,7 @@ const save = (before: PackageRecord, change: Partial<PackageRecord>, runningId?:
   withHistory({ ...before, ...change }, before, {
     runningId,
     asEarlier: (each) => ({ ...each, pack: { name: each.input, chunks: 1 } }),
+    overridden: (objects) => objects,
     now: 7,
   });
 const INSTALLED: PackageRecord = { name: "db", isInstalled: true, active: render("1") };

@@ -8,6 +8,7 @@ import {
   type Revision,
   renderId,
 } from "../../../history/index.ts";
+import { haveSameItems } from "../../../object/index.ts";
 import { passwordsLeftBy } from "./passwords.ts";
 import { isRemoval, newRun } from "./records.ts";
 
@@ -20,6 +21,7 @@ export interface HistoryContext {
   /** During a rollback, the id of the render that is running instead of the record's active render. */
   readonly runningId: string | undefined;
   readonly asEarlier: (render: Render) => EarlierRender | undefined;
+  readonly overridden: (objects: Render["objects"]) => Render["objects"];
   readonly now: number;
 }
 
@@ -38,7 +40,7 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
   const [replaced, dropped] = [before.active, before.next].map((render) =>
     render?.chart === undefined || isKept(render) ? undefined : render,
   );
-  const added = replaced && context.asEarlier(replaced);
+  const added = replaced && asEarlier(replaced, context);
   const all = [...(before.earlier ?? []).filter((each) => !isSameRender(each, added)), added ?? []].flat();
   // The list is trimmed from the front. Move the render that runs during a rollback to the end, so that it is kept even
   // after many failed upgrades.
@@ -60,6 +62,12 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
   };
 }
 
+function asEarlier(render: Render, context: HistoryContext): EarlierRender | undefined {
+  const [earlier, objects] = [context.asEarlier(render), context.overridden(render.objects)];
+  const isOverridden = !haveSameItems(objects, render.objects);
+  return earlier && { ...earlier, overriddenId: isOverridden ? renderId({ objects }) : undefined };
+}
+
 /** The objects that a package's chart has in a revision. */
 export function chartObjectsIn({ contents }: Revision, name: string): Render["objects"] {
   return contents.flatMap(({ manifest }) =>
@@ -75,8 +83,9 @@ export function withRenderId(revision: Revision, record: PackageRecord | undefin
   const { name = "", active, earlier = [] } = record ?? {};
   if (active?.chart === undefined || revision.renders?.[name] !== undefined) return revision;
   const id = renderId({ objects: chartObjectsIn(revision, name) });
-  const isKept = [active, ...earlier].some((each) => each.id === id);
-  return isKept ? { ...revision, renders: { ...revision.renders, [name]: id } } : revision;
+  const kept =
+    [active, ...earlier].find((each) => each.id === id) ?? earlier.findLast((each) => each.overriddenId === id);
+  return kept?.id === undefined ? revision : { ...revision, renders: { ...revision.renders, [name]: kept.id } };
 }
 
 /** Whether two renders have the same objects and the same input. */
