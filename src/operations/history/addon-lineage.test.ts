@@ -14,6 +14,16 @@ const membersOf = (paths: readonly string[]): Members =>
 it.each([
   { what: "a return under another name", revisions: ["old/a old/b old/c", "web/w", "new/a new/b new/d"], name: "old/" },
   { what: "a return under the same name", revisions: ["old/a", "new/a", "web/w", "new/a"], name: "new/" },
+  {
+    what: "a return with the objects of its predecessor",
+    revisions: ["old/a old/b old/c", "new/a new/z", "web/w", "new/a new/b new/c"],
+    name: "new/",
+  },
+  {
+    what: "a return after another add-on had one object",
+    revisions: ["old/a old/b old/c", "web/c", "web/w", "new/a new/b new/c"],
+    name: "old/",
+  },
   { what: "an unrelated replacement", revisions: ["old/a old/b old/c", "web/w", "new/a new/x new/y"], name: "new/" },
   { what: "a part of a removed add-on", revisions: ["old/a old/b old/c", "web/w", "new/a"], name: "new/" },
   { what: "a part of a renamed add-on", revisions: ["old/a", "core/a core/b", "new/a core/b"], name: "new/" },

@@ -121,7 +121,13 @@ export function nameBefore(
   earlier: readonly { readonly all: Members }[],
 ): string {
   const keys = [...members.keys()].filter((key) => !key.startsWith("Namespace/"));
-  const last = earlier.findLast((each) => keys.some((key) => each.all.has(key)))?.all ?? new Map();
+  // Skip revisions in which other add-ons have a few of the objects. They may have had those while this one was removed.
+  const hadCore = ({ all }: (typeof earlier)[number]): boolean => {
+    const present = keys.filter((key) => all.has(key));
+    const isOwn = present.flatMap((key) => all.get(key) ?? []).some((entry) => addonOfEntry(entry) === name);
+    return isOwn || 2 * present.length > members.size || present.some((key) => isLongRunning(parseRefKey(key)));
+  };
+  const last = earlier.findLast(hadCore)?.all ?? new Map();
   const [former] = [...renamedAddons(last, all)].find(([, addon]) => addon === name) ?? [];
   const had = [...last].flatMap(([key, entry]) => (addonOfEntry(entry) === former ? key : []));
   const shared = keys.filter((key) => had.includes(key)).length;
