@@ -162,7 +162,10 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
           ? path.includes("/templates/") && (path.length + n) % 2 === 0
           : path.includes("/values-of-") === (n === 4);
       const arrived = Object.entries(world.checkout.files).filter(([path]) => !isLate(path));
-      world.deliver({ ...before, ...Object.fromEntries(arrived) });
+      // A plain manifest is applied at once, so Keelson cannot know that its override is about to be removed: see laws.md.
+      const plain = addons.filter((each) => !isPackage(each)).map(({ id }) => `overrides/${id}`);
+      const remaining = Object.entries(before).filter(([path]) => !plain.some((each) => path.startsWith(each)));
+      world.deliver(Object.fromEntries([...remaining, ...arrived]));
       await machine.sleep(1_200);
       world.deliver();
     };
