@@ -212,9 +212,9 @@ export class RevisionRecorder {
   }
 
   #awaitsRenders(decided: Decided, isLast: boolean): boolean {
-    const { unrecorded, clock } = this.#ports;
+    const { unrecorded, clock, engine } = this.#ports;
     const isRendering = decided.decisions.some(({ stage }) => stage === "rendering") || isTakingOver(decided);
-    if (!isRendering || unrecorded.addons?.size === 0) {
+    if (!isRendering || (unrecorded.addons?.size === 0 && !hasMovedObjects(this.#settled?.desired, engine.desired))) {
       this.#waitingSince = undefined;
       return isRendering;
     }
@@ -372,6 +372,13 @@ export class RevisionRecorder {
     if (lack !== undefined) log.warn("{problem}: fix the error", { problem: lack });
     if (total > limit) await retention.prune(signal);
   }
+}
+
+/** Whether an object belongs to another add-on than before, as after a rename. */
+function hasMovedObjects(before: DesiredSet | undefined, { objects }: DesiredSet): boolean {
+  return [...objects].some(
+    ([key, { manifest }]) => addonOf(before?.objects.get(key)?.manifest ?? manifest) !== addonOf(manifest),
+  );
 }
 
 /** The packages whose active render in `before` is not the active one in `next`. */
