@@ -76,12 +76,13 @@ export class UpgradeFacts {
 
   /**
    * Whether the add-on is rolled back. It is not enough to check that the add-on runs a stored revision, because a leader
-   * with outdated files also applies a revision, without any rollback.
+   * with outdated files also applies a revision, without any rollback. Such a leader goes by the stored active version.
    */
   isPinned(addon: string): boolean {
     const { stage, version } = this.#ports.enforced()?.decisions.of(addon) ?? {};
-    if (stage === "lagging") return version?.kind === "revision" && version.isAutomatic;
-    return version !== undefined && version.kind !== "source";
+    if (stage !== "lagging") return version !== undefined && version.kind !== "source";
+    const { pin, active } = this.#ports.records.recordOf(addon, true);
+    return pin !== undefined || active.kind !== "source";
   }
 
   /** Whether automatic rollback applies to the add-on, and its desired version differs from its healthy version. */
