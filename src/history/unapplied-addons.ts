@@ -1,4 +1,5 @@
 // Decides which add-ons a new revision lists as unapplied. Pure.
+import { isPackageNamespace } from "./addon-changes.ts";
 import type { RevisionSummary, SetDifference } from "./revision.ts";
 import { addonOfEntry, type RevisionIndex } from "./revision-index.ts";
 
@@ -64,7 +65,8 @@ export function unappliedAddons(
   for (const key of changed) if (stuck.has(key)) addons.add(stuck.get(key) ?? "");
   for (const key of changed) {
     const entry = index.entries.get(key);
-    if (entry === undefined || stuck.has(key)) continue;
+    // A shared Namespace changes whenever another package becomes the first to declare it.
+    if (entry === undefined || stuck.has(key) || isPackageNamespace(key, entry)) continue;
     const addon = addonOfEntry(entry);
     const isSameVersion =
       addon in inputs && before?.unapplied?.includes(addon) && inputs[addon] === before.inputs?.[addon];
