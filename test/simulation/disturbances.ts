@@ -137,7 +137,12 @@ function needsRunningLeader(simulation: Simulation): boolean {
  */
 function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number): () => Promise<void> {
   const { disturbed: world, machine, addons } = simulation;
-  if (how === "rename") return () => relayout(simulation, addon, (fresh) => ({ folder: `${addon.id}-${fresh}` }));
+  if (how === "rename")
+    return () => {
+      // An error that is renamed counts as new, and holds the prunes of the same change: see prune.md.
+      const keepsTypo = simulation.sources.slice(-2).every((each) => each.addons[addon.id]!.hasTypo);
+      return relayout(simulation, addon, (fresh) => (keepsTypo ? {} : { folder: `${addon.id}-${fresh}` }));
+    };
   if (how === "busy-neighbour") return () => neighbour(simulation, n % 2 === 0 ? "busy" : "upgrade", n);
   if (how === "stale-volume") return () => throughStaleVolume(simulation);
   if (how === "skipped-release") return () => afterSkippedRelease(simulation);
