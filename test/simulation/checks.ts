@@ -45,14 +45,32 @@ function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
 }
 
 /**
+ * If a chart has both a dependency and a render error, the stages `failed` and `waiting` count as equal. A leader that has
+ * tried to render the chart reports `failed`. After a failover, the new leader first waits for the dependency. The same goes
+ * for the state of an add-on that is in sync apart from a prune, which may wait for that chart.
+ */
+function unrenderedStatus(
+  { source, disturbed, addons }: Simulation,
+  addon: Addon,
+  { state, stage, objects, converged, ready }: NonNullable<ReturnType<typeof entryOf>>,
+): string | undefined {
+  const hasRenderError = ({ id, after }: Addon) => after !== undefined && source.addons[id]!.release.flaw === "render";
+  // A chart that returns after its uninstall can fail too, because it may need `keelson adopt`.
+  const isReturning = wasUninstalled(disturbed, addon) && disturbed.cluster.effects.running(addon.id) === undefined;
+  const failsToRender = hasRenderError(addon) || (addon.after !== undefined && isReturning);
+  if (failsToRender && (stage === "waiting" || stage === "failed")) return "not rendered";
+  const isInSync = stage === "current" && converged === objects && ready === objects;
+  return isInSync && ["failed", "progressing"].includes(state) && addons.some(hasRenderError)
+    ? "prune waits"
+    : undefined;
+}
+
+/**
  * Returns an add-on's `state` and `stage` from the status as text, so that the simulation's two runs can be compared. Omits
  * the details that may rightly differ after a disturbance, such as a failover.
  */
-function comparableStatus(
-  { beliefs, source, disturbed }: Simulation,
-  addon: Addon,
-  entry: ReturnType<typeof entryOf>,
-): string {
+function comparableStatus(simulation: Simulation, addon: Addon, entry: ReturnType<typeof entryOf>): string {
+  const { beliefs, source, disturbed } = simulation;
   const [isPaused, { hasTypo }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
   // Ignore the state if the chart may have lost its values. With the layout `declared`, the values are in a ConfigMap that
   // is itself an add-on, and a rollback of all add-ons may have removed that ConfigMap.
@@ -68,14 +86,8 @@ function comparableStatus(
   // Treat `broken` as `failed`. If a kind is no longer served, the time of the last API discovery decides which of these two
   // states Keelson reports.
   const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state.replace("broken", "failed");
-  // If a chart has both a dependency and a render error, treat the stages `failed` and `waiting` as equal. A leader that has
-  // tried to render the chart reports `failed`. After a failover, the new leader first waits for the dependency, and so
-  // reports `waiting`.
-  // A chart that returns after its uninstall can fail too, because it may need `keelson adopt`.
-  const isReturning = wasUninstalled(disturbed, addon) && disturbed.cluster.effects.running(addon.id) === undefined;
-  const failsToRender =
-    addon.after !== undefined && (source.addons[addon.id]!.release.flaw === "render" || isReturning);
-  if (failsToRender && !isPaused && (entry.stage === "waiting" || entry.stage === "failed")) return "not rendered";
+  const unrendered = isPaused ? undefined : unrenderedStatus(simulation, addon, entry);
+  if (unrendered !== undefined) return unrendered;
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
   // During a pause, treat the stage `failed` as `paused`. After a failover, the new leader does not render a paused chart,
   // so it never sees the failure that the previous leader reported.
