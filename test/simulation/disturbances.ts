@@ -65,11 +65,13 @@ async function neighbour(simulation: Simulation, how: string, n: number): Promis
 }
 
 function relayout(simulation: Simulation, addon: Addon, change: (fresh: number) => Partial<Layout>): Promise<void> {
-  const { disturbed, machine, source } = simulation;
+  const { disturbed, machine, source, addons } = simulation;
   // Change the file layout only while Keelson can recognize the add-on: by its name if it is a package, and
   // otherwise by its objects. If those are unreadable or missing, a renamed add-on would look like a new one.
   const { isRemoved, hasTypo } = source.addons[addon.id]!;
-  if (isPackage(addon) || !(hasTypo || isRemoved))
+  // An error that is edited or renamed counts as new, so it may declare the objects that another error hides: see prune.md.
+  const mayHold = hasTypo && addons.some(({ id }) => id !== addon.id && source.addons[id]!.hasTypo);
+  if (isPackage(addon) ? !mayHold : !(hasTypo || isRemoved))
     disturbed.layouts.set(addon.id, { ...disturbed.layoutOf(addon), ...change(Math.floor(machine.now() / 1000)) });
   return simulation.publish(disturbed);
 }
