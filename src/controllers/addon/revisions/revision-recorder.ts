@@ -5,7 +5,7 @@ import type { Journal, RevisionDraft, RevisionObject, RevisionStore, RevisionSum
 import { layoutDigest, setDigest, waitingAddons, whyIncomplete } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
-import { type Digest, equalJson } from "../../../object/index.ts";
+import type { Digest } from "../../../object/index.ts";
 import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
@@ -16,6 +16,7 @@ import { describeVersions } from "./revision-details.ts";
 import { type SourcePorts, sourceBesideRevisions } from "./revision-source.ts";
 import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
 import { stuckObjectsOf } from "./stuck-objects.ts";
+import { hasMovedObjects, isTakingOver, replacedRenders } from "./unrecorded-changes.ts";
 import type { UnrecordedVersions } from "./unrecorded-versions.ts";
 
 /** The dependencies of {@link RevisionRecorder}. */
@@ -179,7 +180,9 @@ export class RevisionRecorder {
       next.directory.filesSequence !== before?.directory.filesSequence || next.cause !== before?.cause;
     const hasWaited = this.#waitingSince !== undefined && isRequested;
     const isLost = (addon: string): boolean =>
-      unrecorded.addons?.has(addon) === true && (hasWaited || replaced.includes(addon));
+      unrecorded.addons?.has(addon) === true
+        ? hasWaited || replaced.includes(addon)
+        : hasWaited && this.#newest?.unapplied?.includes(addon) === true;
     if ([...changed].some(isLost)) await this.flush(withTimeout(signal, FLUSH_WITHIN_MS), "replaced").catch(() => {});
     this.#hiddenObjects = withLeaving(this.#hiddenObjects, this.#ports.engine.desired, desired);
     await unrecorded.declaring(desired, changed);
@@ -211,10 +214,18 @@ export class RevisionRecorder {
     return unapplied.some((addon) => !waiting.has(addon));
   }
 
+  /** Whether a revision is needed for anything other than the files of the packages that are still rendering. */
+  get #hasOtherChanges(): boolean {
+    const { unrecorded, engine } = this.#ports;
+    return (
+      unrecorded.addons?.size !== 0 || hasMovedObjects(this.#settled?.desired, engine.desired) || this.#hasBeenApplied()
+    );
+  }
+
   #awaitsRenders(decided: Decided, isLast: boolean): boolean {
-    const { unrecorded, clock, engine } = this.#ports;
+    const { unrecorded, clock } = this.#ports;
     const isRendering = decided.decisions.some(({ stage }) => stage === "rendering") || isTakingOver(decided);
-    if (!isRendering || (unrecorded.addons?.size === 0 && !hasMovedObjects(this.#settled?.desired, engine.desired))) {
+    if (!isRendering || !this.#hasOtherChanges) {
       this.#waitingSince = undefined;
       return isRendering;
     }
@@ -372,27 +383,4 @@ export class RevisionRecorder {
     if (lack !== undefined) log.warn("{problem}: fix the error", { problem: lack });
     if (total > limit) await retention.prune(signal);
   }
-}
-
-/** Whether an object belongs to another add-on than before, as after a rename. */
-function hasMovedObjects(before: DesiredSet | undefined, { objects }: DesiredSet): boolean {
-  return [...objects].some(
-    ([key, { manifest }]) => addonOf(before?.objects.get(key)?.manifest ?? manifest) !== addonOf(manifest),
-  );
-}
-
-/** The packages whose active render in `before` is not the active one in `next`. */
-function replacedRenders(before: Decided, next: Decided): readonly string[] {
-  return [...before.decisions.all.keys()].filter((addon) => {
-    const [first, second] = [before, next].map((decided) => activeRender(addon, decided));
-    return first?.input !== undefined && !equalJson(first, second);
-  });
-}
-
-/**
- * Whether a package is taking over objects from another manager, and so briefly has no objects. A rollback to a revision
- * stored now would uninstall the package.
- */
-function isTakingOver({ directory }: Decided): boolean {
-  return directory.packages.some((each) => each.state === "rendering" && each.isTakingOver === true);
 }
