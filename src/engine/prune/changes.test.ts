@@ -99,6 +99,19 @@ describe("a removal waits", () => {
   });
 });
 
+it("does not let an old failure of an add-on hold a removal after a resume", () => {
+  const [changes, failing] = [new Changes(new Inventory()), version("a", "1", "ConfigMap/default/failing")];
+  const [failedIn, resumedIn] = [1, 3];
+
+  changes.begin({
+    removed: [resumedIn, failedIn].map((change) => [change, [old.key]]),
+    unapplied: [[failing.key, failing.digest, failedIn]],
+    joined: [["a", [failedIn]]],
+  });
+
+  expect(sameChangeAs({ key: old.key, addon: "a" }, changes)(failing)).toBe(false);
+});
+
 describe("the removal of a delayed upgrade", () => {
   const [a, b] = [version("a", "1"), version("b", "1")];
 

@@ -17,6 +17,12 @@ export interface ChangesState {
    * changes too, `edits` has only the add-on's own.
    */
   readonly joined?: readonly (readonly [addon: string, changes: readonly number[], edits?: readonly number[]])[];
+  /**
+   * The keys in `removed` that were desired only because the leader's files were outdated. It then applies the newest
+   * revision, which has copies of the objects that an error hides. Unlike the end of a rollback, the end of that state does
+   * not remove them again.
+   */
+  readonly copies?: readonly string[];
 }
 
 /** A version of an object or package that is not applied yet. */
@@ -202,6 +208,11 @@ export class Changes {
 
   #waitingIn(addon = ""): readonly number[] {
     return this.#earlier.get(packageKey(addon))?.edits ?? [];
+  }
+
+  /** Whether a removed object is desired again, because a stored revision has it. */
+  isRestored(key: string): boolean {
+    return this.#restored.has(key);
   }
 
   /** The objects that a rollback has brought back. */

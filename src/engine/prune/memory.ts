@@ -43,6 +43,8 @@ export class PruneMemory {
   #undoubted: ReadonlySet<string> = new Set();
   /** The manifests that were not applied yet when Keelson began to ignore the source. See {@link isIgnored}. */
   #suspended: readonly Pending[] = [];
+  /** The keys of the objects that the source lacked, according to the last leader. This node's files may be older. */
+  #wereMissing: ReadonlySet<string> = new Set();
 
   constructor(situation: Situation, state: EngineState | undefined, isInitialSearch: boolean) {
     const { inventory, prune } = situation;
@@ -83,10 +85,12 @@ export class PruneMemory {
     // An edit that is in progress can remove an object of a delayed package by an override.
     const isOver = !isNewChange && !this.#isFirstChange;
     const changesOf = (addon: string, key: string): readonly number[] =>
-      changes.ofRemoval(addon, key, isOver && (source?.settlesAt(packageRef(addon)) ?? 0) <= clock.monotonic());
+      this.#isCopy(key)
+        ? changes.thatRemoved(key)
+        : changes.ofRemoval(addon, key, isOver && (source?.settlesAt(packageRef(addon)) ?? 0) <= clock.monotonic());
     changes.follow(
       removed,
-      (key) => isFromRevision(desired, key),
+      (key) => revisionCauseOf(desired, key) !== undefined,
       () => inventory.advance(declared, clock.monotonic(), changesOf),
     );
     const judged = source === undefined || isIgnored(desired) ? [] : inventory.keys();
@@ -146,13 +150,14 @@ export class PruneMemory {
       (each) => isAwaited || each.state !== "soon" || (hasOthers && isWholePackage(each)),
     );
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
+    const copies = this.#situation.changes.restored.filter((key) => this.#isCopy(key)).sort();
     const passedOver = [...inventory.unseen, ...removals.flatMap(passedOverUid)].sort();
     const uids = new Set(ours.map(({ uid }) => uid));
     return {
       missing,
       ...this.confirmations.state((uid) => !isComplete || uids.has(uid)),
       ...(passedOver.length > 0 && { passedOver }),
-      ...(changes && { changes }),
+      ...(changes && { changes: { ...changes, ...(copies.length > 0 && { copies }) } }),
     };
   }
 
@@ -172,8 +177,15 @@ export class PruneMemory {
 
   #takeOverChanges(state: EngineState | undefined): void {
     const { changes, objects } = this.#situation;
-    const missing = new Set(state?.missing.missing.map(({ key }) => key));
-    changes.takeOver(state?.changes, (key) => missing.has(key) || objects.desired.objects.has(key));
+    const missing = state?.missing.missing.map(({ key }) => key) ?? [];
+    this.#wereMissing = new Set([...missing, ...(state?.changes?.copies ?? [])]);
+    changes.takeOver(state?.changes, (key) => this.#wereMissing.has(key) || objects.desired.objects.has(key));
+  }
+
+  /** See `ChangesState.copies`. */
+  #isCopy(key: string): boolean {
+    const { changes, objects } = this.#situation;
+    return this.#wereMissing.has(key) && changes.isRestored(key) && revisionCauseOf(objects.desired, key) === "lag";
   }
 
   #isDoubted(key: string): boolean {
@@ -220,11 +232,13 @@ function behindPins({ policies }: DesiredSet, known: readonly Pending[]): readon
   });
 }
 
-function isFromRevision({ objects, policies }: DesiredSet, key: string): boolean {
+/** Why a desired object comes from a stored revision; undefined if it comes from the source. */
+function revisionCauseOf({ objects, policies }: DesiredSet, key: string): "rollback" | "lag" | undefined {
   const manifest = objects.get(key)?.manifest;
-  if (manifest === undefined || policies === undefined) return false;
+  if (manifest === undefined || policies === undefined) return undefined;
   const { isReviewed, keepsData } = policies.of(addonOf(manifest));
-  return policies.isSuspended === true || isReviewed === true || keepsData === true;
+  if (isReviewed === true || keepsData === true) return "rollback";
+  return policies.isSuspended === true ? "lag" : undefined;
 }
 
 /**

@@ -218,6 +218,7 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
           v.union([v.tuple([v.string(), v.array(INTEGER), v.array(INTEGER)]), v.tuple([v.string(), v.array(INTEGER)])]),
         ),
       ),
+      copies: v.exactOptional(TEXTS),
     }),
   ),
   finished: v.exactOptional(v.array(v.object({ key: v.string(), digest: v.string(), expires: INTEGER }))),
