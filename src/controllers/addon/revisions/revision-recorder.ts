@@ -86,6 +86,8 @@ export class RevisionRecorder {
   #recorded: Digest | undefined;
   #newest: RevisionSummary | undefined;
   #made = 0;
+  /** The desired set at the start of the leadership term. */
+  #initial: DesiredSet | undefined;
   /** The desired set that was checked last. */
   #seen: DesiredSet | undefined;
   /**
@@ -142,7 +144,7 @@ export class RevisionRecorder {
   begin(term: Term): void {
     this.#waitingSince = undefined;
     this.#recorded = undefined;
-    this.#settled = undefined;
+    [this.#settled, this.#initial] = [undefined, this.#ports.engine.desired];
     this.#burst.begin(term);
   }
 
@@ -218,7 +220,9 @@ export class RevisionRecorder {
   get #hasOtherChanges(): boolean {
     const { unrecorded, engine } = this.#ports;
     return (
-      unrecorded.addons?.size !== 0 || hasMovedObjects(this.#settled?.desired, engine.desired) || this.#hasBeenApplied()
+      unrecorded.addons?.size !== 0 ||
+      hasMovedObjects(this.#settled?.desired ?? this.#initial, engine.desired) ||
+      this.#hasBeenApplied()
     );
   }
 
