@@ -63,4 +63,4 @@ export { TemplateFolder } from "./template-folder.ts";
 export type { ValuesReference } from "./values-from/reference.ts";
 export type { OptionalValues, PackageWithValues, ValuesObject } from "./values-from/with-cluster-values.ts";
 export { keptValuesOf, referencesOf, withClusterValues } from "./values-from/with-cluster-values.ts";
-export { overrideDirectories, withOverrides } from "./with-overrides.ts";
+export { overrideDirectories, TOGETHER_WITHIN_MS, withOverrides } from "./with-overrides.ts";

@@ -7,7 +7,7 @@ import { nodeFileSystem } from "./directory/file-system.ts";
 import type { Source, SourceListener } from "./source.ts";
 
 /** How long changes may wait for other files to stop changing. See {@link PairedSource}. */
-const TOGETHER_WITHIN_MS = 10_000;
+export const TOGETHER_WITHIN_MS = 10_000;
 
 /** Opens the add-on directory as a source. Its snapshots also include the files of the overrides directories. */
 export function withOverrides(

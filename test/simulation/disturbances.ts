@@ -170,7 +170,9 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
           : path.includes("/values-of-") === (n === 4);
       const arrived = Object.entries(world.checkout.files).filter(([path]) => !isLate(path));
       // A plain manifest is applied at once, so Keelson cannot know that its override is about to be removed: see laws.md.
-      const plain = addons.filter((each) => !isPackage(each)).map(({ id }) => `overrides/${id}`);
+      const plain = addons
+        .filter(({ kind }) => kind !== "chart" && kind !== "kustomize")
+        .map(({ id }) => `overrides/${id}`);
       const remaining = Object.entries(before).filter(([path]) => !plain.some((each) => path.startsWith(each)));
       world.deliver(Object.fromEntries([...remaining, ...arrived]));
       await machine.sleep(1_200);

@@ -14,6 +14,43 @@ function started() {
   return { clock, changing, waitsWith: (input: string) => changing.isBeingWritten(chart(input), RENDER) };
 }
 
+describe("a changed chart", () => {
+  async function withOverrideChange(afterMs: number) {
+    const { clock, changing, waitsWith } = started();
+    const take = (unsettled: string[]) => changing.take([chart("files")], { unsettled } as never);
+    waitsWith("one");
+    waitsWith("two");
+    await clock.advance(afterMs);
+    take(["/overrides/db.yaml"]);
+    await clock.advance(SETTLE_MS);
+    return { clock, take, waits: () => waitsWith("two") };
+  }
+
+  it("waits for an override that begins to change before the chart is rendered", async () => {
+    const { take, waits } = await withOverrideChange(SETTLE_MS - 1);
+    expect(waits()).toBe(true);
+
+    take([]);
+
+    expect(waits()).toBe(false);
+  });
+
+  it("does not wait for a later one", async () => {
+    expect((await withOverrideChange(SETTLE_MS)).waits()).toBe(false);
+  });
+
+  it("does not wait forever for an override that keeps changing", async () => {
+    const { clock, take, waits } = await withOverrideChange(0);
+
+    for (let second = 0; second < 8; second += 1) {
+      take(["/overrides/db.yaml"]);
+      await clock.advance(1_000);
+    }
+
+    expect(waits()).toBe(false);
+  });
+});
+
 describe("a chart whose files are unchanged", () => {
   it("does not wait for the values that it has at startup", () => {
     expect(started().waitsWith("two")).toBe(false);

@@ -1,7 +1,8 @@
 import type { Clock } from "../../../async/index.ts";
 import type { RenderDetails } from "../../../history/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
-import { type FoundPackage, isInFolder } from "../../../source/index.ts";
+import { type FoundPackage, isInFolder, TOGETHER_WITHIN_MS } from "../../../source/index.ts";
+import { isAddonFile } from "../state/addon.ts";
 
 interface Seen {
   /** Changes when any of the package's files changes. */
@@ -12,6 +13,8 @@ interface Seen {
   readonly files: number | undefined;
   /** The monotonic time at which the package will have been unchanged for `settleMs`. */
   readonly settlesAt: number;
+  /** Set if an override began to change before `settlesAt`: the monotonic time until which the package waits for it at most. */
+  readonly awaitsOverridesUntil?: number | undefined;
   /** The package has not changed since the process started. */
   readonly isInitial: boolean;
   /** See {@link ChangingPackages.check}. */
@@ -36,14 +39,15 @@ export class ChangingPackages {
   /** Milliseconds until the next package has been unchanged for `settleMs`; undefined if all packages already have. */
   get settlesInMs(): number | undefined {
     const now = this.#clock.monotonic();
-    const times = [...(this.#seen?.values() ?? [])].map(({ settlesAt }) => settlesAt - now).filter((ms) => ms > 0);
+    const times = [...(this.#seen?.values() ?? [])].map((seen) => waitsUntil(seen) - now).filter((ms) => ms > 0);
     return times.length === 0 ? undefined : Math.min(...times);
   }
 
   /** Records the directory's current packages. */
   take(packages: readonly FoundPackage[], { unsettled }: ManifestSnapshot): void {
     this.#unsettled = [...unsettled];
-    this.#seen = new Map(packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, this.#next(each)]])));
+    const named = packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, each] as const]));
+    this.#seen = new Map(named.map(([name, each]) => [name, this.#withOverrides(this.#next(each))]));
   }
 
   /**
@@ -76,7 +80,7 @@ export class ChangingPackages {
     const seen = this.#withInput(found);
     if (this.#hasUnsettledFiles(found)) return true;
     if (seen?.files === undefined) return false;
-    if ((render?.input === found.input && !isRolledBack) || this.#clock.monotonic() >= seen.settlesAt) return false;
+    if ((render?.input === found.input && !isRolledBack) || this.#clock.monotonic() >= waitsUntil(seen)) return false;
     // At startup, it is unknown when the files last changed. Wait only if the package has fewer files than at its last
     // render, which suggests an unfinished copy. Also wait for missing values, because the directory may declare them.
     return !seen.isInitial || found.kind !== "valid" || seen.files < (render?.files ?? 0);
@@ -101,7 +105,19 @@ export class ChangingPackages {
     return { content, files, settlesAt: this.#clock.monotonic() + this.#settleMs, isInitial, isArriving };
   }
 
+  /** Extends a package's wait while an override is being written or removed, because that may belong to the same copy. */
+  #withOverrides(seen: Seen): Seen {
+    const now = this.#clock.monotonic();
+    const isChanging = this.#unsettled.some((path) => !isAddonFile(path));
+    const until = seen.awaitsOverridesUntil ?? (now < seen.settlesAt ? now + TOGETHER_WITHIN_MS : undefined);
+    return { ...seen, awaitsOverridesUntil: isChanging ? until : undefined };
+  }
+
   #hasUnsettledFiles({ folder }: FoundPackage): boolean {
     return this.#unsettled.some((path) => isInFolder(path, folder));
   }
+}
+
+function waitsUntil({ settlesAt, awaitsOverridesUntil = settlesAt }: Seen): number {
+  return Math.max(settlesAt, awaitsOverridesUntil);
 }
