@@ -1,5 +1,6 @@
 // The fifth group of prune rules: may Keelson delete the object now, without a confirmation?
 
+import { addonOfFile } from "../../manifest/index.ts";
 import { holdsData } from "../../object/index.ts";
 import { describePause } from "../step.ts";
 import type { Batch, PruneFacts, Rule } from "./facts.ts";
@@ -33,7 +34,9 @@ export const PERMISSION_RULES: readonly Rule[] = [
   {
     name: "paused",
     doc: ["The object, its file or its add-on is paused.", "deleted when the pause ends"],
-    find: ({ live, file, addon, policy: { pinnedAs } }, { pausedUntil }) => {
+    find: ({ live, file, addon, policy }, { pausedUntil, policies }) => {
+      // Ask for the file's add-on too. If the object moved there during the pause, its labels still name its former package.
+      const pinnedAs = policy.pinnedAs ?? (file === undefined ? undefined : policies?.of(addonOfFile(file)).pinnedAs);
       const end =
         pausedUntil?.(live.ref, file, { addon, digest: undefined }) ??
         (pinnedAs === undefined
