@@ -86,8 +86,8 @@ export class RevisionRecorder {
   #recorded: Digest | undefined;
   #newest: RevisionSummary | undefined;
   #made = 0;
-  /** The desired set at the start of the leadership term. */
-  #initial: DesiredSet | undefined;
+  /** The desired set to compare with to find renames: the last settled one, or else the one at the start of the term. */
+  #baseline: DesiredSet | undefined;
   /** The desired set that was checked last. */
   #seen: DesiredSet | undefined;
   /**
@@ -144,7 +144,7 @@ export class RevisionRecorder {
   begin(term: Term): void {
     this.#waitingSince = undefined;
     this.#recorded = undefined;
-    [this.#settled, this.#initial] = [undefined, this.#ports.engine.desired];
+    [this.#settled, this.#baseline] = [undefined, this.#ports.engine.desired];
     this.#burst.begin(term);
   }
 
@@ -219,11 +219,7 @@ export class RevisionRecorder {
   /** Whether a revision is needed for anything other than the files of the packages that are still rendering. */
   get #hasOtherChanges(): boolean {
     const { unrecorded, engine } = this.#ports;
-    return (
-      unrecorded.addons?.size !== 0 ||
-      hasMovedObjects(this.#settled?.desired ?? this.#initial, engine.desired) ||
-      this.#hasBeenApplied()
-    );
+    return unrecorded.addons?.size !== 0 || hasMovedObjects(this.#baseline, engine.desired) || this.#hasBeenApplied();
   }
 
   #awaitsRenders(decided: Decided, isLast: boolean): boolean {
@@ -273,6 +269,7 @@ export class RevisionRecorder {
     await this.#store({ desired, decided, objects, incomplete, stuck }, before === undefined, signal);
     const revision = this.newest;
     this.#settled = { desired, hidden: keys, revision };
+    this.#baseline = desired;
     this.#waitingSince = undefined;
     if (revision !== undefined) await this.#ports.unrecorded.onRecorded(revision, desired);
   }
