@@ -1,5 +1,5 @@
 import type { Capabilities, EarlierRender, HookRun, PackageRecord, Revision } from "../../../history/index.ts";
-import type { Digest } from "../../../object/index.ts";
+import { AFTER_ANNOTATION, type Digest } from "../../../object/index.ts";
 import type { FoundPackage } from "../../../source/index.ts";
 import type { PackageRequests } from "../state/control.ts";
 import { inputKey } from "../versions/digests.ts";
@@ -227,8 +227,8 @@ export function obstacleOf(
   // Do not render a paused chart or kustomization. The new render would become active without being applied. Suppose that
   // the user then reverts the edit and ends the pause: Keelson could apply the unwanted render before it has rendered the
   // reverted files. Plain release manifests are safe, because they are rendered at once. They wait only if they have
-  // dependencies, because a dependency may break during the pause.
-  if (isPaused && (found.tree !== undefined || awaited !== undefined)) return "pause";
+  // dependencies, because a dependency may break during the pause. A plan ignores dependencies, so it has no `awaited`.
+  if (isPaused && (found.tree ?? awaited ?? found.annotations?.[AFTER_ANNOTATION]) !== undefined) return "pause";
   return awaited === undefined ? undefined : "dependency";
 }
 

@@ -138,12 +138,11 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
   };
 }
 
-/** The objects that the previewed upgrade of a paused chart or kustomization drops. Pure. */
+/** The objects that the previewed upgrade drops, if it waits for the end of a pause. Pure. */
 export function droppedAfterPause({ record, situation }: PackageState, previewed: PackageRecord): Render["objects"] {
   const render = latestOf(previewed);
-  return render && situation.isPaused && isFromProgram(render)
-    ? missingFrom(render.objects, record.active?.objects)
-    : [];
+  const waits = (situation.isPaused && isFromProgram(render)) || obstacleOf(record, situation) === "pause";
+  return render && waits ? missingFrom(render.objects, record.active?.objects) : [];
 }
 
 function generatedIn(
