@@ -34,10 +34,15 @@ async function delaysRequest({ addons, source, beliefs, disturbed }: Simulation)
 
 /**
  * Checks that a leader with outdated files keeps reconciling the Deployments after the other nodes have lost their files.
- * The status must list no new Deployment as a blocked prune. `before` has the prunes that were already blocked.
+ * The status must list no new Deployment as a blocked prune, unless its add-on was removed. `before` has the prunes that
+ * were already blocked.
  */
 async function requireReconciled(simulation: Simulation, world: World, before: readonly string[]): Promise<void> {
-  const dropped = (await heldIn(world)).filter((key) => key.startsWith("Deployment/") && !before.includes(key));
+  const removed = simulation.addons.flatMap(({ id }) =>
+    simulation.source.addons[id]!.isRemoved ? `Deployment/${id}` : [],
+  );
+  const expected = [...before, ...removed];
+  const dropped = (await heldIn(world)).filter((key) => key.startsWith("Deployment/") && !expected.includes(key));
   simulation.require(dropped.length === 0, "Writer/lagging", `the lagging leader does not reconcile ${dropped}`);
 }
 
