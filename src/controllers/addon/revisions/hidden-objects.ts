@@ -22,9 +22,20 @@ export interface Missing {
   readonly pending: ReadonlySet<string>;
 }
 
+/** The objects of a new revision. */
+export interface Completed {
+  readonly objects: readonly RevisionObject[];
+  /** The keys of the hidden objects of which no copy was found. */
+  readonly lacking: readonly string[];
+  /**
+   * The keys of the hidden objects that were really removed from the source: their own file has no error, or a revision has
+   * recorded their removal and they have not been desired since.
+   */
+  readonly unpruned: ReadonlySet<string>;
+}
+
 /**
  * Returns the desired objects, plus the `hidden` objects. Each of those is copied from the newest revision that contains it.
- * `lacking` has the keys of those without a copy.
  *
  * A `pending` object is left out if a revision has already recorded its removal. A rollback would otherwise restore it
  * together with a version that never had it.
@@ -33,10 +44,11 @@ export async function withHidden(
   desired: DesiredSet,
   { hidden, pending }: Missing,
   { store, evidence, found, signal }: HiddenObjectsContext,
-): Promise<{ readonly objects: readonly RevisionObject[]; readonly lacking: readonly string[] }> {
+): Promise<Completed> {
   const objects = [...objectsOf(desired)];
   const faulty: ReadonlySet<string> = desired.isHeld ? new Set() : evidence.invalidFiles;
-  if (hidden.size + faulty.size === 0) return { objects, lacking: [] };
+  if (hidden.size + faulty.size === 0) return { objects, lacking: [], unpruned: new Set() };
+  const removed: string[] = [];
   const lacking = new Set(hidden);
   const placed = plainPlacement(objects, faulty);
   const recent = new Set(found.map(({ key }) => key));
@@ -44,7 +56,9 @@ export async function withHidden(
   for (const [age, { revision }] of revisions.entries()) {
     const members = await store.members(revision, signal);
     if (age === 0) for (const key of createdOnce(members, { desired, hidden, faulty })) lacking.add(key);
-    else for (const key of pending) if (members.has(key) && !recent.has(key)) lacking.delete(key);
+    const dropped = [...lacking].filter((key) => age > 0 && members.has(key) && !recent.has(key));
+    for (const key of dropped.filter((each) => pending.has(each))) lacking.delete(key);
+    removed.push(...dropped, ...[...lacking].filter((key) => members.get(key)?.isLeaving));
     if ([...lacking].some((key) => members.has(key))) {
       const copied = (await store.load(revision, signal)).contents.filter(({ key }) => lacking.delete(key));
       const renamed = renamedAddons(members, placed);
@@ -53,7 +67,9 @@ export async function withHidden(
     if (lacking.size === 0) break;
   }
   objects.push(...found.filter(({ key }) => lacking.delete(key)));
-  return { objects, lacking: desired.isHeld ? [] : [...lacking] };
+  const copies = objects.filter(({ key }) => !desired.objects.has(key));
+  const others = copies.flatMap(({ key, manifest }) => (evidence.invalidFiles.has(manifest.origin.file) ? [] : key));
+  return { objects, lacking: desired.isHeld ? [] : [...lacking], unpruned: new Set([...removed, ...others]) };
 }
 
 /**
@@ -117,17 +133,4 @@ function following(object: RevisionObject, renamed: ReadonlyMap<string, string>)
     ...object,
     manifest: { ...manifest, origin: { ...manifest.origin, file: fileAfterRename(manifest.origin.file, renamed) } },
   };
-}
-
-/**
- * The keys of the `objects` that were really removed from the source: they are no longer desired, and their own file has no
- * error.
- */
-export function unprunedIn(
-  objects: readonly RevisionObject[],
-  desired: DesiredSet,
-  { invalidFiles }: HiddenObjectsContext["evidence"],
-): ReadonlySet<string> {
-  const hidden = objects.filter(({ key }) => !desired.objects.has(key));
-  return new Set(hidden.flatMap(({ key, manifest }) => (invalidFiles.has(manifest.origin.file) ? [] : key)));
 }

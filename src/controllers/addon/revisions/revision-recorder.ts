@@ -10,7 +10,7 @@ import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { activeRender, type Decided } from "../versions/desired.ts";
-import { addonsLacking, type Missing, unprunedIn, withHidden, withLeaving } from "./hidden-objects.ts";
+import { addonsLacking, type Missing, withHidden, withLeaving } from "./hidden-objects.ts";
 import type { Retention } from "./retention.ts";
 import { describeVersions } from "./revision-details.ts";
 import { type SourcePorts, sourceBesideRevisions } from "./revision-source.ts";
@@ -47,7 +47,7 @@ export interface RevisionRecorderPorts extends SourcePorts {
 type LastChance = "replaced" | "term ends" | undefined;
 
 /** What a new revision is made from. */
-interface Contents extends Pick<RevisionDraft, "objects"> {
+interface Contents extends Pick<RevisionDraft, "objects" | "unpruned"> {
   readonly desired: DesiredSet;
   readonly decided: Decided;
   readonly incomplete: RevisionSummary["incomplete"];
@@ -259,14 +259,14 @@ export class RevisionRecorder {
     const isHidden = ({ key }: RevisionObject): boolean => hidden.has(key);
     // Ask the engine before any request. Afterwards, it may be applying the next desired set.
     let stuck = stuckObjectsOf(engine, this.#hiddenObjects.filter(isHidden));
-    const { objects, lacking } = isLagging
-      ? { objects: objectsOf(desired), lacking: [] }
+    const { objects, lacking, unpruned } = isLagging
+      ? { objects: objectsOf(desired), lacking: [], unpruned: new Set<string>() }
       : await withHidden(desired, missing, context);
     this.#hiddenObjects = objects.filter(isHidden);
     if (hidden.size > 0 && engine.desired === desired) stuck = stuckObjectsOf(engine, this.#hiddenObjects);
     const { lag } = this.#ports.lag;
     const incomplete = isLagging ? lag?.revision?.incomplete : addonsLacking(lacking, decided, this.#ports);
-    await this.#store({ desired, decided, objects, incomplete, stuck }, before === undefined, signal);
+    await this.#store({ desired, decided, objects, unpruned, incomplete, stuck }, before === undefined, signal);
     const revision = this.newest;
     this.#settled = { desired, hidden: keys, revision };
     this.#baseline = desired;
@@ -356,7 +356,7 @@ export class RevisionRecorder {
   }
 
   async #record(
-    { desired, decided, objects, incomplete, stuck }: Contents,
+    { desired, decided, incomplete, stuck, ...contents }: Contents,
     digests: Pick<RevisionDraft, "digest" | "layout" | "source">,
     signal: AbortSignal,
   ): Promise<void> {
@@ -365,11 +365,10 @@ export class RevisionRecorder {
     const draft = {
       ...describeVersions(desired, decided, { limit, ...(incomplete && { incomplete }) }),
       ...digests,
-      objects,
+      ...contents,
       now: clock.now(),
       instance,
       ...stuck,
-      unpruned: unprunedIn(objects, desired, this.#ports.evidence),
       journal: journal?.state.tail,
     };
     const { summary, isNew, total } = await store.record(draft, signal);
