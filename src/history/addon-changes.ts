@@ -67,7 +67,7 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
 }
 
 /** Whether an object is a Namespace that a package only ensures to exist. */
-export function isPackageNamespace(key: string, entry: IndexEntry): boolean {
+export function isPackageNamespace(key: string, entry: { readonly mode: string; readonly package?: unknown }): boolean {
   return entry.package !== undefined && entry.mode === "EnsureExists" && key.startsWith("Namespace/");
 }
 

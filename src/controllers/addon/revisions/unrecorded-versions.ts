@@ -1,7 +1,13 @@
 import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
 import type { DesiredSet } from "../../../engine/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
-import { addonOfEntry, type RevisionStore, type SetMember, setDigest } from "../../../history/index.ts";
+import {
+  addonOfEntry,
+  isPackageNamespace,
+  type RevisionStore,
+  type SetMember,
+  setDigest,
+} from "../../../history/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { equalJson } from "../../../object/index.ts";
@@ -155,8 +161,13 @@ function changedAddons<T extends SetMember>(
   addonBefore: (member: T) => string,
 ): ReadonlySet<string> {
   const addons = new Set<string>();
-  for (const [key, { digest, manifest }] of objects)
-    if (before.get(key)?.digest !== digest) addons.add(addonOf(manifest));
+  for (const [key, { digest, mode, manifest }] of objects) {
+    const was = before.get(key);
+    if (was?.digest === digest) continue;
+    // A shared Namespace changes whenever another package becomes the first to declare it.
+    if (was === undefined || !isPackageNamespace(key, { mode, package: manifest.package }))
+      addons.add(addonOf(manifest));
+  }
   for (const [key, member] of before) if (!objects.has(key)) addons.add(addonBefore(member));
   return addons;
 }
