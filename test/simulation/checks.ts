@@ -53,6 +53,7 @@ function unrenderedStatus(
   { source, disturbed, addons }: Simulation,
   addon: Addon,
   { state, stage, objects, converged, ready }: NonNullable<ReturnType<typeof entryOf>>,
+  held: StatusReport["held"] | undefined,
 ): string | undefined {
   const hasRenderError = ({ id, after }: Addon) => after !== undefined && source.addons[id]!.release.flaw === "render";
   // A chart that returns after its uninstall can fail too, because it may need `keelson adopt`.
@@ -60,7 +61,8 @@ function unrenderedStatus(
   const failsToRender = hasRenderError(addon) || (addon.after !== undefined && isReturning);
   if (failsToRender && (stage === "waiting" || stage === "failed")) return "not rendered";
   const isInSync = stage === "current" && converged === objects && ready === objects;
-  return isInSync && ["failed", "progressing"].includes(state) && addons.some(hasRenderError)
+  const hasPrunes = [...(held?.objects ?? []), ...(held?.waiting ?? [])].length > 0;
+  return isInSync && hasPrunes && ["failed", "progressing"].includes(state) && addons.some(hasRenderError)
     ? "prune waits"
     : undefined;
 }
@@ -69,9 +71,15 @@ function unrenderedStatus(
  * Returns an add-on's `state` and `stage` from the status as text, so that the simulation's two runs can be compared. Omits
  * the details that may rightly differ after a disturbance, such as a failover.
  */
-function comparableStatus(simulation: Simulation, addon: Addon, entry: ReturnType<typeof entryOf>): string {
+function comparableStatus(
+  simulation: Simulation,
+  addon: Addon,
+  world: World,
+  status: StatusReport | undefined,
+): string {
   const { beliefs, source, disturbed } = simulation;
-  const [isPaused, { hasTypo }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
+  const [isPaused, { hasTypo, isRemoved }] = [beliefs.paused.has(addon.id), source.addons[addon.id]!];
+  const entry = entryOf(status, world, addon, isRemoved);
   // Ignore the state if the chart may have lost its values. With the layout `declared`, the values are in a ConfigMap that
   // is itself an add-on, and a rollback of all add-ons may have removed that ConfigMap.
   const mayLackValues = beliefs.isSetPinned && hasDeclaredValues(disturbed.layoutOf(addon));
@@ -86,7 +94,7 @@ function comparableStatus(simulation: Simulation, addon: Addon, entry: ReturnTyp
   // Treat `broken` as `failed`. If a kind is no longer served, the time of the last API discovery decides which of these two
   // states Keelson reports.
   const state = isPaused ? "paused" : isUnknown ? "pinned" : entry.state.replace("broken", "failed");
-  const unrendered = isPaused ? undefined : unrenderedStatus(simulation, addon, entry);
+  const unrendered = isPaused ? undefined : unrenderedStatus(simulation, addon, entry, status?.held);
   if (unrendered !== undefined) return unrendered;
   if (hasTypo && !isPackage(addon)) return `${state} (unreadable)`;
   // During a pause, treat the stage `failed` as `paused`. After a failover, the new leader does not render a paused chart,
@@ -112,11 +120,7 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
   }
   for (const addon of simulation.addons) {
     const [first, second] = simulation.worlds.map((world, at) =>
-      comparableStatus(
-        simulation,
-        addon,
-        entryOf(statuses[at], world, addon, simulation.source.addons[addon.id]!.isRemoved),
-      ),
+      comparableStatus(simulation, addon, world, statuses[at]),
     );
     simulation.require(
       first === second,
