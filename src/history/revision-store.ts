@@ -319,7 +319,8 @@ export class RevisionStore {
     return new KeelsonError("NotFound", `revision ${revision} does not exist: ${there}`, { disposition: "user" });
   }
 
-  #objectOf(key: string, { mode, digest, file, line, package: of }: IndexEntry, bodies: Bodies): RevisionObject {
+  #objectOf(key: string, entry: IndexEntry, bodies: Bodies): RevisionObject {
+    const { mode, digest, file, line, package: of, isLeaving } = entry;
     const body = bodies.get(digest);
     if (body === undefined) throw new KeelsonError("Unreadable", `the content of ${key} is not in its pack`);
     const initial = bodies.get(initialOf(digest));
@@ -327,7 +328,13 @@ export class RevisionStore {
       ...manifestOfBody(body, { digest, origin: { file, line } }),
       ...(initial === undefined ? {} : { initial }),
     };
-    return { key, ref: parseRefKey(key), mode, manifest: of === undefined ? manifest : withPackage(manifest, of) };
+    const object = {
+      key,
+      ref: parseRefKey(key),
+      mode,
+      manifest: of === undefined ? manifest : withPackage(manifest, of),
+    };
+    return isLeaving ? { ...object, isLeaving } : object;
   }
 
   /** The annotations of all revisions, oldest first. Damaged ones are omitted. */

@@ -21,6 +21,8 @@ export interface RevisionObject {
   readonly ref: ObjectRef;
   readonly mode: RevisionMode;
   readonly manifest: ManifestObject;
+  /** Set when a revision is loaded: see `IndexEntry.isLeaving`. */
+  readonly isLeaving?: true;
 }
 
 /** How many objects were added, changed and removed since the previous revision. */

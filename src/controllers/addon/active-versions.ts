@@ -275,9 +275,7 @@ export class ActiveVersions {
       const newest = revision?.contents.filter(({ manifest }) => !unrecorded.includes(addonOf(manifest))) ?? [];
       return { source: newest, running: revision?.contents ?? [], ...this.#scopes };
     }
-    // A follower does not see deletions, so a new leader must forget which objects were leaving.
-    const { current } = this.running;
-    const applied = this.#isStale ? { running: records.ranBefore ?? current.running } : current;
+    const applied = this.#isStale ? this.running.forNewLeader(records.ranBefore) : this.running.current;
     const isDropped = isDroppedIn(directory.packages);
     return { source: directory.addons.input.declared, ...applied, isDropped, ...this.#scopes };
   }

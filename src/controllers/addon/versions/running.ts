@@ -1,4 +1,5 @@
 import { type Change, type Declared, isEmptySource } from "../../../engine/index.ts";
+import type { RevisionObject } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { keysOf, lastApplied, type Objects, type Scopes } from "./coverage.ts";
 import { isAwaitingPin } from "./decide.ts";
@@ -31,6 +32,18 @@ export class RunningObjects {
       this.#set(this.#applied, this.#kept.filter(exists), leaving);
     }
     return this.#current;
+  }
+
+  /**
+   * Takes the place of {@link current} when a leadership term begins. A follower does not see deletions, so only the newest
+   * `revision` can tell which objects are leaving.
+   */
+  forNewLeader(revision: readonly RevisionObject[] | undefined): Running {
+    if (revision === undefined) return { running: this.current.running, leaving: [] };
+    return {
+      running: revision.filter(({ isLeaving }) => !isLeaving),
+      leaving: revision.filter(({ isLeaving }) => isLeaving),
+    };
   }
 
   /** Called with each step that the engine has run. */
