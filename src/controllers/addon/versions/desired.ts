@@ -185,7 +185,9 @@ function policyOfRevision(addon: string, version: RevisionVersion, stage: Stage)
   return {
     keepsData: isAutomatic,
     isReviewed: !isAutomatic && stage !== "lagging",
-    isUndone: (key) => covers?.includes(key) !== false && !revision.contents.some((each) => each.key === key),
+    // Once the pin has ended, the rollback removes nothing more: the source's version may declare the object again.
+    isUndone: (key) =>
+      isRequested && covers?.includes(key) !== false && !revision.contents.some((each) => each.key === key),
   };
 }
 
