@@ -204,6 +204,12 @@ function endsWaitForHook({ cluster }: World, { key, addon, at }: Effect): boolea
   return hangs && Math.abs(at - hook.at - 600_000) < 5_000;
 }
 
+/** Whether this is the delete hook of a removed add-on, which has waited for a dependent add-on that the step concerns. */
+function endsWaitForDependent({ addons, source, touched }: Simulation, { key, addon }: Effect): boolean {
+  const isDeleteHook = key === `Job/${addon}-cleanup` && source.addons[addon]!.isRemoved === true;
+  return isDeleteHook && addons.some(({ id, after }) => after === addon && touched.has(id));
+}
+
 /** Checks that no forbidden change has happened. Waiting cannot undo such a change, so a failure here is final. */
 export function checkEffects(simulation: Simulation): void {
   const { addons, beliefs, sources, source, touched } = simulation;
@@ -217,7 +223,11 @@ export function checkEffects(simulation: Simulation): void {
     forbid(
       "Independence/bystander",
       "the step does not concern this add-on, or it is pinned or paused",
-      (effect) => !touched.has(effect.addon) && isUpgrade(effect) && !endsWaitForHook(world, effect),
+      (effect) =>
+        !touched.has(effect.addon) &&
+        isUpgrade(effect) &&
+        !endsWaitForHook(world, effect) &&
+        !endsWaitForDependent(simulation, effect),
     );
     forbid(
       "Undo/detour",
