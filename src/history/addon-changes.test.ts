@@ -30,6 +30,13 @@ const kept = (...revisions: readonly string[]) => {
 };
 
 describe("the changes of a revision", () => {
+  it("count the return of a leaving object, unless it has only moved", () => {
+    const before = withLeaving(members("db/a=1 db/x=1 web/c=1"), new Set(["x"]));
+
+    expect(changesByAddon(before, members("db/a=1 db/x=1 web/c=1")).get("db/")?.added).toBe(1);
+    expect(changesByAddon(before, members("db/a=1 web/x=1 web/c=1")).size).toBe(0);
+  });
+
   it("name only each add-on's own files", () => {
     const changes = changesByAddon(members("db/a=1 db/b=1 web/c=1"), members("db/a=2 web/c=2"));
 

@@ -50,7 +50,7 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
   for (const [key, entry] of after) {
     // Count all objects of a new add-on as added, even if they only moved there from another add-on. They make up the new
     // add-on's first version.
-    const was = known.has(addonOfEntry(entry)) ? before.get(key) : undefined;
+    const was = known.has(addonOfEntry(entry)) ? unlessRemoved(before.get(key), entry) : undefined;
     if (entry.isLeaving || (was?.digest === entry.digest && was.mode === entry.mode)) continue;
     // Ignore a change to a package's Namespace. Several packages may declare the same Namespace, and a revision stores only
     // the first package's copy. If another package becomes the first, the Namespace looks changed although nobody edited it.
@@ -64,6 +64,11 @@ export function changesByAddon(before: Members, after: Members): AddonChanges {
     if (!after.has(key) && entry.isLeaving !== true)
       changeOf(renamed.get(addonOfEntry(entry)) ?? addonOfEntry(entry)).removed.push(key);
   return changes;
+}
+
+/** Undefined if the object returns to an add-on that it was leaving. Its removal was a change, so its return is one too. */
+function unlessRemoved(was: IndexEntry | undefined, entry: IndexEntry): IndexEntry | undefined {
+  return was?.isLeaving && addonOfEntry(was) === addonOfEntry(entry) ? undefined : was;
 }
 
 /** Whether an object is a Namespace that a package only ensures to exist. */

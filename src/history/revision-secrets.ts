@@ -238,6 +238,7 @@ const SUMMARY: v.GenericSchema<RevisionSummary> = v.object({
   inputs: v.exactOptional(v.record(v.string(), v.string())),
   otherInputs: v.exactOptional(v.record(v.string(), v.string())),
   layout: v.exactOptional(v.string()),
+  hasLeaving: v.exactOptional(v.literal(true)),
   isUnfinished: v.exactOptional(v.literal(true)),
   continues: v.exactOptional(v.literal(true)),
   limit: v.exactOptional(COUNT),

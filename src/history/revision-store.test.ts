@@ -72,6 +72,19 @@ describe("a store of revisions", () => {
     expect(await storeOf().list(signal)).toEqual([summary]);
   });
 
+  it("stores another revision when a leaving object is desired again", async () => {
+    const removed = configMap("removed");
+    const edited = [configMap("a", { x: "2" }), removed];
+    const unpruned = new Set([removed.key]);
+    await storeOf().record(draft([configMap("a", { x: "1" }), removed]), signal);
+    await storeOf().record(draft(edited, { unpruned }), signal);
+
+    expect((await storeOf().record(draft(edited, { unpruned }), signal)).isNew).toBe(false);
+    expect((await storeOf().load(2, signal)).contents).toEqual([edited[0], { ...removed, isLeaving: true }]);
+    expect((await storeOf().record(draft(edited), signal)).isNew).toBe(true);
+    expect((await storeOf().load(3, signal)).contents).toEqual(edited);
+  });
+
   it("keeps the ignored fields that an object is created with", async () => {
     const plain = configMap("a");
     const object = {

@@ -155,7 +155,8 @@ export class RevisionStore {
         isSame &&
         hasSameInputs(draft, last) &&
         (last.unapplied ?? []).every((addon) => waiting.has(addon)) &&
-        (layout === undefined || (last.layout ?? (await this.#layoutOf(last.revision, signal))) === layout)
+        (layout === undefined || (last.layout ?? (await this.#layoutOf(last.revision, signal))) === layout) &&
+        !(await this.#hasReturned(draft, last, signal))
       )
         return { summary: last, isNew: false, total: known.length };
       const alike = known.find(({ summary }) => summary.digest === digest && !summary.isImported)?.summary;
@@ -178,6 +179,12 @@ export class RevisionStore {
     await this.#secrets.collectPacks("plain", needed, signal);
     if (gone.some(({ packageIndex }) => packageIndex !== undefined))
       await this.#secrets.collectPacks("packaged", needed, signal);
+  }
+
+  /** Whether an object that `last` marks as leaving is desired again. The digest cannot tell, because it covers both. */
+  async #hasReturned({ unpruned }: RevisionDraft, last: RevisionSummary, signal: AbortSignal): Promise<boolean> {
+    const members = last.hasLeaving ? await this.members(last.revision, signal) : [];
+    return [...members].some(([key, { isLeaving }]) => isLeaving && unpruned?.has(key) !== true);
   }
 
   /** Computes {@link RevisionSummary.layout} from a revision's index, because earlier Keelson releases did not store it. */
@@ -213,6 +220,7 @@ export class RevisionStore {
     const unapplied = unappliedAddons(draft, { difference, index, before: own, renamed, unpruned, inputs });
     const isSameChange = own !== undefined && isRequested !== true && hasSameSource(draft, own);
     const continues = isSameChange && (own.isUnfinished === true || own.digest === digest);
+    const leaving = leavingIn(before.entries, index.entries, unpruned);
     const summary: RevisionSummary = {
       revision: (last?.revision ?? 0) + 1,
       time: new Date(now).toISOString(),
@@ -234,11 +242,11 @@ export class RevisionStore {
       ...details,
       ...(unapplied.length > 0 && { unapplied }),
       ...(layout === undefined ? {} : { layout }),
+      ...(leaving.size > 0 && { hasLeaving: true }),
       ...(continues && { continues }),
       ...(artifact === undefined ? {} : { artifact }),
       ...(journal === undefined ? {} : { journal }),
     };
-    const leaving = leavingIn(before.entries, index.entries, draft.unpruned);
     const marked = ({ packs, entries }: RevisionIndex): RevisionIndex => ({
       packs,
       entries: withLeaving(entries, leaving),

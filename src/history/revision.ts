@@ -82,6 +82,8 @@ export interface RevisionSummary extends RevisionCounts {
   readonly otherInputs?: Readonly<Record<string, string>>;
   /** A digest of which object belongs to which add-on. Renaming a folder changes this digest, but not `digest`. */
   readonly layout?: Digest;
+  /** Some objects are marked `isLeaving`. Another revision is stored if one of them is desired again. */
+  readonly hasLeaving?: true;
   /**
    * The source change that caused this revision was not fully applied yet: part of it was waiting for a render, a hook or a
    * dependency.

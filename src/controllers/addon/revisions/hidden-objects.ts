@@ -1,5 +1,5 @@
 import type { DesiredObject, DesiredSet, Engine } from "../../../engine/index.ts";
-import type { Members, RevisionObject, RevisionStore } from "../../../history/index.ts";
+import type { Members, Revision, RevisionObject, RevisionStore } from "../../../history/index.ts";
 import { addonOfEntry, addonsOf, fileAfterRename, plainPlacement, renamedAddons } from "../../../history/index.ts";
 import { addonOf, addonOfFile } from "../../../manifest/index.ts";
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
@@ -70,6 +70,14 @@ export async function withHidden(
   const copies = objects.filter(({ key }) => !desired.objects.has(key));
   const others = copies.flatMap(({ key, manifest }) => (evidence.invalidFiles.has(manifest.origin.file) ? [] : key));
   return { objects, lacking: desired.isHeld ? [] : [...lacking], unpruned: new Set([...removed, ...others]) };
+}
+
+/** Like {@link withHidden}, for a leader with outdated files. It applies the `newest` revision, which is complete already. */
+export function whileLagging(desired: DesiredSet, { decisions }: Decided, newest: Revision | undefined): Completed {
+  const leaving = newest?.contents.filter(
+    ({ isLeaving, manifest }) => isLeaving && decisions.of(addonOf(manifest)).stage === "lagging",
+  );
+  return { objects: objectsOf(desired), lacking: [], unpruned: new Set(leaving?.map(({ key }) => key)) };
 }
 
 /**
