@@ -94,7 +94,9 @@ async function findTarget(
   );
   // Omit a package's Namespace: if it is shared, it belongs to whichever package comes first.
   const keysOf = (version?: AddonInRevision): readonly string[] =>
-    [...(version?.members ?? [])].flatMap(([key, entry]) => (isPackageNamespace(key, entry) ? [] : key)).sort();
+    [...(version?.members ?? [])]
+      .flatMap(([key, entry]) => (entry.isLeaving || isPackageNamespace(key, entry) ? [] : key))
+      .sort();
   return equalJson(keysOf(found), keysOf(latest)) && (await isSameVersion(ports, found, latest))
     ? findTarget(ports, stored, { ...facts, until: target })
     : { stored, target };
@@ -146,7 +148,8 @@ async function withoutEmptyChanges(
  * - It still contains objects that were waiting to be pruned.
  * - It lacks the `keelson.dev/masked` annotation, because values were encrypted later.
  *
- * Returns the first revision in which those prunes and annotations are complete.
+ * Returns the first revision in which those prunes and annotations are complete. A later one may have copies of the removed
+ * objects again, if an error has hidden them since.
  */
 function afterPrunes(stored: readonly AddonInRevision[], revision: number): number {
   const since = stored.filter(({ summary }) => summary.revision >= revision);
@@ -154,8 +157,10 @@ function afterPrunes(stored: readonly AddonInRevision[], revision: number): numb
   const own = end < 0 ? since : since.slice(0, end);
   const leaving = ({ members }: AddonInRevision): number =>
     [...members.values()].filter((each) => each.isLeaving).length;
-  const contents = own.map((each) => `${leaving(each)} ${storedVersionOf(each.name, each.members)}`);
-  const pruned = own.filter((_, at) => contents[at] === contents.at(-1));
+  const fewest = Math.min(...own.map(leaving));
+  const cleanest = own.filter((each) => leaving(each) === fewest);
+  const contents = cleanest.map((each) => storedVersionOf(each.name, each.members));
+  const pruned = cleanest.filter((_, at) => contents[at] === contents.at(-1));
   // Prefer a revision that stores the id of the chart's render. Revisions from earlier Keelson releases lack that id.
   return (pruned.find(({ name, summary }) => summary.renders?.[name]) ?? pruned[0])?.summary.revision ?? revision;
 }

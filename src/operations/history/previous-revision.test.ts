@@ -1,0 +1,46 @@
+import { expect, it, onTestFinished } from "vitest";
+import { startApiServer } from "../../apiserver/index.ts";
+import { systemClock } from "../../async/index.ts";
+import { RevisionStore, setDigest } from "../../history/index.ts";
+import { createPlainClient } from "../../kube/index.ts";
+import { digestOf, refKey, refOf } from "../../object/index.ts";
+import { findPreviousRevision } from "./previous-revision.ts";
+
+/** `db/a=2` is version 2 of the ConfigMap a in the folder db. A trailing `!` means that it waits for its prune. */
+function objectsIn(text: string) {
+  return [...text.matchAll(/(\w+)\/(\w+)=(\d+)(!?)/g)].map(([, folder, name = "", version, mark]) => {
+    const object = { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace: "default" }, data: { version } };
+    const origin = { file: `${folder}/${name}.yaml`, line: 1 };
+    const [ref, body, digest] = [refOf(object), JSON.stringify(object), digestOf(object)];
+    const manifest = { ...ref, apiVersion: "v1", labels: {}, annotations: {}, warnings: [], body, digest, origin };
+    return { key: refKey(ref), ref, mode: "Reconcile" as const, manifest, isUnpruned: mark === "!" };
+  });
+}
+
+it.each([
+  {
+    name: "undoes only the return of a removed object, although an error had hidden it in between",
+    history: ["db/a=1 db/x=1 web/b=1", "db/a=2 web/b=1", "db/a=2 db/x=1! web/b=2", "db/a=2 db/x=1 web/b=2"],
+    target: 2,
+  },
+  {
+    name: "prefers the revision in which a version's prunes are complete",
+    history: ["db/a=1 db/x=1", "db/a=2 db/x=1!", "db/a=2", "db/a=3"],
+    target: 3,
+  },
+])("$name", async ({ history, target }) => {
+  const [server, { signal }] = [await startApiServer(), new AbortController()];
+  const client = createPlainClient({ server: server.url, namespace: "default", origin: "test", clock: systemClock });
+  onTestFinished(async () => {
+    client.close();
+    await server.close();
+  });
+  const store = new RevisionStore({ client, set: "", namespace: "kube-system" });
+  for (const objects of history.map(objectsIn)) {
+    const unpruned = new Set(objects.flatMap(({ key, isUnpruned }) => (isUnpruned ? key : [])));
+    const digest = setDigest(objects);
+    await store.record({ objects, unpruned, digest, cause: () => "edit", now: 0, instance: "cp-1", failed: 0 }, signal);
+  }
+
+  expect(await findPreviousRevision({ client, set: "", revisionNamespace: "kube-system", signal }, "db/")).toBe(target);
+});
