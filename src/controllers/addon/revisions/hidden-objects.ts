@@ -74,9 +74,15 @@ export async function withHidden(
 
 /** Like {@link withHidden}, for a leader with outdated files. It applies the `newest` revision, which is complete already. */
 export function whileLagging(desired: DesiredSet, { decisions }: Decided, newest: Revision | undefined): Completed {
-  const leaving = newest?.contents.filter(
-    ({ isLeaving, manifest }) => isLeaving && decisions.of(addonOf(manifest)).stage === "lagging",
-  );
+  const isRestored = ({ key, manifest }: RevisionObject): boolean => {
+    const { version } = decisions.of(addonOf(manifest));
+    return (
+      version.kind === "revision" &&
+      version.revision !== newest &&
+      version.revision.contents.some((each) => each.key === key)
+    );
+  };
+  const leaving = newest?.contents.filter((each) => each.isLeaving && !isRestored(each));
   return { objects: objectsOf(desired), lacking: [], unpruned: new Set(leaving?.map(({ key }) => key)) };
 }
 

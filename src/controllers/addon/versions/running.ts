@@ -63,15 +63,20 @@ export class RunningObjects {
    */
   update(declared: readonly Declared[], objects: Objects, { directory, decisions }: Decided): void {
     const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
-    const isIgnored = decisions.of().stage === "lagging" || isEmptySource(directory.addons.input);
+    const isLagging = decisions.of().stage === "lagging";
+    const isIgnored = isLagging || isEmptySource(directory.addons.input);
     const isRefused = ({ manifest }: Declared): boolean => isAwaitingPin(decisions.of(addonOf(manifest)));
     // An object that the source declares is not missing by accident. If it is not in `declared`, a rollback removes it.
     const inSource = new Set(isIgnored ? objects.source.map((each) => keysOf(each, objects)[0]) : []);
     const mayBeHidden = (each: Declared): boolean => isIgnored && !inSource.has(keysOf(each, objects)[0]);
+    const copies = new Set(isLagging ? declared.filter(isLeavingCopy) : []);
+    const isApplied = (each: Declared): boolean => !isRefused(each) && !copies.has(each);
     this.#set(
-      decisions.some(isAwaitingPin) ? declared.filter((each) => !isRefused(each)) : declared,
+      isLagging || decisions.some(isAwaitingPin) ? declared.filter(isApplied) : declared,
       objects.running.filter((each) => mayBeHidden(each) || unknown.has(addonOf(each.manifest)) || isRefused(each)),
-      decisions.some(({ version }) => version.kind === "revision") ? leavingAfter(declared, objects) : [],
+      decisions.some(({ version }) => version.kind === "revision")
+        ? [...leavingAfter(declared, objects), ...copies]
+        : [],
     );
   }
 
@@ -80,6 +85,14 @@ export class RunningObjects {
     this.#current = { running: kept.length === 0 ? applied : [...new Set([...kept, ...applied])], leaving };
     this.#removed.clear();
   }
+}
+
+/**
+ * Whether this is the newest revision's copy of a leaving object. A leader with outdated files declares it only to keep it, so
+ * its prune goes on once the files are current.
+ */
+function isLeavingCopy(each: Declared): boolean {
+  return "isLeaving" in each && each.restored === undefined;
 }
 
 /** See `Objects.leaving`. */
