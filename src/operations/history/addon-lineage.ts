@@ -225,7 +225,9 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const added = addedSince(newest?.summary.revision, unrecorded).flatMap(([name, key]) =>
     name === newest?.name && !newest.all.has(key) ? key : [],
   );
-  const undone = [...(newest?.members.keys() ?? []), ...added].filter(
+  // A leaving object was removed by an edit, so its prune goes on waiting for that edit.
+  const current = [...(newest?.members ?? [])].flatMap(([key, { isLeaving }]) => (isLeaving ? [] : key));
+  const undone = [...current, ...added].filter(
     (key) => !originsOf(key).some((each) => each !== undefined && isOfOther(key, each)),
   );
   const aliases = names.filter((name) => name !== addon);
