@@ -23,7 +23,7 @@ export interface Missing {
 }
 
 /** The objects of a new revision. */
-export interface Completed {
+interface Completed {
   readonly objects: readonly RevisionObject[];
   /** The keys of the hidden objects of which no copy was found. */
   readonly lacking: readonly string[];
@@ -31,7 +31,7 @@ export interface Completed {
    * The keys of the hidden objects that were really removed from the source: their own file has no error, or a revision has
    * recorded their removal and they have not been desired since.
    */
-  readonly unpruned: ReadonlySet<string>;
+  readonly removed: readonly string[];
 }
 
 /**
@@ -47,7 +47,7 @@ export async function withHidden(
 ): Promise<Completed> {
   const objects = [...objectsOf(desired)];
   const faulty: ReadonlySet<string> = desired.isHeld ? new Set() : evidence.invalidFiles;
-  if (hidden.size + faulty.size === 0) return { objects, lacking: [], unpruned: new Set() };
+  if (hidden.size + faulty.size === 0) return { objects, lacking: [], removed: [] };
   const removed: string[] = [];
   const lacking = new Set(hidden);
   const placed = plainPlacement(objects, faulty);
@@ -69,21 +69,30 @@ export async function withHidden(
   objects.push(...found.filter(({ key }) => lacking.delete(key)));
   const copies = objects.filter(({ key }) => !desired.objects.has(key));
   const others = copies.flatMap(({ key, manifest }) => (evidence.invalidFiles.has(manifest.origin.file) ? [] : key));
-  return { objects, lacking: desired.isHeld ? [] : [...lacking], unpruned: new Set([...removed, ...others]) };
+  return { objects, lacking: desired.isHeld ? [] : [...lacking], removed: [...removed, ...others] };
 }
 
-/** Like {@link withHidden}, for a leader with outdated files. It applies the `newest` revision, which is complete already. */
-export function whileLagging(desired: DesiredSet, { decisions }: Decided, newest: Revision | undefined): Completed {
-  const isRestored = ({ key, manifest }: RevisionObject): boolean => {
-    const { version } = decisions.of(addonOf(manifest));
-    return (
-      version.kind === "revision" &&
-      version.revision !== newest &&
-      version.revision.contents.some((each) => each.key === key)
-    );
+/**
+ * The keys of the desired objects that are only a stored revision's copies of leaving objects. They have not returned.
+ *
+ * `lagging` is the newest revision, if this leader's files are outdated. A pinned add-on then keeps those of its copies too
+ * that its own revision lacks.
+ */
+export function leavingCopies(desired: DesiredSet, { decisions }: Decided, lagging: Revision | undefined): string[] {
+  const active = [...decisions.all.values()].flatMap(({ version }) =>
+    version.kind === "revision" ? version.revision : [],
+  );
+  const revisions = new Set(lagging === undefined ? active : [lagging, ...active]);
+  const isCopyFrom = (revision: Revision, { key, manifest }: RevisionObject): boolean => {
+    const [addon, own] = [addonOf(manifest), desired.objects.get(key)];
+    const { version } = decisions.of(addon);
+    if (version.kind !== "revision" || own === undefined || addonOf(own.manifest) !== addon) return false;
+    const stored = version.revision.contents.find((each) => each.key === key);
+    return stored === undefined ? revision === lagging : stored.isLeaving === true;
   };
-  const leaving = newest?.contents.filter((each) => each.isLeaving && !isRestored(each));
-  return { objects: objectsOf(desired), lacking: [], unpruned: new Set(leaving?.map(({ key }) => key)) };
+  return [...revisions].flatMap((revision) =>
+    revision.contents.flatMap((each) => (each.isLeaving && isCopyFrom(revision, each) ? each.key : [])),
+  );
 }
 
 /**

@@ -10,11 +10,11 @@ import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { activeRender, type Decided } from "../versions/desired.ts";
-import { addonsLacking, type Missing, whileLagging, withHidden, withLeaving } from "./hidden-objects.ts";
+import { addonsLacking, leavingCopies, type Missing, withHidden, withLeaving } from "./hidden-objects.ts";
 import type { Retention } from "./retention.ts";
 import { describeVersions } from "./revision-details.ts";
 import { type SourcePorts, sourceBesideRevisions } from "./revision-source.ts";
-import { type SetDigests, sourceOf } from "./set-digests.ts";
+import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
 import { stuckObjectsOf } from "./stuck-objects.ts";
 import { hasMovedObjects, isTakingOver, replacedRenders } from "./unrecorded-changes.ts";
 import type { UnrecordedVersions } from "./unrecorded-versions.ts";
@@ -252,15 +252,18 @@ export class RevisionRecorder {
     const { hidden } = missing;
     const keys = [...hidden].sort().join(" ");
     if (keys === before && !this.#hasBeenApplied()) return;
+    // If this node's files are outdated, it applies a stored revision instead. That revision is already complete, so there
+    // is no need to add the objects that are missing because of errors in the source.
     const isLagging = decided.decisions.of().stage === "lagging";
     const context = { ...this.#ports, found: this.#hiddenObjects, signal };
     const isHidden = ({ key }: RevisionObject): boolean => hidden.has(key);
     // Ask the engine before any request. Afterwards, it may be applying the next desired set.
     let stuck = stuckObjectsOf(engine, this.#hiddenObjects.filter(isHidden));
     const { lag } = this.#ports.lag;
-    const { objects, lacking, unpruned } = isLagging
-      ? whileLagging(desired, decided, lag?.revision)
+    const { objects, lacking, removed } = isLagging
+      ? { objects: objectsOf(desired), lacking: [], removed: [] }
       : await withHidden(desired, missing, context);
+    const unpruned = new Set([...removed, ...leavingCopies(desired, decided, isLagging ? lag?.revision : undefined)]);
     this.#hiddenObjects = objects.filter(isHidden);
     if (hidden.size > 0 && engine.desired === desired) stuck = stuckObjectsOf(engine, this.#hiddenObjects);
     const incomplete = isLagging ? lag?.revision?.incomplete : addonsLacking(lacking, decided, this.#ports);
