@@ -1,7 +1,7 @@
 // Follows one add-on through the stored revisions, including renames.
 import { addedSince } from "../../controllers/addon/index.ts";
 import { isLongRunning } from "../../engine/index.ts";
-import { KeelsonError } from "../../errors/index.ts";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import {
   type AddonChange,
   type AddonChanges,
@@ -194,8 +194,15 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const place = `revision ${revision}`;
   // Read this before the revisions. If a revision is stored in between, that revision has the added objects.
   const unrecorded = await readUnrecorded(ports);
-  const since = (await storeOf(ports).list(ports.signal)).filter((each) => each.revision >= revision);
-  const { stored } = await readLineage(ports, since, { text, place });
+  const revisions = await storeOf(ports).list(ports.signal);
+  const since = revisions.filter((each) => each.revision >= revision);
+  const { stored } = await readLineage(ports, since, { text, place }).catch(async (error: unknown) => {
+    // The add-on may have had this name only in earlier revisions.
+    const whole =
+      isKeelsonError(error, "NotFound") && (await readLineage(ports, revisions, { text }).catch(ifUnreadable));
+    if (!whole) throw error;
+    return readLineage(ports, since, { text: whole.addon, place });
+  });
   const [target, newest] = [stored[0], stored.at(-1)];
   const known = target === undefined ? [] : [...addonsOf(target.all)];
   const addon = requireAddon(target?.members.size ? target.name : text, known, place);
