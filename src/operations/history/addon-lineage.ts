@@ -180,8 +180,8 @@ export interface RollbackScope {
   /** The other names that the add-on has had since the target revision. */
   readonly aliases: readonly string[];
   /**
-   * The keys of the add-on's objects in the target revision or the newest revision, and of those added since. Objects that
-   * have moved from or to another add-on are excluded.
+   * The keys of the add-on's objects in the target revision or the newest revision, of those added since, and of those that
+   * its current pin covers. Objects that have moved from or to another add-on are excluded.
    */
   readonly objects: readonly string[];
 }
@@ -210,9 +210,9 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
     const message = `${addon} was not installed yet in ${place}, so a rollback would uninstall it: name a revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message, { object: place });
   }
-  const names = namesIn(stored);
+  const [names, { pins = [], setPin }] = [namesIn(stored), await controlOf(ports)];
   // A pin is stored under the name in its revision, and would replace that of the add-on which has this name now.
-  if (!names.includes(addon) && (await controlOf(ports)).pins?.some((pin) => pin.addon === addon)) {
+  if (!names.includes(addon) && pins.some((pin) => pin.addon === addon)) {
     const message = `${text} was named ${addon} in ${place}, and the add-on that has this name now is rolled back: revert the files of ${text}, or run keelson resume ${addon} first`;
     throw new KeelsonError("Refused", message, { object: place });
   }
@@ -232,9 +232,13 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const added = addedSince(newest?.summary.revision, unrecorded).flatMap(([name, key]) =>
     name === newest?.name && !newest.all.has(key) ? key : [],
   );
-  // A leaving object was removed by an edit, so its prune goes on waiting for that edit.
-  const current = [...(newest?.members ?? [])].flatMap(([key, { isLeaving }]) => (isLeaving ? [] : key));
-  const undone = [...current, ...added].filter(
+  // A leaving object was removed by an edit, so its prune goes on waiting for that edit. A pinned set has restored it instead.
+  const current = [...(newest?.members ?? [])].flatMap(([key, { isLeaving }]) => (isLeaving && !setPin ? [] : key));
+  // The pin that this one replaces also covers the objects that it has deleted, and the leaving ones that it has restored.
+  const covered = pins
+    .flatMap((pin) => (names.includes(pin.addon ?? "") ? (pin.objects ?? []) : []))
+    .filter((key) => newest === undefined || !isOfOther(key, newest));
+  const undone = [...current, ...added, ...covered].filter(
     (key) => !originsOf(key).some((each) => each !== undefined && isOfOther(key, each)),
   );
   const aliases = names.filter((name) => name !== addon);

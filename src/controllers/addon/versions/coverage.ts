@@ -238,14 +238,9 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const [name, pinned] = [addonOf(each.manifest), aliases.get(addonOf(each.manifest))];
     return pinned !== undefined && isListedBy(decisions.of(pinned).version, each, objects) ? pinned : name;
   };
-  const offeredBy = (revision: Revision): readonly Declared[] => {
-    // One listed object identifies the add-on. The pin does not list those that an earlier rollback has deleted.
-    const renamed = revision.contents.filter((each) => ownerOf(each) !== addonOf(each.manifest));
-    const owners = new Map(renamed.map((each) => [addonOf(each.manifest), ownerOf(each)]));
-    const addonIn = ({ manifest }: Declared): string => owners.get(addonOf(manifest)) ?? addonOf(manifest);
-    return revision.contents.filter((each) => revisionOf(addonIn(each), each) === revision);
-  };
-  const offered = [...revisions].toSorted((a, b) => a.revision - b.revision).flatMap(offeredBy);
+  const offered = [...revisions]
+    .toSorted((a, b) => a.revision - b.revision)
+    .flatMap((revision) => revision.contents.filter((each) => revisionOf(ownerOf(each), each) === revision));
   const stored = revisions.size === 1 ? offered : onePerObject(offered, decisions, objects);
   const [restored, running] = [byKey(stored, objects), lastApplied(objects)];
   const contents = new Map([...revisions].map((revision) => [revision, byKey(revision.contents, objects)]));

@@ -1,10 +1,13 @@
+// How `keelson rollback` treats the copies that revisions keep of objects whose prune waits.
 import { expect, it, onTestFinished } from "vitest";
 import { startApiServer } from "../../apiserver/index.ts";
 import { systemClock } from "../../async/index.ts";
 import { RevisionStore, setDigest } from "../../history/index.ts";
 import { createPlainClient } from "../../kube/index.ts";
 import { digestOf, refKey, refOf } from "../../object/index.ts";
+import { readRollbackScope } from "./addon-lineage.ts";
 import { findPreviousRevision } from "./previous-revision.ts";
+import { requestRollback } from "./rollback.ts";
 
 /** `db/a=2` is version 2 of the ConfigMap a in the folder db. A trailing `!` means that it waits for its prune. */
 function objectsIn(text: string) {
@@ -15,6 +18,23 @@ function objectsIn(text: string) {
     const manifest = { ...ref, apiVersion: "v1", labels: {}, annotations: {}, warnings: [], body, digest, origin };
     return { key: refKey(ref), ref, mode: "Reconcile" as const, manifest, isUnpruned: mark === "!" };
   });
+}
+
+/** Starts an API server that has these revisions. */
+async function portsWith(history: readonly string[]) {
+  const [server, { signal }] = [await startApiServer(), new AbortController()];
+  const client = createPlainClient({ server: server.url, namespace: "default", origin: "test", clock: systemClock });
+  onTestFinished(async () => {
+    client.close();
+    await server.close();
+  });
+  const store = new RevisionStore({ client, set: "", namespace: "kube-system" });
+  for (const objects of history.map(objectsIn)) {
+    const unpruned = new Set(objects.flatMap(({ key, isUnpruned }) => (isUnpruned ? key : [])));
+    const digest = setDigest(objects);
+    await store.record({ objects, unpruned, digest, cause: () => "edit", now: 0, instance: "cp-1", failed: 0 }, signal);
+  }
+  return { client, set: "", revisionNamespace: "kube-system", signal };
 }
 
 it.each([
@@ -29,18 +49,15 @@ it.each([
     target: 3,
   },
 ])("$name", async ({ history, target }) => {
-  const [server, { signal }] = [await startApiServer(), new AbortController()];
-  const client = createPlainClient({ server: server.url, namespace: "default", origin: "test", clock: systemClock });
-  onTestFinished(async () => {
-    client.close();
-    await server.close();
-  });
-  const store = new RevisionStore({ client, set: "", namespace: "kube-system" });
-  for (const objects of history.map(objectsIn)) {
-    const unpruned = new Set(objects.flatMap(({ key, isUnpruned }) => (isUnpruned ? key : [])));
-    const digest = setDigest(objects);
-    await store.record({ objects, unpruned, digest, cause: () => "edit", now: 0, instance: "cp-1", failed: 0 }, signal);
-  }
+  expect(await findPreviousRevision(await portsWith(history), "db/")).toBe(target);
+});
 
-  expect(await findPreviousRevision({ client, set: "", revisionNamespace: "kube-system", signal }, "db/")).toBe(target);
+it("covers a leaving object only after an earlier rollback has restored it", async () => {
+  const ports = await portsWith(["db/a=1", "db/a=1 db/x=1", "db/a=2 db/x=1!"]);
+  const covered = async () => (await readRollbackScope(ports, "db/", 1)).objects;
+  expect(await covered()).toEqual(["ConfigMap/default/a"]);
+
+  await requestRollback(ports, { addon: "db/", revision: 3, by: "admin", now: 0 });
+
+  expect(await covered()).toEqual(["ConfigMap/default/a", "ConfigMap/default/x"]);
 });
