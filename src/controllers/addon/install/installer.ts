@@ -3,17 +3,11 @@ import { Backoff, type BackoffOptions, linkedController } from "../../../async/i
 import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { PackageRecord, Render } from "../../../history/index.ts";
 import type { Term } from "../../../runtime/index.ts";
+import type { RecordPorts } from "./change-context.ts";
 import { takeRelease } from "./helm-release.ts";
 import { advanceHooks, forget } from "./hook-steps.ts";
 import { withHistory } from "./kept-versions.ts";
-import {
-  type RecordPorts,
-  refreshedRecord,
-  renderedRecord,
-  returnedRecord,
-  syncedRecord,
-  verifiedRecord,
-} from "./next-record.ts";
+import { refreshedRecord, renderedRecord, syncedRecord, verifiedRecord } from "./next-record.ts";
 import {
   folderStep,
   isBackingOff,
@@ -27,6 +21,7 @@ import {
 import { describeHook, type PackageState } from "./package-view.ts";
 import { keepingAlias, needsMasking } from "./record-sync.ts";
 import { isRemoval, latestOf, newRun, uninstalled } from "./records.ts";
+import { returnedRecord } from "./returned-record.ts";
 
 /** The dependencies of an {@link Installer}. */
 export interface InstallerPorts extends RecordPorts {
