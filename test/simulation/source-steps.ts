@@ -120,23 +120,54 @@ async function editHookAndRollBack(simulation: Simulation, addon: Addon): Promis
   beliefs.commanded("rollback", addon.id);
 }
 
+/** The add-on's generated passwords in both clusters. */
+function passwordsOf({ worlds }: Simulation, { id }: Addon): (string | undefined)[] {
+  return worlds.flatMap(({ cluster }) =>
+    ["generated", "token"].map((name) => cluster.effects.live(`Secret/${id}-${name}`)?.data.password),
+  );
+}
+
+/**
+ * Tries more upgrades than Keelson keeps renders for, and then reverts the files. The API server rejects each new Deployment,
+ * so the first version still runs, and the revert must not count as an upgrade.
+ */
+async function rejectManyAndRevert(simulation: Simulation, addon: Addon, step: Step): Promise<void> {
+  const { source, beliefs } = simulation;
+  const { id } = addon;
+  const [{ release, isRemoved, hasTypo }, stamp] = [source.addons[id]!, stampOf(source, id)];
+  if (simulation.running(addon) !== stamp || release.flaw || isRemoved || hasTypo || beliefs.isHeld(id)) return;
+  const before = passwordsOf(simulation, addon);
+  for (let count = 0; count < 6; count += 1) {
+    await edit(simulation, addon, { ...step, how: "invalid" });
+    await simulation.settle(5_000);
+  }
+  await change(simulation, source, addon);
+  await simulation.settle();
+  const hooks = simulation.worlds
+    .flatMap((world) => simulation.effectsIn(world))
+    .filter((effect) => effect.key === `Job/${id}-migrate` && effect.stamp === stamp && effect.what === "started");
+  simulation.require(
+    hooks.length === 0,
+    "Undo/return",
+    `${id} returned to ${stamp}, which runs, but repeated its hook`,
+  );
+  const isSame = passwordsOf(simulation, addon).every((each, at) => each === before[at]);
+  simulation.require(isSame, "Undo/return", `${id} returned to ${stamp}, which runs, but has another password`);
+}
+
 /**
  * Removes or restores an add-on. An uninstall keeps the add-on's volume and its generated passwords, so the passwords must
  * be unchanged if the same version is restored.
  */
 const removeOrRestore: StepKind["play"] = async (simulation, addon, step) => {
   const { id } = addon;
-  const passwords = (): (string | undefined)[] =>
-    simulation.worlds.flatMap(({ cluster }) =>
-      ["generated", "token"].map((name) => cluster.effects.live(`Secret/${id}-${name}`)?.data.password),
-    );
   const last = simulation.calm.cluster.effects.all.findLast(({ key }) => key === `Deployment/${id}`);
   const isKept = last?.what === "deleted" && last.stamp === stampOf(simulation.source, id);
-  const before = passwords();
+  const before = passwordsOf(simulation, addon);
   await toggle("isRemoved")(simulation, addon, step);
   if (!isKept || simulation.source.owners.claim !== id) return;
   await simulation.settle();
-  const isSame = passwords().every((each, at) => each === (before[at] ?? each));
+  const isSame = passwordsOf(simulation, addon).every((each, at) => each === (before[at] ?? each));
   simulation.require(isSame, "Truth/password", `${id} has returned to its volume with another password`);
 };
 
@@ -237,6 +268,11 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
         await simulation.settle(5_000);
       }
     },
+  },
+  "many-rejected-edits": {
+    weight: 1,
+    fits: (addon) => addon.kind === "chart" && addon.after === undefined && !has(addon, "auto-rollback"),
+    play: rejectManyAndRevert,
   },
   undo: { weight: 7, play: undo },
   revert: {

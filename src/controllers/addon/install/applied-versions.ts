@@ -164,7 +164,8 @@ export async function compareInput(
   return (await compareWith(running, found, context)) === "other" ? "other" : "same-files";
 }
 
-async function compareWith(
+/** Like {@link compareInput}, for the files that one revision records. */
+export async function compareWith(
   { inputs, source }: RevisionSummary,
   found: AliasedPackage,
   context: RevisionInputPorts & { readonly signal: AbortSignal },

@@ -1,5 +1,6 @@
 // Recognizes files that were reverted to a version of a package that still runs. Such a change is not an upgrade.
 import { randomUUID } from "node:crypto";
+import { isKeelsonError } from "../../../errors/index.ts";
 import {
   ifUnreadable,
   type PackageRecord,
@@ -7,11 +8,20 @@ import {
   type Revision,
   type RevisionSummary,
 } from "../../../history/index.ts";
-import { compareInput, displacedRevision, existedSince, recordedDigests, stillRuns } from "./applied-versions.ts";
+import type { Term } from "../../../runtime/index.ts";
+import {
+  compareInput,
+  compareWith,
+  displacedRevision,
+  existedSince,
+  type RevisionInputPorts,
+  recordedDigests,
+  stillRuns,
+} from "./applied-versions.ts";
 import type { ChangeContext } from "./change-context.ts";
-import { continuingNext, continuingWith, isSameRender } from "./kept-versions.ts";
+import { chartObjectsIn, continuingNext, continuingWith, isSameRender } from "./kept-versions.ts";
 import { isRefreshed, returnedTo, returnsToChosen } from "./next-step.ts";
-import { type AliasedPackage, synced } from "./record-sync.ts";
+import { type AliasedPackage, detailsOf, synced } from "./record-sync.ts";
 import { withRender } from "./records.ts";
 
 /**
@@ -23,8 +33,8 @@ export async function returnedRecord(
   found: AliasedPackage,
   { ports, term }: ChangeContext,
 ): Promise<PackageRecord | undefined> {
-  const [situation, { store }] = [ports.situation(), ports];
-  const [{ running }, context] = [situation, { ...ports, ...term }];
+  const situation = ports.situation();
+  const { running } = situation;
   // If the files match the render that a user has rolled back to, switch to that render before handling a pending
   // `keelson refresh`. In the other order, the switch would discard the refreshed render.
   if (!returnsToChosen(record, situation)) {
@@ -33,6 +43,23 @@ export async function returnedRecord(
     if (continued !== undefined) return continued;
   }
   if (found.descriptor.spec.chart === undefined) return undefined;
+  const render = await returnedRender(found, record, { ports, term });
+  if (render === undefined) return undefined;
+  // If the package was uninstalled and then brought back by a rollback, run its install hooks again: the rollback restored
+  // the package's objects, but not what those hooks had set up. `record.isInstalled` is also false for a package that was
+  // only orphaned. `existedSince` recognizes that case, because orphaned objects were never deleted.
+  const isInstalled = running === undefined || record.isInstalled || (await existedSince(running, render, term));
+  return (isInstalled ? continuingWith : withRender)(record, render, randomUUID());
+}
+
+/** The render of the current files, if the cluster runs it. It is rebuilt from a revision if the record no longer has it. */
+async function returnedRender(
+  found: AliasedPackage,
+  record: PackageRecord,
+  { ports, term }: Pick<ChangeContext, "ports" | "term">,
+): Promise<Render | undefined> {
+  const situation = ports.situation();
+  const [{ running }, context] = [situation, { ...ports, ...term }];
   // Use the revision's render id to identify the running render. Revisions from earlier Keelson releases have no such id.
   // Without an id, check the live objects to find out whether the earlier render still runs.
   const isNamed = running?.renders?.[record.name] !== undefined;
@@ -40,16 +67,45 @@ export async function returnedRecord(
   const returned = isNamed ? returnedTo(record, situation) : matching?.at(-1);
   const displaced = isNamed && returned === undefined ? await displacedRevision(record, found, context) : undefined;
   const earlier = displaced ? matching?.findLast(({ id }) => id === displaced.renders?.[record.name]) : returned;
-  const stored = earlier && synced(await store.open(earlier, term.signal), found);
-  const kept = stored && (isNamed || (await isRunning(stored, record, { ports, term }))) ? stored : undefined;
-  if (running === undefined) return kept && continuingWith(record, kept, randomUUID());
-  const render = kept ?? (await rebuiltRender(found, { record, running, displaced }, { ports, term }));
-  if (render === undefined) return undefined;
-  // If the package was uninstalled and then brought back by a rollback, run its install hooks again: the rollback restored
-  // the package's objects, but not what those hooks had set up. `record.isInstalled` is also false for a package that was
-  // only orphaned. `existedSince` recognizes that case, because orphaned objects were never deleted.
-  const isInstalled = record.isInstalled || (await existedSince(running, render, term));
-  return (isInstalled ? continuingWith : withRender)(record, render, randomUUID());
+  const stored = earlier && synced(await ports.store.open(earlier, term.signal), found);
+  if (stored !== undefined && (isNamed || (await isRunning(stored, record, { ports, term })))) return stored;
+  if (running !== undefined) return rebuiltRender(found, { record, running, displaced }, { ports, term });
+  return stored === undefined ? lostRender(found, record, { ports, term }) : undefined;
+}
+
+/**
+ * Rebuilds a render that still runs, but that the record no longer has. That happens after many rejected upgrades, or if an
+ * earlier Keelson release has led, because it deletes earlier renders.
+ */
+async function lostRender(
+  found: AliasedPackage,
+  record: PackageRecord,
+  { ports, term }: Pick<ChangeContext, "ports" | "term">,
+): Promise<Render | undefined> {
+  const context = { ...ports, ...term };
+  const revision = record.active && (await lastRevisionOf(found, context));
+  if (revision === undefined) return undefined;
+  const [objects, id] = [chartObjectsIn(revision, found.name), revision.renders?.[found.name]];
+  if (!(await isRunning({ ...detailsOf(found), id, objects, hooks: [] }, record, { ports, term }))) return undefined;
+  // Without `inputs`, the revision's objects may come from other files than the ones that it records.
+  const input = revision.inputs?.[found.name] === undefined ? "same-files" : "same";
+  return (await ports.programs()).fromRevision(revision, found, context, input);
+}
+
+/** The newest revision that may record the package's current files and values. */
+async function lastRevisionOf(
+  found: AliasedPackage,
+  context: RevisionInputPorts & Term,
+): Promise<Revision | undefined> {
+  const { revisions, signal } = context;
+  try {
+    for (const each of (await revisions?.list(signal))?.toReversed() ?? [])
+      if (!each.isImported && (await compareWith(each, found, context)) !== "other")
+        return await revisions?.load(each.revision, signal);
+  } catch (error) {
+    if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
+  }
+  return undefined;
 }
 
 /** What a render can be rebuilt from. */
