@@ -106,7 +106,10 @@ async function savePlan(world: World, machine: Machine): Promise<{ path: string;
   return code <= 1 ? { path, plan: JSON.parse(out) } : undefined;
 }
 
-function isRevert({ sources, published, source }: Simulation): boolean {
+function isRevert({ sources, published, source, addons, disturbed }: Simulation): boolean {
+  // An override of values is removed with its add-on. The files then match a revision from before the values moved there.
+  const leaves = ({ id }: Addon) => source.addons[id]!.isRemoved && !sources.at(-2)?.addons[id]?.isRemoved;
+  if (addons.some((each) => leaves(each) && disturbed.layoutOf(each).values === "overridden")) return true;
   const earlier = [...sources.slice(0, -1), ...[...published].filter((each) => each !== source)];
   // A revision keeps the objects that a typo hides, so files with a typo can match a revision from before the typo. So can
   // files that lack an add-on, if the overrides are those of that revision.
