@@ -58,7 +58,7 @@ export async function withHidden(
     if (age === 0) for (const key of createdOnce(members, { desired, hidden, faulty })) lacking.add(key);
     const dropped = [...lacking].filter((key) => age > 0 && members.has(key) && !recent.has(key));
     for (const key of dropped.filter((each) => pending.has(each))) lacking.delete(key);
-    removed.push(...dropped, ...[...lacking].filter((key) => members.get(key)?.isLeaving));
+    removed.push(...(age === 0 ? [...lacking].filter((key) => members.get(key)?.isLeaving) : dropped));
     if ([...lacking].some((key) => members.has(key))) {
       const copied = (await store.load(revision, signal)).contents.filter(({ key }) => lacking.delete(key));
       const renamed = renamedAddons(members, placed);
@@ -83,11 +83,12 @@ export function leavingCopies(desired: DesiredSet, { decisions }: Decided, laggi
     version.kind === "revision" ? version.revision : [],
   );
   const revisions = new Set(lagging === undefined ? active : [lagging, ...active]);
+  const contents = new Map([...revisions].map((each) => [each, new Map(each.contents.map((own) => [own.key, own]))]));
   const isCopyFrom = (revision: Revision, { key, manifest }: RevisionObject): boolean => {
     const [addon, own] = [addonOf(manifest), desired.objects.get(key)];
     const { version } = decisions.of(addon);
     if (version.kind !== "revision" || own === undefined || addonOf(own.manifest) !== addon) return false;
-    const stored = version.revision.contents.find((each) => each.key === key);
+    const stored = contents.get(version.revision)?.get(key);
     return stored === undefined ? revision === lagging : stored.isLeaving === true;
   };
   return [...revisions].flatMap((revision) =>
