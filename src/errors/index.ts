@@ -14,6 +14,7 @@
 
 export { assertNever } from "./assert-never.ts";
 export {
+  ifForbidden,
   isAborted,
   isKeelsonError,
   KeelsonError,

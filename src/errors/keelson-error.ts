@@ -57,3 +57,8 @@ export function isAborted(error: unknown): boolean {
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+/** A `catch` handler for a request that the user need not be allowed to make. */
+export function ifForbidden(error: unknown): undefined {
+  if (!isKeelsonError(error, "Forbidden")) throw error;
+}

@@ -1,7 +1,7 @@
 // Follows one add-on through the stored revisions, including renames.
 import { addedSince } from "../../controllers/addon/index.ts";
 import { isLongRunning } from "../../engine/index.ts";
-import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
+import { ifForbidden, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import {
   type AddonChange,
   type AddonChanges,
@@ -210,7 +210,7 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
     const message = `${addon} was not installed yet in ${place}, so a rollback would uninstall it: name a revision from keelson history ${addon}`;
     throw new KeelsonError("Refused", message, { object: place });
   }
-  const [names, { pins = [], setPin }] = [namesIn(stored), await controlOf(ports)];
+  const [names, { pins = [], setPin }] = [namesIn(stored), (await controlOf(ports).catch(ifForbidden)) ?? {}];
   // A pin is stored under the name in its revision, and would replace that of the add-on which has this name now.
   if (!names.includes(addon) && pins.some((pin) => pin.addon === addon)) {
     const message = `${text} was named ${addon} in ${place}, and the add-on that has this name now is rolled back: revert the files of ${text}, or run keelson resume ${addon} first`;

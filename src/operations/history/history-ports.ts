@@ -1,7 +1,7 @@
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { namesOf, parseControl, readOwn, type Unrecorded, unrecordedOf } from "../../controllers/addon/index.ts";
-import { isKeelsonError } from "../../errors/index.ts";
+import { ifForbidden } from "../../errors/index.ts";
 import { RevisionStore } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
@@ -44,10 +44,7 @@ export async function controlOf({ client, set, signal }: HistoryPorts): Promise<
 
 /** What has been applied but not stored as a revision. Undefined if there is nothing, or the user may not read the status. */
 export async function readUnrecorded({ client, set, signal }: HistoryPorts): Promise<Unrecorded | undefined> {
-  const status = await readOwn(client, namesOf(set).statusConfigMap, signal).catch((error: unknown): undefined => {
-    if (!isKeelsonError(error, "Forbidden")) throw error;
-  });
-  return unrecordedOf(status);
+  return unrecordedOf(await readOwn(client, namesOf(set).statusConfigMap, signal).catch(ifForbidden));
 }
 
 /** The set's revisions. */

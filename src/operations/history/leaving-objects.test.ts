@@ -1,7 +1,8 @@
 // How `keelson rollback` treats the copies that revisions keep of objects whose prune waits.
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { startApiServer } from "../../apiserver/index.ts";
 import { systemClock } from "../../async/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
 import { RevisionStore, setDigest } from "../../history/index.ts";
 import { createPlainClient } from "../../kube/index.ts";
 import { digestOf, refKey, refOf } from "../../object/index.ts";
@@ -60,4 +61,14 @@ it("covers a leaving object only after an earlier rollback has restored it", asy
   await requestRollback(ports, { addon: "db/", revision: 3, by: "admin", now: 0 });
 
   expect(await covered()).toEqual(["ConfigMap/default/a", "ConfigMap/default/x"]);
+});
+
+it("finds the objects for a preview without permission to read ConfigMaps", async () => {
+  const ports = await portsWith(["db/a=1", "db/a=2 db/x=1"]);
+  const get = ports.client.get.bind(ports.client);
+  vi.spyOn(ports.client, "get").mockImplementation((resource, ...rest) =>
+    resource.kind === "ConfigMap" ? Promise.reject(new KeelsonError("Forbidden", "no")) : get(resource, ...rest),
+  );
+
+  expect((await readRollbackScope(ports, "db/", 1)).objects).toEqual(["ConfigMap/default/a", "ConfigMap/default/x"]);
 });

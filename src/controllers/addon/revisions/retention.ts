@@ -1,5 +1,5 @@
 import type { Engine } from "../../../engine/index.ts";
-import { isKeelsonError } from "../../../errors/index.ts";
+import { ifForbidden, isKeelsonError } from "../../../errors/index.ts";
 import {
   addonsInRevisions,
   addonsOf,
@@ -53,6 +53,7 @@ export class Retention {
     const oldest = oldestListed(all, limit);
     const old = all.filter(({ revision }) => revision < oldest);
     if (old.length === 0) return;
+    // Permission for the nodes ConfigMap is needed only if a daemon runs on the nodes.
     const nodes = await readOwn(client, names.nodesConfigMap, signal).catch(ifForbidden);
     // Record the directory digests of all revisions, not only of those about to be deleted. The next leader may run the
     // previous Keelson release. That release deletes a revision without recording the digest, even if a node still has that
@@ -126,11 +127,6 @@ function renamesBeforeReuse(history: readonly RevisionChanges[], kept: ReadonlyS
 
 function directoryOf(summary: RevisionSummary): string {
   return (summary.source ?? summary).digest;
-}
-
-/** Ignores Forbidden, because permission for the nodes ConfigMap is needed only if a daemon runs on the nodes. */
-function ifForbidden(error: unknown): undefined {
-  if (!isKeelsonError(error, "Forbidden")) throw error;
 }
 
 function ifDamaged(error: unknown): Members {
