@@ -68,40 +68,49 @@ async function returnedRender(
   const displaced = isNamed && returned === undefined ? await displacedRevision(record, found, context) : undefined;
   const earlier = displaced ? matching?.findLast(({ id }) => id === displaced.renders?.[record.name]) : returned;
   const stored = earlier && synced(await ports.store.open(earlier, term.signal), found);
+  const lost = running === undefined ? await lostRender(found, { record, stored }, { ports, term }) : undefined;
+  if (lost !== undefined) return lost;
   if (stored !== undefined && (isNamed || (await isRunning(stored, record, { ports, term })))) return stored;
-  if (running !== undefined) return rebuiltRender(found, { record, running, displaced }, { ports, term });
-  return stored === undefined ? lostRender(found, record, { ports, term }) : undefined;
+  return running && rebuiltRender(found, { record, running, displaced }, { ports, term });
 }
 
 /**
  * Rebuilds a render that still runs, but that the record no longer has. That happens after many rejected upgrades, or if an
  * earlier Keelson release has led, because it deletes earlier renders.
+ *
+ * `stored` is a render of the same files that the record still has. It may have other generated values than the one that ran.
  */
 async function lostRender(
   found: AliasedPackage,
-  record: PackageRecord,
+  { record, stored }: { readonly record: PackageRecord; readonly stored: Render | undefined },
   { ports, term }: Pick<ChangeContext, "ports" | "term">,
 ): Promise<Render | undefined> {
   const context = { ...ports, ...term };
-  const revision = record.active && (await lastRevisionOf(found, context));
-  if (revision === undefined) return undefined;
+  const last = record.active && (await lastRevisionOf(found, context));
+  if (last === undefined) return undefined;
+  const { revision, newer } = last;
   const [objects, id] = [chartObjectsIn(revision, found.name), revision.renders?.[found.name]];
-  if (!(await isRunning({ ...detailsOf(found), id, objects, hooks: [] }, record, { ports, term }))) return undefined;
+  if (stored !== undefined && (id === undefined || id === stored.id)) return undefined;
+  const earlier = record.earlier?.filter((each) => newer.some(({ renders }) => renders?.[found.name] === each.id));
+  const render = { ...detailsOf(found), id, objects, hooks: [] };
+  if (!(await isRunning(render, { ...record, earlier }, { ports, term }))) return undefined;
   // Without `inputs`, the revision's objects may come from other files than the ones that it records.
   const input = revision.inputs?.[found.name] === undefined ? "same-files" : "same";
   return (await ports.programs()).fromRevision(revision, found, context, input);
 }
 
-/** The newest revision that may record the package's current files and values. */
+/** The newest revision that may record the package's current files and values, and the revisions after it. */
 async function lastRevisionOf(
   found: AliasedPackage,
   context: RevisionInputPorts & Term,
-): Promise<Revision | undefined> {
+): Promise<{ readonly revision: Revision; readonly newer: readonly RevisionSummary[] } | undefined> {
   const { revisions, signal } = context;
+  if (revisions === undefined) return undefined;
   try {
-    for (const each of (await revisions?.list(signal))?.toReversed() ?? [])
+    const all = (await revisions.list(signal)).toReversed();
+    for (const [at, each] of all.entries())
       if (!each.isImported && (await compareWith(each, found, context)) !== "other")
-        return await revisions?.load(each.revision, signal);
+        return { revision: await revisions.load(each.revision, signal), newer: all.slice(0, at) };
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
   }
