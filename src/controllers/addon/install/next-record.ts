@@ -5,7 +5,7 @@ import { type PackageRecord, type Render, SECRETS } from "../../../history/index
 import { parseRefKey } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
-import { isContradicted, renderOfLivePasswords, withLiveHookSecrets } from "./applied-versions.ts";
+import { isContradicted, withLiveHookSecrets } from "./applied-versions.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { unlessGone } from "./hook-objects.ts";
 import { isSameRender } from "./kept-versions.ts";
@@ -13,7 +13,7 @@ import { hasLostNamespace, isRefreshed, type Situation } from "./next-step.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import { type AliasedPackage, detailsOf, needsMasking, synced } from "./record-sync.ts";
 import { latestOf, withRender } from "./records.ts";
-import { earlierOf, movedBack, returnedRecord, returnedToAdopted } from "./returned-record.ts";
+import { earlierOf, movedBack, renderOfLeftovers, returnedRecord, returnedToAdopted } from "./returned-record.ts";
 import { locate, mapInParallel } from "./take-over-managers.ts";
 
 /** How long a `keelson adopt` request stays valid. A prune confirmation is valid for the same time. */
@@ -67,8 +67,7 @@ async function reinstalledRecord(
   const { ports, term, isPlan } = context;
   const { programs, overridden, situation } = ports;
   const { refresh = before.refreshed } = situation().requests;
-  const renders = [before.active ?? [], (await earlierOf(before, context)).toReversed()].flat();
-  const active = (await renderOfLivePasswords(before, renders, { ...term, overridden })) ?? before.active;
+  const active = (await renderOfLeftovers(before, found, context)) ?? before.active;
   const record = {
     ...before,
     active,

@@ -16,6 +16,7 @@ import {
   existedSince,
   type RevisionInputPorts,
   recordedDigests,
+  renderOfLivePasswords,
   stillRuns,
 } from "./applied-versions.ts";
 import type { ChangeContext } from "./change-context.ts";
@@ -85,18 +86,44 @@ async function lostRender(
   { record, stored }: { readonly record: PackageRecord; readonly stored: Render | undefined },
   { ports, term }: Pick<ChangeContext, "ports" | "term">,
 ): Promise<Render | undefined> {
-  const context = { ...ports, ...term };
-  const last = record.active && (await lastRevisionOf(found, context));
+  const last = record.active && (await lastRevisionOf(found, { ...ports, ...term }));
   if (last === undefined) return undefined;
   const { revision, newer } = last;
   const [objects, id] = [chartObjectsIn(revision, found.name), revision.renders?.[found.name]];
   if (stored !== undefined && (id === undefined || id === stored.id)) return undefined;
   const earlier = record.earlier?.filter((each) => newer.some(({ renders }) => renders?.[found.name] === each.id));
   const render = { ...detailsOf(found), id, objects, hooks: [] };
-  if (!(await isRunning(render, { ...record, earlier }, { ports, term }))) return undefined;
+  const runs = await isRunning(render, { ...record, earlier }, { ports, term });
+  return runs ? rebuiltFrom(revision, found, { ports, term }) : undefined;
+}
+
+/**
+ * Finds the render whose generated passwords an uninstall has left in the cluster. If the record has none, tries the newest
+ * revision of the current files: a rollback to it may have preceded the uninstall.
+ */
+export async function renderOfLeftovers(
+  record: PackageRecord,
+  found: AliasedPackage,
+  { ports, term }: Pick<ChangeContext, "ports" | "term">,
+): Promise<Render | undefined> {
+  const context = { ...ports, ...term };
+  const renders = [record.active ?? [], (await earlierOf(record, { ports, term })).toReversed()].flat();
+  const stored = await renderOfLivePasswords(record, renders, context);
+  if (stored !== undefined || record.active === undefined || found.descriptor.spec.chart === undefined) return stored;
+  const last = await lastRevisionOf(found, context);
+  const rebuilt = last && (await rebuiltFrom(last.revision, found, { ports, term }));
+  return rebuilt && renderOfLivePasswords(record, [rebuilt], context);
+}
+
+/** Rebuilds the render of a revision that {@link lastRevisionOf} has found. */
+async function rebuiltFrom(
+  revision: Revision,
+  found: AliasedPackage,
+  { ports, term }: Pick<ChangeContext, "ports" | "term">,
+): Promise<Render | undefined> {
   // Without `inputs`, the revision's objects may come from other files than the ones that it records.
   const input = revision.inputs?.[found.name] === undefined ? "same-files" : "same";
-  return (await ports.programs()).fromRevision(revision, found, context, input);
+  return (await ports.programs()).fromRevision(revision, found, { ...ports, ...term }, input);
 }
 
 /** The newest revision that may record the package's current files and values, and the revisions after it. */
