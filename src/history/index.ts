@@ -85,4 +85,4 @@ export { failuresName, overridesName, renderName, SECRETS } from "./revision-sec
 export { ifUnreadable, type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
 export { unservedKinds } from "./served.ts";
 export { FIRST_REVISION, listedRevisions, oldestListed } from "./set-history.ts";
-export { type StuckObjects, waitingAddons } from "./unapplied-addons.ts";
+export { lastAppliedRender, type StuckObjects, waitingAddons } from "./unapplied-addons.ts";

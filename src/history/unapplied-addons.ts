@@ -75,3 +75,8 @@ export function unappliedAddons(
   for (const key of before === undefined ? paused : []) addons.add(stuck.get(key) ?? "");
   return [...addons].sort().slice(0, MAX_UNAPPLIED);
 }
+
+/** The last of these revisions in which a render of the chart was applied. `revisions` is sorted oldest first. */
+export function lastAppliedRender(revisions: readonly RevisionSummary[], chart: string): RevisionSummary | undefined {
+  return revisions.findLast(({ renders, unapplied }) => renders?.[chart] !== undefined && !unapplied?.includes(chart));
+}

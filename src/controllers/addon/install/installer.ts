@@ -1,12 +1,12 @@
 import { randomUUID } from "node:crypto";
 import { Backoff, type BackoffOptions, linkedController } from "../../../async/index.ts";
-import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
-import type { PackageRecord, Render } from "../../../history/index.ts";
+import { ifForbidden, isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
+import { lastAppliedRender, type PackageRecord, type Render } from "../../../history/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { RecordPorts } from "./change-context.ts";
 import { takeRelease } from "./helm-release.ts";
 import { advanceHooks, forget } from "./hook-steps.ts";
-import { withHistory } from "./kept-versions.ts";
+import { MAX_EARLIER, withHistory } from "./kept-versions.ts";
 import { refreshedRecord, renderedRecord, syncedRecord, verifiedRecord } from "./next-record.ts";
 import {
   folderStep,
@@ -250,7 +250,11 @@ export class Installer {
   async #save(changed: PackageRecord | undefined, term: Term): Promise<void> {
     const { name } = this.#record;
     const { store, situation, clock, overridden } = this.#ports;
+    // The revisions are needed only if an earlier render has to make room.
+    const isFull = this.#record.earlier?.length === MAX_EARLIER && changed?.active?.id !== this.#record.active?.id;
+    const history = isFull ? await this.#ports.revisions?.list(term.signal).catch(ifForbidden) : undefined;
     const context = {
+      appliedId: lastAppliedRender(history ?? [], name)?.renders?.[name],
       runningId: situation().running?.renders?.[name],
       asEarlier: (render: Render) => store.asEarlier(render),
       overridden,

@@ -6,16 +6,17 @@ import { newRun } from "./records.ts";
 const render = (input: string): Render => ({
   ...{ folder: "db", namespace: "db", input, id: input, objects: [], hooks: [], chart: { name: "db", version: input } },
 });
-const save = (before: PackageRecord, change: Partial<PackageRecord>, runningId?: string) =>
+const save = (before: PackageRecord, change: Partial<PackageRecord>, runningId?: string, appliedId?: string) =>
   withHistory({ ...before, ...change }, before, {
     runningId,
+    appliedId,
     asEarlier: (each) => ({ ...each, pack: { name: each.input, chunks: 1 } }),
     overridden: (objects) => objects,
     now: 7,
   });
 const INSTALLED: PackageRecord = { name: "db", isInstalled: true, active: render("1") };
-const upgraded = (runningId?: string) =>
-  [..."234567"].reduce((record, input) => save(record, { active: render(input) }, runningId), INSTALLED);
+const upgraded = (runningId?: string, appliedId?: string) =>
+  [..."234567"].reduce((record, input) => save(record, { active: render(input) }, runningId, appliedId), INSTALLED);
 const FAILED = { ...newRun("run", "post-upgrade"), done: 1, failures: 1, failure: { message: "no", retryAt: 9 } };
 
 describe("a record", () => {
@@ -25,6 +26,10 @@ describe("a record", () => {
 
   it("keeps the render that runs, however many upgrades were rolled back to it", () => {
     expect(upgraded("1").earlier?.map(({ input }) => input)).toEqual(["4", "5", "6", "1"]);
+  });
+
+  it("keeps the render that was applied last, however many upgrades were rejected since", () => {
+    expect(upgraded(undefined, "2").earlier?.map(({ input }) => input)).toEqual(["2", "4", "5", "6"]);
   });
 
   it("lists an upgrade that was replaced before it was applied, and keeps no render of it", () => {

@@ -13,13 +13,15 @@ import { passwordsLeftBy } from "./passwords.ts";
 import { isRemoval, newRun } from "./records.ts";
 
 /** A record keeps up to five applied versions: the active one and four earlier ones. */
-const MAX_EARLIER = 4;
+export const MAX_EARLIER = 4;
 const MAX_ATTEMPTS = 5;
 
 /** The remaining inputs of {@link withHistory}. */
 export interface HistoryContext {
   /** During a rollback, the id of the render that is running instead of the record's active render. */
   readonly runningId: string | undefined;
+  /** The id of the render that was applied last. It still runs if the later ones were rejected or paused. */
+  readonly appliedId?: string | undefined;
   readonly asEarlier: (render: Render) => EarlierRender | undefined;
   readonly overridden: (objects: Render["objects"]) => Render["objects"];
   readonly now: number;
@@ -44,10 +46,12 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
   const all = [...(before.earlier ?? []).filter((each) => !isSameRender(each, added)), added ?? []].flat();
   // The list is trimmed from the front. Move the render that runs during a rollback to the end, so that it is kept even
   // after many failed upgrades.
-  const earlier = all
+  const sorted = all
     .filter((each) => !isSameRender(each, record.active))
-    .toSorted((a, b) => Number(a.id === context.runningId) - Number(b.id === context.runningId))
-    .slice(-MAX_EARLIER);
+    .toSorted((a, b) => Number(a.id === context.runningId) - Number(b.id === context.runningId));
+  const applied = sorted.findLast(({ id }) => id !== undefined && id === context.appliedId);
+  const others = sorted.filter((each) => each !== applied).slice(applied ? 1 - MAX_EARLIER : -MAX_EARLIER);
+  const earlier = sorted.filter((each) => each === applied || others.includes(each));
   const failure = (dropped?.progress ?? before.run)?.failure?.message;
   const attempts = [
     ...(before.attempts ?? []),

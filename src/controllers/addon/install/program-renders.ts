@@ -93,8 +93,9 @@ export class ProgramRenders {
     input: "same" | "same-files",
   ): Promise<Render | undefined> {
     const stored = chartObjectsIn(revision, found.name);
+    const renders = this.#rendersOf(found, { ...context, isPlan: false });
     const rebuilt = async (isUpgrade: boolean): Promise<Render> => {
-      const { render } = await this.#render(found, isUpgrade, context);
+      const render = await renders.first(isUpgrade);
       const [twins, ran] = [byIdentity((await this.#again(found, isUpgrade, context)).objects), byIdentity(stored)];
       const objects = render.objects.map((each) => {
         const old = ran.get(identityOf(each));

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { isKeelsonError } from "../../../errors/index.ts";
 import {
   ifUnreadable,
+  lastAppliedRender,
   type PackageRecord,
   type Render,
   type Revision,
@@ -76,8 +77,8 @@ async function returnedRender(
 }
 
 /**
- * Rebuilds a render that still runs, but that the record no longer has. That happens after many rejected upgrades, or if an
- * earlier Keelson release has led, because it deletes earlier renders.
+ * Rebuilds a render that still runs, but that the record no longer has. That happens if an earlier Keelson release has
+ * led, because it deletes earlier renders.
  *
  * `stored` is a render of the same files that the record still has. It may have other generated values than the one that ran.
  */
@@ -91,9 +92,12 @@ async function lostRender(
   const { revision, newer } = last;
   const [objects, id] = [chartObjectsIn(revision, found.name), revision.renders?.[found.name]];
   if (stored !== undefined && (id === undefined || id === stored.id)) return undefined;
-  const earlier = record.earlier?.filter((each) => newer.some(({ renders }) => renders?.[found.name] === each.id));
+  // A revision of an earlier Keelson release names no render, so any change that it has applied may be an upgrade.
+  const mayBeUpgrade = ({ renders, changed, failed }: RevisionSummary): boolean =>
+    renders === undefined && changed > 0 && failed === 0;
+  if (lastAppliedRender(newer, found.name) !== undefined || newer.some(mayBeUpgrade)) return undefined;
   const render = { ...detailsOf(found), id, objects, hooks: [] };
-  const runs = await isRunning(render, { ...record, earlier }, { ports, term });
+  const runs = await isRunning(render, { ...record, earlier: undefined }, { ports, term });
   return runs ? rebuiltFrom(revision, found, { ports, term }) : undefined;
 }
 

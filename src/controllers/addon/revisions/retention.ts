@@ -4,6 +4,7 @@ import {
   addonsInRevisions,
   addonsOf,
   compareVersions,
+  lastAppliedRender,
   type Members,
   oldestListed,
   type RevisionChanges,
@@ -61,7 +62,10 @@ export class Retention {
     if (nodes !== undefined) await addKnown({ client, names, signal }, nodes, all.map(directoryOf));
     const reported = Object.values(nodes?.data ?? {});
     const ofNodes = reported.flatMap((digest) => all.findLast((each) => directoryOf(each) === digest)?.revision ?? []);
-    const keep = await this.#withVersions(all, [...ofNodes, ...ofRunningRenders(all), ...needed()], signal);
+    // If later upgrades of a chart are rejected and then reverted, this revision identifies the version that still runs.
+    const charts = Object.keys(all.at(-1)?.renders ?? {});
+    const applied = charts.flatMap((name) => lastAppliedRender(all, name)?.revision ?? []);
+    const keep = await this.#withVersions(all, [...ofNodes, ...applied, ...needed()], signal);
     const gone = old.filter(({ revision }) => !keep.has(revision));
     if (gone.length === 0) return;
     await store.prune(all.length - old.length, keep, signal);
@@ -108,16 +112,6 @@ export class Retention {
     const complete = new Set([...kept, ...revisionsOfVersions(history, addonsInRevisions(history, kept))]);
     return new Set([...complete, ...renamesBeforeReuse(history, complete)]);
   }
-}
-
-/**
- * For each chart, the last revision in which a render of it was applied. If later upgrades are rejected and then reverted,
- * that revision identifies the files of the version that still runs.
- */
-function ofRunningRenders(all: readonly RevisionSummary[]): readonly number[] {
-  return Object.keys(all.at(-1)?.renders ?? {}).flatMap(
-    (name) => all.findLast(({ renders, unapplied }) => renders?.[name] && !unapplied?.includes(name))?.revision ?? [],
-  );
 }
 
 /**
