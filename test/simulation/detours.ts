@@ -32,6 +32,9 @@ async function detour(simulation: Simulation, addon: Addon, how: string): Promis
         ? { isRemoved: true }
         : { release: { ...release, note: DETOUR, flaw } };
   const name = disturbed.nameOf(addon);
+  // A prune that waits for this package goes ahead once the package is removed: see laws.md.
+  const awaited = `it may belong to a package without a render: package ${name} `;
+  if (how === "paused-away" && JSON.stringify((await disturbed.status())?.held ?? "").includes(awaited)) return;
   if (pauses && (await disturbed.keelson(["pause", name])).code !== 0) return;
   if (pauses) await machine.sleep(1_000);
   await simulation.publish(disturbed, changed(source, addon.id, edit));
