@@ -11,24 +11,21 @@ import {
   type RevisionSummary,
   renderId,
 } from "../../../history/index.ts";
-import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
+import type { ManifestObject } from "../../../manifest/index.ts";
 import {
   APPLIED_ANNOTATION,
   type Digest,
-  digestOf,
   groupVersionKindOf,
   holdsData,
   type KubeObject,
   MODE_LABEL,
   PACKAGE_LABEL,
-  stringifyJson,
 } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { withOverrides } from "../candidates/pipeline.ts";
 import { inputKey } from "../versions/digests.ts";
 import { byIdentity } from "./object-identity.ts";
-import { dataObjectsOf } from "./passwords.ts";
 import { type AliasedPackage, inMode, mergedOf } from "./record-sync.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
 import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
@@ -339,43 +336,8 @@ export async function existedSince({ time }: RevisionSummary, { objects }: Rende
   return located.every(({ live }) => Date.parse(live?.metadata.creationTimestamp ?? "") <= Date.parse(time));
 }
 
-/**
- * Finds the render whose generated passwords are still in the cluster after the package was uninstalled. `renders` is sorted
- * newest first. The match is not the newest render if the package was rolled back before the uninstall. Undefined if no
- * render matches the live Secrets.
- */
-export async function renderOfLivePasswords(
-  record: PackageRecord,
-  renders: readonly Render[],
-  context: DryRunContext,
-): Promise<Render | undefined> {
-  const secrets = dataObjectsOf(record).filter(({ kind }) => kind === "Secret");
-  const located = await mapInParallel(secrets, (object) => locate(object, context));
-  const applied = located.flatMap(({ live }) => appliedOf(live) ?? []);
-  return renders.find(({ objects }) => {
-    const own = new Set([...objects, ...context.overridden(objects)].map(({ digest }) => digest));
-    return applied.every((digest) => own.has(digest));
-  });
-}
-
-/**
- * Copies the data of the live Secrets into a render's Secret hooks. The render's data may differ, because an upgrade may
- * have generated new data without applying it.
- */
-export async function withLiveHookSecrets(render: Render, term: Term): Promise<Render> {
-  const hooks = await mapInParallel(render.hooks, async (hook) => {
-    if (hook.kind !== "Secret") return hook;
-    const { live } = await locate({ ...hook, namespace: hook.namespace ?? render.namespace }, term);
-    if (live?.data === undefined) return hook;
-    const tree = { ...treeOf(hook), data: live.data };
-    return { ...hook, body: stringifyJson(tree), digest: digestOf(tree) };
-  });
-  // Copy the `objects` array, so that the render is stored again. The store skips a render whose array it has already seen.
-  return { ...render, objects: [...render.objects], hooks };
-}
-
 /** The digests of a package's objects in one revision. */
-async function digestsIn(
+export async function digestsIn(
   revision: number,
   name: string,
   { revisions, signal }: { readonly revisions: RevisionReader; readonly signal: AbortSignal },
@@ -388,6 +350,7 @@ function isReconciled({ labels }: ManifestObject): boolean {
   return labels[MODE_LABEL] === "Reconcile";
 }
 
-function appliedOf(live: KubeObject | undefined): string | undefined {
+/** The digest of the manifest that Keelson last applied to a live object. */
+export function appliedOf(live: KubeObject | undefined): string | undefined {
   return live?.metadata.annotations?.[APPLIED_ANNOTATION]?.split("@")[0];
 }

@@ -5,15 +5,16 @@ import { type PackageRecord, type Render, SECRETS } from "../../../history/index
 import { parseRefKey } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
-import { isContradicted, withLiveHookSecrets } from "./applied-versions.ts";
+import { isContradicted } from "./applied-versions.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { unlessGone } from "./hook-objects.ts";
 import { isSameRender } from "./kept-versions.ts";
+import { leftoverVersion, withLiveHookSecrets } from "./leftover-passwords.ts";
 import { hasLostNamespace, isRefreshed, type Situation } from "./next-step.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import { type AliasedPackage, detailsOf, needsMasking, synced } from "./record-sync.ts";
 import { latestOf, withRender } from "./records.ts";
-import { earlierOf, movedBack, renderOfLeftovers, returnedRecord, returnedToAdopted } from "./returned-record.ts";
+import { earlierOf, movedBack, returnedRecord, returnedToAdopted } from "./returned-record.ts";
 import { locate, mapInParallel } from "./take-over-managers.ts";
 
 /** How long a `keelson adopt` request stays valid. A prune confirmation is valid for the same time. */
@@ -67,7 +68,7 @@ async function reinstalledRecord(
   const { ports, term, isPlan } = context;
   const { programs, overridden, situation } = ports;
   const { refresh = before.refreshed } = situation().requests;
-  const active = (await renderOfLeftovers(before, found, context)) ?? before.active;
+  const { render: active, isCurrent } = await leftoverVersion(before, found, context);
   const record = {
     ...before,
     active,
@@ -77,7 +78,7 @@ async function reinstalledRecord(
     refreshed: refresh,
   };
   const { name } = record;
-  if (active?.input === found.input)
+  if (active !== undefined && isCurrent)
     return withRender({ ...record, active: undefined }, await withLiveHookSecrets(active, term), randomUUID());
   if (!(await hasLeftovers(record, term)))
     return renderedRecord({ ...record, active: undefined }, found, { ...context, isReinstalled: true });

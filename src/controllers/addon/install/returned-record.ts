@@ -17,7 +17,6 @@ import {
   existedSince,
   type RevisionInputPorts,
   recordedDigests,
-  renderOfLivePasswords,
   stillRuns,
 } from "./applied-versions.ts";
 import type { ChangeContext } from "./change-context.ts";
@@ -97,34 +96,7 @@ async function lostRender(
     renders === undefined && changed > 0 && failed === 0;
   if (lastAppliedRender(newer, found.name) !== undefined || newer.some(mayBeUpgrade)) return undefined;
   const render = { ...detailsOf(found), id, objects, hooks: [] };
-  const runs = await isRunning(render, { ...record, earlier: undefined }, { ports, term });
-  return runs ? rebuiltFrom(revision, found, { ports, term }) : undefined;
-}
-
-/**
- * Finds the render whose generated passwords an uninstall has left in the cluster. If the record has none, tries the newest
- * revision of the current files: a rollback to it may have preceded the uninstall.
- */
-export async function renderOfLeftovers(
-  record: PackageRecord,
-  found: AliasedPackage,
-  { ports, term }: Pick<ChangeContext, "ports" | "term">,
-): Promise<Render | undefined> {
-  const context = { ...ports, ...term };
-  const renders = [record.active ?? [], (await earlierOf(record, { ports, term })).toReversed()].flat();
-  const stored = await renderOfLivePasswords(record, renders, context);
-  if (stored !== undefined || record.active === undefined || found.descriptor.spec.chart === undefined) return stored;
-  const last = await lastRevisionOf(found, context);
-  const rebuilt = last && (await rebuiltFrom(last.revision, found, { ports, term }));
-  return rebuilt && renderOfLivePasswords(record, [rebuilt], context);
-}
-
-/** Rebuilds the render of a revision that {@link lastRevisionOf} has found. */
-async function rebuiltFrom(
-  revision: Revision,
-  found: AliasedPackage,
-  { ports, term }: Pick<ChangeContext, "ports" | "term">,
-): Promise<Render | undefined> {
+  if (!(await isRunning(render, { ...record, earlier: undefined }, { ports, term }))) return undefined;
   // Without `inputs`, the revision's objects may come from other files than the ones that it records.
   const input = revision.inputs?.[found.name] === undefined ? "same-files" : "same";
   return (await ports.programs()).fromRevision(revision, found, { ...ports, ...term }, input);
