@@ -111,8 +111,10 @@ async function lastRevisionOf(
   if (revisions === undefined) return undefined;
   try {
     const all = (await revisions.list(signal)).toReversed();
+    const hasPackage = ({ isImported, inputs, source }: RevisionSummary): boolean =>
+      !isImported && (inputs?.[found.name] ?? source?.packages[found.name]) !== undefined;
     for (const [at, each] of all.entries())
-      if (!each.isImported && (await compareWith(each, found, context)) !== "other")
+      if (hasPackage(each) && (await compareWith(each, found, context)) !== "other")
         return { revision: await revisions.load(each.revision, signal), newer: all.slice(0, at) };
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
