@@ -346,7 +346,8 @@ export async function digestsIn(
   return entries.flatMap((entry) => (addonOfEntry(entry) === name ? entry.digest : []));
 }
 
-function isReconciled({ labels }: ManifestObject): boolean {
+/** Whether Keelson updates the object once it exists. */
+export function isReconciled({ labels }: ManifestObject): boolean {
   return labels[MODE_LABEL] === "Reconcile";
 }
 

@@ -4,7 +4,7 @@ import type { PackageRecord, Render, Revision } from "../../../history/index.ts"
 import { treeOf } from "../../../manifest/index.ts";
 import { digestOf, stringifyJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import { appliedOf, compareInput, digestsIn, type RevisionInputPorts } from "./applied-versions.ts";
+import { appliedOf, compareInput, digestsIn, isReconciled, type RevisionInputPorts } from "./applied-versions.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import type { AliasedPackage } from "./record-sync.ts";
@@ -35,6 +35,8 @@ export async function leftoverVersion(
   });
   const renders = [record.active ?? [], (await earlierOf(record, { ports, term })).toReversed()].flat();
   const secrets = dataObjectsOf(record).filter(({ kind }) => kind === "Secret");
+  // EnsureExists Secrets keep their passwords, whichever version has created them.
+  if (record.active?.input === found.input && !secrets.some(isReconciled)) return versionOf(record.active);
   const located = await mapInParallel(secrets, (object) => locate(object, context));
   const applied = located.flatMap(({ live }) => appliedOf(live) ?? []);
   const stored = renders.find(({ objects }) => {
@@ -49,7 +51,9 @@ export async function leftoverVersion(
   if (named !== undefined) return versionOf(named);
   const input = found.descriptor.spec.chart === undefined ? "other" : await compareInput(revision, found, context);
   const rebuilt =
-    input === "other" ? undefined : await (await ports.programs()).fromRevision(revision, found, context, input);
+    input === "other"
+      ? undefined
+      : await (await ports.programs()).fromRevision(revision, found, { ...context, isInstalling: true }, input);
   return { render: rebuilt ?? record.active, isCurrent: rebuilt !== undefined };
 }
 

@@ -85,18 +85,24 @@ export class ProgramRenders {
    *
    * `same-files` means that only the files are known to match, and the chart's values may have changed. The result is then
    * undefined unless the rebuilt objects equal the revision's.
+   *
+   * `isInstalling` means that the render's install hooks will run. The result is then undefined if a hook has generated values,
+   * because revisions store no hooks. A hook could otherwise set a password that no Secret has.
    */
   async fromRevision(
     revision: Revision,
     found: AliasedPackage,
-    context: DryRunContext,
+    context: DryRunContext & { readonly isInstalling?: true },
     input: "same" | "same-files",
   ): Promise<Render | undefined> {
     const stored = chartObjectsIn(revision, found.name);
     const renders = this.#rendersOf(found, { ...context, isPlan: false });
+    const isInstalling = context.isInstalling === true;
+    let hasGeneratedHooks = false;
     const rebuilt = async (isUpgrade: boolean): Promise<Render> => {
-      const render = await renders.first(isUpgrade);
-      const [twins, ran] = [byIdentity((await this.#again(found, isUpgrade, context)).objects), byIdentity(stored)];
+      const [render, twin] = [await renders.first(isUpgrade), await this.#again(found, isUpgrade, context)];
+      const [twins, ran] = [byIdentity(twin.objects), byIdentity(stored)];
+      hasGeneratedHooks ||= differences(render.hooks, twin.hooks).length > 0;
       const objects = render.objects.map((each) => {
         const old = ran.get(identityOf(each));
         return withLiveGenerated(each, [each, twins.get(identityOf(each))], old && treeOf(old));
@@ -107,9 +113,10 @@ export class ProgramRenders {
     };
     // Try both an upgrade and an installation, and keep the closer render: the revision does not record which one it was.
     const distance = ({ objects }: Render): number => differences(stored, context.overridden(objects)).length;
-    const upgrade = await rebuilt(true);
-    const install = distance(upgrade) === 0 ? upgrade : await rebuilt(false);
-    const closer = distance(install) < distance(upgrade) ? install : upgrade;
+    const first = await rebuilt(!isInstalling);
+    const second = distance(first) === 0 ? first : await rebuilt(isInstalling);
+    const closer = distance(second) < distance(first) ? second : first;
+    if (isInstalling && hasGeneratedHooks) return undefined;
     return input === "same" || distance(closer) === 0 ? closer : undefined;
   }
 

@@ -1,0 +1,109 @@
+import { rmSync } from "node:fs";
+import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import * as operations from "../../src/cli/operations.ts";
+import { runCli } from "../../src/cli/test-host.case.ts";
+import { chartOf, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS, writeFiles } from "../../src/render/packages.case.ts";
+import { describeWithControlPlane } from "../control-plane/index.ts";
+import { Admin, file, object, reconciled } from "./addon-fixture/index.ts";
+
+const SECRETS = "/api/v1/namespaces/keelson-system/secrets";
+const CHART = `{{ $password := randAlphaNum 16 }}
+apiVersion: v1
+kind: Secret
+metadata: {name: auth, labels: {addonmanager.kubernetes.io/mode: {{ .Values.mode | default "Reconcile" }} }}
+stringData: {password: {{ $password | quote }} }
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: settings}
+data: {v: {{ .Values.v | quote }} }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: setup, annotations: {helm.sh/hook: post-install}}
+data: {isInstall: {{ .Release.IsInstall | quote }}, password: {{ ternary $password "" (eq .Values.v "shared") | quote }} }
+`;
+
+describeWithControlPlane("a chart that returns to its leftover volume", (plane) => {
+  let admin: Admin;
+  beforeAll(async () => {
+    admin = await Admin.of(plane());
+  });
+  beforeEach(({ skip }) => skip(LACKS_PROGRAMS, "Helm and kustomize cannot be installed"));
+  afterAll(() => admin.close());
+
+  function fixture(set: string) {
+    const directory = folderOf({ "z.yaml": file(reconciled(object("v1", "ConfigMap", `${set}-z`))) });
+    const environment = {
+      KUBECONFIG: plane().kubeconfigFor("keelson"),
+      KEELSON_HELM: PROGRAMS.helm,
+      KEELSON_STATE_DIR: folderOf(),
+      HOME: folderOf(),
+    };
+    const keelson = (...args: string[]) => runCli([...args, "--set", set], { operations, environment });
+    const find = (name: string) => admin.get(`/api/v1/namespaces/${set}/${name}`);
+    const apply = (values: object) => {
+      const files = { ...chartOf(CHART), "keelson.yaml": descriptor({ chart: "chart", values }, set, set) };
+      writeFiles(`${directory}/p`, files);
+      return keelson("apply", directory, "--yes");
+    };
+    const uninstall = async () => {
+      rmSync(`${directory}/p`, { recursive: true });
+      await keelson("apply", directory, "--yes");
+      await keelson("resume");
+      await keelson("apply", directory, "--yes");
+      expect(await find("configmaps/settings")).toBeUndefined();
+    };
+    const password = async () => (await admin.find(`/api/v1/namespaces/${set}/secrets/auth`)).data.password;
+    /** Uninstalls the chart after a rollback to these values, and deletes their render. Returns the leftover password. */
+    const leaveWithoutRender = async (values: object) => {
+      await apply(values);
+      const [pack] = await admin.list(`${SECRETS}?labelSelector=keelson.dev/set=${set},keelson.dev/render-pack`);
+      await apply({ v: "later" });
+      expect(await keelson("rollback", set, "--yes")).toMatchObject({ code: 0 });
+      await uninstall();
+      await admin.delete(`${SECRETS}/${pack!.metadata.name}`);
+      await admin.delete(`/api/v1/namespaces/${set}/configmaps/setup`);
+      return password();
+    };
+    return { apply, find, uninstall, password, leaveWithoutRender };
+  }
+
+  it("is installed with the password of a revision", async () => {
+    const { apply, find, password, leaveWithoutRender } = fixture("rebuilt");
+    const before = await leaveWithoutRender({ v: "1" });
+
+    await apply({ v: "1" });
+
+    expect((await find("configmaps/settings"))?.data.v).toBe("1");
+    expect((await find("configmaps/setup"))?.data.isInstall).toBe("true");
+    expect(await password()).toBe(before);
+  });
+
+  it("is refused if a hook would get another password than the Secret has", async () => {
+    const { apply, find, password, leaveWithoutRender } = fixture("hooked");
+    const before = await leaveWithoutRender({ v: "shared" });
+
+    const { out, err } = await apply({ v: "shared" });
+
+    expect(out + err).toContain("left its volumes");
+    expect([await find("configmaps/settings"), await password()]).toEqual([undefined, before]);
+  });
+
+  it("is installed from its last files if they no longer update the Secret", async () => {
+    const { apply, find, password, uninstall } = fixture("ensured");
+    await apply({ v: "1" });
+    const before = await password();
+    await apply({ v: "2", mode: "EnsureExists" });
+    await uninstall();
+
+    await apply({ v: "2", mode: "EnsureExists" });
+
+    expect([(await find("configmaps/settings"))?.data.v, await password()]).toEqual(["2", before]);
+  });
+});
