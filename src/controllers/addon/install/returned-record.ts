@@ -8,6 +8,7 @@ import {
   type Render,
   type Revision,
   type RevisionSummary,
+  renderId,
 } from "../../../history/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import {
@@ -90,7 +91,12 @@ async function lostRender(
   if (last === undefined) return undefined;
   const { revision, newer } = last;
   const [objects, id] = [chartObjectsIn(revision, found.name), revision.renders?.[found.name]];
-  if (stored !== undefined && (id === undefined || id === stored.id)) return undefined;
+  // Compare the objects too: a refresh that changes none of them gives the render a new id, but stores no revision.
+  const isStored = (render: Render): boolean =>
+    id === undefined ||
+    id === render.id ||
+    renderId({ objects }) === renderId({ objects: ports.overridden(render.objects) });
+  if (stored !== undefined && isStored(stored)) return undefined;
   // A revision of an earlier Keelson release names no render, so any change that it has applied may be an upgrade.
   const mayBeUpgrade = ({ renders, changed, failed }: RevisionSummary): boolean =>
     renders === undefined && changed > 0 && failed === 0;
