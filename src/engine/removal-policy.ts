@@ -25,6 +25,11 @@ export interface RemovalPolicy {
    * the source no longer declares it.
    */
   readonly isUndone?: ((key: string) => boolean) | undefined;
+  /**
+   * The time of the pinned revision, in seconds since the epoch. The rolled-back change has not introduced an object that was
+   * created before then, so the rollback does not delete it.
+   */
+  readonly pinnedTime?: number | undefined;
   /** If set, the add-on's objects are orphaned instead of deleted. The value is the reason. */
   readonly orphan?: string | undefined;
   /** If set, the add-on's objects are not known, so no object of the add-on counts as removed. The value is the reason. */
@@ -98,6 +103,12 @@ export interface RemovalPolicies {
   readonly pending: readonly PendingVersion[];
   /** The add-ons that run a stored revision instead of their files. Default: none. */
   readonly pinned?: readonly string[];
+  /**
+   * The keys of the objects that the source declares, but that are not applied while their add-on runs a stored revision.
+   * Such an object stays if it was created before the given time (seconds since the epoch), because the rolled-back change
+   * has then not introduced it. Default: none.
+   */
+  readonly withheld?: ReadonlyMap<string, number> | undefined;
   /**
    * Keelson ignores the source, because the set is pinned to a revision or because the leader's files are older than
    * another node's. `pending` is then empty even if the source has new versions.

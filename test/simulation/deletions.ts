@@ -12,6 +12,8 @@ interface Reported {
   readonly outcome: Outcome;
   readonly rules: readonly string[];
   readonly source: Source;
+  /** See `Beliefs.rollbacks`. */
+  readonly rollbacks: number;
 }
 
 /** The prune rules that delay a deletion only until every add-on is applied and healthy. */
@@ -54,7 +56,7 @@ export class Deletions {
 
   /** Records the outcomes of removed objects, as reported by the status or by a plan of the current source. */
   note(world: World, held: HeldReport | undefined): void {
-    const context = { source: this.#simulation.source };
+    const context = { source: this.#simulation.source, rollbacks: this.#simulation.beliefs.rollbacks };
     this.#reported.set(
       world,
       new Map([...outcomesIn(held)].map(([key, reported]) => [key, { ...reported, ...context }])),
@@ -70,6 +72,9 @@ export class Deletions {
     for (const { key, what, addon } of simulation.effectsIn(world)) {
       const reported = this.#reported.get(world)?.get(key);
       if (what !== "deleted" || reported === undefined || reported.outcome === "will be deleted") continue;
+      // The object stayed because of the revision that was pinned then. A rollback to an older one may delete it.
+      const isRolledBack = simulation.beliefs.isSetPinned || simulation.beliefs.rollbacks !== reported.rollbacks;
+      if (reported.rules.includes("delayed") && isRolledBack) continue;
       // Skip the check if the source was edited since Keelson reported the outcome. An edit may have declared the object
       // again, which makes the report obsolete.
       const isEdited = (source: Source): boolean =>
@@ -128,6 +133,8 @@ export class Deletions {
       // Skip an object whose prune waits until a package is rendered, for example because the object moved into a paused
       // chart. Only the status lists such an object. A plan omits it, because a plan predicts the state after the wait.
       if (!before.has(key) && after.get(key)?.rules.includes("package-not-rendered")) continue;
+      // An object that the source declares stays either way: as a desired object, or by the rule `delayed`.
+      if ([before, after].every((each) => each.get(key)?.rules.includes("delayed") !== false)) continue;
       const [said, became] = [before, after].map((each) => each.get(key)?.outcome ?? "will be deleted");
       const message = `${world.name}: the plan says that ${key} ${said}, and the status that it ${became} (${after.get(key)?.rules})`;
       this.#simulation.require(said === became, "Prediction/outcome", message);

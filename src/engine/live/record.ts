@@ -17,6 +17,8 @@ export interface LiveRecord {
   readonly ref: ObjectRef;
   readonly uid: Uid;
   readonly resourceVersion: ResourceVersion;
+  /** `metadata.creationTimestamp`, in seconds since the epoch. */
+  readonly created?: number;
   /** One of the set's label selectors matches the object. If false, the object can only be read or watched by name. */
   readonly isSelected: boolean;
   /** The keys of the labels that make the object eligible for pruning; empty if it has none. */

@@ -61,6 +61,22 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
         : undefined,
   },
   {
+    name: "delayed",
+    doc: [
+      "Its add-on is rolled back, but the undone change did not introduce it: see [what a pin covers](versions.md#what-a-pin-covers).",
+      "stays",
+    ],
+    find: (object, facts) =>
+      precedesUndoneChange(object, facts)
+        ? {
+            effect: "keep",
+            // If its removal is already recorded, the next revision must not count it as a part of the pinned version.
+            doubt: object.entry.isRemoved === true ? undefined : "first",
+            message: "its add-on is rolled back, and the undone change did not create it",
+          }
+        : undefined,
+  },
+  {
     name: "mentioned",
     doc: ["Its document is still there but is skipped, for example because of a mistyped mode label.", "stays"],
     find: doubt(({ live }, { desired }) => {
@@ -129,6 +145,16 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
     find: doubt(ofUnknownAddon),
   },
 ];
+
+/**
+ * Whether a rollback has taken an object out of the desired set that it must not delete. If the pin covers the object, that
+ * does not depend on the source, which may be unreadable or outdated.
+ */
+function precedesUndoneChange({ live, entry, policy }: Removed, { desired }: PruneFacts): boolean {
+  const isUndone = entry.isRemoved !== true && policy.isUndone?.(live.key) !== false;
+  const before = desired.policies?.withheld?.get(live.key) ?? (isUndone ? policy.pinnedTime : undefined);
+  return before !== undefined && live.hasApplyEntry && (live.created || 0) < before;
+}
 
 function lastingDoubt({ live, entry }: Removed, { source, desired }: PruneFacts): Found | undefined {
   // If Keelson was switched to another source, the previous source's objects look removed. Skip that check for an object

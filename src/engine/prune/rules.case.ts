@@ -85,6 +85,16 @@ export const rows: readonly Row[] = [
     context: { desired: desiredSet([other], { delayed: new Map([["ConfigMap/default/a", desired({ name: "a" })]]) }) },
   },
   {
+    row: "a rolled-back add-on declares it, and the rollback does not cover it",
+    filter: "delayed",
+    verdict: "keep",
+    context: {
+      desired: desiredSet([other], {
+        policies: { of: () => ({}), pending: [], withheld: new Map([["ConfigMap/default/a", Infinity]]) },
+      }),
+    },
+  },
+  {
     row: "its document is there, unlabelled",
     filter: "mentioned",
     verdict: "keep",

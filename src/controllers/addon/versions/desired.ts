@@ -14,7 +14,7 @@ import type { ChartVersion } from "../../../render/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { addonNamed } from "../state/addon.ts";
-import { declaredOf, type Moves, type Objects, pinnedNames } from "./coverage.ts";
+import { declaredOf, keysOf, type Moves, type Objects, pinnedNames } from "./coverage.ts";
 import { type Decision, type Decisions, isAwaitingPin, type RevisionVersion, type Stage } from "./decide.ts";
 
 /** The parts of a `RemovalPolicy` that can change while the desired objects stay the same. */
@@ -51,10 +51,10 @@ export function desiredInput(
     const name = pinnedAs.get(addon ?? "");
     return name === undefined ? byName.of(addon) : { ...byName.of(name), pinnedAs: name };
   };
-  const policies = { ...byName, of };
+  const declared = declaredOf(decisions, moves, objects);
+  const policies = { ...byName, of, withheld: withheldOf(declared, objects, { decisions, moves }) };
   const releases = releasesOf({ directory, decisions });
   const { stage } = decisions.of();
-  const declared = declaredOf(decisions, moves, objects);
   // If this node's files are older than those applied to the cluster, ignore the files and their errors.
   if (stage === "lagging" || (stage === "pinned" && isLagging))
     return { ...NOTHING, isHeld: stage === "pinned", policies, releases, declared };
@@ -66,6 +66,26 @@ export function desiredInput(
   // Compute `isSourceEmpty` from the source's objects, not from `declared`. A pinned add-on has objects even if the
   // directory is missing.
   return { ...input, policies, releases, declared, isSourceEmpty: input.declared.length === 0 };
+}
+
+/** See `RemovalPolicies.withheld`. */
+function withheldOf(
+  declared: DesiredInput["declared"],
+  objects: Objects,
+  { decisions, moves }: Required<Pick<Decided, "decisions" | "moves">>,
+): RemovalPolicies["withheld"] {
+  if (declared === objects.source) return undefined;
+  const applied = new Set(declared.map((each) => keysOf(each, objects)[0]));
+  return new Map(
+    objects.source.flatMap((each) => {
+      const [keys, addon] = [keysOf(each, objects), moves.get(each)?.addon ?? addonOf(each.manifest)];
+      const { version, stage } = decisions.of(addon);
+      if (applied.has(keys[0]) || version.kind !== "revision") return [];
+      const { isUndone = () => false } = policyOfRevision(addon, version, stage);
+      const before = keys.some(isUndone) ? timeOf(version) : Infinity;
+      return keys.map((key) => [key, before] as const);
+    }),
+  );
 }
 
 /**
@@ -143,6 +163,7 @@ function policiesOf(
   // The policy for an object whose add-on is unknown. It may belong to any add-on, so every add-on's restrictions apply.
   const ofAny = (): RemovalPolicy => ({
     wait: guards.waitOf(undefined),
+    pinnedTime: of("").pinnedTime,
     keepsData: decisions.some(({ version }) => version.kind === "revision" && version.isAutomatic),
     keep: [...decisions.all.values()].find(({ stage }) => stage === "control-error")?.reason,
   });
@@ -184,11 +205,17 @@ function policyOfRevision(addon: string, version: RevisionVersion, stage: Stage)
     return { unknown: `the new version of ${addon} is not ready yet` };
   return {
     keepsData: isAutomatic,
+    pinnedTime: isRequested && stage !== "lagging" ? timeOf(version) : undefined,
     isReviewed: !isAutomatic && stage !== "lagging",
     // Once the pin has ended, the rollback removes nothing more: the source's version may declare the object again.
     isUndone: (key) =>
       isRequested && covers?.includes(key) !== false && !revision.contents.some((each) => each.key === key),
   };
+}
+
+/** A revision's time with the precision of a `creationTimestamp`: whole seconds since the epoch. */
+function timeOf({ revision }: RevisionVersion): number {
+  return Math.floor(Date.parse(revision.time) / 1_000);
 }
 
 /** Cached, because the engine asks for a policy once for each desired object. */
