@@ -158,6 +158,8 @@ export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "una
   readonly contents: ReadonlyMap<string, Digest>;
   /** The add-ons that had objects marked `isLeaving` in the previous revision, and no longer have one of them. */
   readonly pruned: ReadonlySet<string>;
+  /** The keys of the objects that belonged to another add-on in the previous revision. A rename moves none. */
+  readonly moved: readonly string[];
 }
 
 /** Compares two revisions for {@link revisionsOfVersions}. */
@@ -170,7 +172,11 @@ export function compareVersions(before: Members, after: Members): Omit<RevisionC
   const present = [...digests].filter(([, own]) => own.length > 0);
   const contents = new Map(present.map(([addon, own]) => [addon, digestOf(own.sort())]));
   const pruned = [...before].filter(([key, { isLeaving }]) => isLeaving && !after.has(key));
-  return { changes, contents, pruned: addonsOf(new Map(pruned)) };
+  const moved = [...after].flatMap(([key, entry]) => {
+    const [from, to] = [addonOfEntry(before.get(key) ?? entry), addonOfEntry(entry)];
+    return from === to || from === changes.get(to)?.formerName || isPackageNamespace(key, entry) ? [] : key;
+  });
+  return { changes, contents, pruned: addonsOf(new Map(pruned)), moved };
 }
 
 /** A version of an add-on. `since` is the revision in which the version was applied; undefined if it never was. */
@@ -232,7 +238,7 @@ function versionLists(versions: Map<string, AddonVersion[]>): (addon: string, fo
 /** Sets `prunedIn` for the versions whose prunes a revision records, unless it has a new version of the add-on. */
 function notePrunes(
   versions: ReadonlyMap<string, readonly AddonVersion[]>,
-  { revision, changes, pruned }: Omit<RevisionChanges, "contents">,
+  { revision, changes, pruned }: Pick<RevisionChanges, "revision" | "changes" | "pruned">,
 ): void {
   for (const addon of pruned) {
     const version = versions.get(addon)?.at(-1);

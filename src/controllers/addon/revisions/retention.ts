@@ -36,6 +36,7 @@ export interface RetentionPorts {
  * Deletes old revisions. Keeps these:
  * - the newest `limit` revisions
  * - the revisions that contain an add-on's last few versions
+ * - the revisions that show which add-on a moved object came from
  * - the pinned, active and healthy revisions
  * - the revisions that match a node's directory
  */
@@ -105,13 +106,26 @@ export class Retention {
     const renames = removed.flatMap(
       (addon) => history.findLast(({ changes }) => changes.get(addon)?.formerName !== undefined)?.revision ?? [],
     );
-    const kept = new Set([...needed, ...renames, ...revisionsOfVersions(history, [...addonsOf(newest), ...removed])]);
+    const versions = revisionsOfVersions(history, [...addonsOf(newest), ...removed]);
+    const kept = new Set([...needed, ...renames, ...versions]);
+    for (const revision of revisionsBeforeMoves(history, newest, Math.min(...kept))) kept.add(revision);
     // If a kept revision contains an uninstalled add-on, also keep that add-on's last versions. Otherwise only an older
     // version might remain. If the add-on were then reinstalled and rolled back, the rollback would go to that older
     // version.
     const complete = new Set([...kept, ...revisionsOfVersions(history, addonsInRevisions(history, kept))]);
     return new Set([...complete, ...renamesBeforeReuse(history, complete)]);
   }
+}
+
+/**
+ * For each object that has moved since the `oldest` kept revision: the revisions before its first and its last move. Without
+ * them, the object would seem to have been added by an upgrade, and a rollback of that upgrade would delete it.
+ */
+function revisionsBeforeMoves(history: readonly RevisionChanges[], newest: Members, oldest: number): readonly number[] {
+  const moves = history
+    .flatMap(({ moved }, at) => moved.map((key) => [key, history[at - 1]?.revision ?? 0] as const))
+    .filter(([key, revision]) => revision > oldest && newest.has(key));
+  return [...new Map(moves).values(), ...new Map(moves.toReversed()).values()];
 }
 
 /**
