@@ -44,7 +44,7 @@ function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: La
   const read: RecordsPorts["read"] = (what, request) =>
     request().catch(() => clock.sleep(500).then(() => read(what, request)));
   const common = {
-    store: { load, list: async () => revisions },
+    store: { load, list: async () => revisions, members: async () => new Map() },
     read,
     clock,
     healthy: new Map(),

@@ -212,7 +212,8 @@ export class ActiveVersions {
    */
   async previewPins(): Promise<boolean> {
     const [{ records }, latest] = [this.#ports, this.#latest];
-    const due = [...this.decisions.all.keys()].flatMap((addon) => (latest && this.#rollbackOf(addon, latest)) ?? []);
+    const rollbacks = [...this.decisions.all.keys()].map((addon) => latest && this.#rollbackOf(addon, latest));
+    const due = (await Promise.all(rollbacks)).filter((each) => each !== undefined);
     if (due.length === 0) return false;
     await this.#loads.run(() => records.preview(due.flatMap((each) => pinFor(each, records.control) ?? [])));
     await this.declare();
@@ -222,7 +223,7 @@ export class ActiveVersions {
   async #writePin(addon: string, decided: Decided, term: Term): Promise<void> {
     const { records, names, clock } = this.#ports;
     const { action, retried = [] } = decided.decisions.of(addon);
-    const [pin, rollback] = [records.pins.get(addon)?.pin, this.#rollbackOf(addon, decided)];
+    const [pin, rollback] = [records.pins.get(addon)?.pin, await this.#rollbackOf(addon, decided)];
     if (action === "unpin" && pin !== undefined) {
       const tried = decided.directory.packages.find(({ name }) => name === addon)?.keys?.rendered;
       await endAutomaticPin(term, names, { pin, at: new Date(clock.now()).toISOString(), tried });
@@ -232,8 +233,8 @@ export class ActiveVersions {
   }
 
   /** The automatic rollback that is due because a rejected version of the add-on has returned. */
-  #rollbackOf(addon: string, { directory, decisions }: Decided): AutomaticPin | undefined {
-    const { healthy, clock, engine } = this.#ports;
+  async #rollbackOf(addon: string, { directory, decisions }: Decided): Promise<AutomaticPin | undefined> {
+    const { healthy, clock, engine, records } = this.#ports;
     const { action, reason } = decisions.of(addon);
     const { revision, storedAs = addon } = healthy.get(addon) ?? {};
     if (action !== "pin" || revision === undefined) return undefined;
@@ -242,6 +243,7 @@ export class ActiveVersions {
     const isOwn = ({ manifest }: Declared): boolean => addonOf(manifest) === addon;
     const running = [...engine.desired.objects.values()].filter(isOwn).map(({ key }) => key);
     const declared = directory.addons.input.declared.filter(isOwn).map((each) => keysOf(each, this.#scopes)[0]);
+    const movedIn = await records.addedByOthers(storedAs, revision);
     return {
       addon: storedAs,
       revision,
@@ -251,7 +253,7 @@ export class ActiveVersions {
       version: digests?.version,
       members: digests?.objects?.members,
       // If the add-on has just been renamed, the engine still lists its objects under the former name.
-      objects: running.length > 0 ? running : declared,
+      objects: (running.length > 0 ? running : declared).filter((key) => !movedIn.has(key)),
     };
   }
 

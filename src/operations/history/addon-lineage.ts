@@ -9,6 +9,7 @@ import {
   addonsOf,
   changesByAddon,
   ifUnreadable,
+  isFromOtherAddon,
   isNewVersion,
   type Members,
   type RevisionSummary,
@@ -223,12 +224,6 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const restored = [...(target?.members.keys() ?? [])].filter(
     (key) => !newest?.members.size || !isOfOther(key, newest),
   );
-  // Roll back the add-on's current objects too, except those that moved here from another add-on. An object has moved if
-  // another add-on owned it in the first of these revisions that has it, or in the revision that added it last.
-  const originsOf = (key: string): readonly (AddonInRevision | undefined)[] => [
-    stored.find(({ all }) => all.has(key)),
-    stored[stored.findLastIndex(({ all }) => !all.has(key)) + 1],
-  ];
   const added = addedSince(newest?.summary.revision, unrecorded).flatMap(([name, key]) =>
     name === newest?.name && !newest.all.has(key) ? key : [],
   );
@@ -238,9 +233,8 @@ export async function readRollbackScope(ports: HistoryPorts, text: string, revis
   const covered = pins
     .flatMap((pin) => (names.includes(pin.addon ?? "") ? (pin.objects ?? []) : []))
     .filter((key) => newest === undefined || !isOfOther(key, newest));
-  const undone = [...current, ...added, ...covered].filter(
-    (key) => !originsOf(key).some((each) => each !== undefined && isOfOther(key, each)),
-  );
+  // Roll back the add-on's current objects too, except those that moved here from another add-on.
+  const undone = [...current, ...added, ...covered].filter((key) => !isFromOtherAddon(key, stored));
   const aliases = names.filter((name) => name !== addon);
   return { addon, aliases, objects: [...new Set([...restored, ...undone])].sort() };
 }

@@ -1,5 +1,6 @@
 import { formatDuration } from "../../../async/index.ts";
 import { type DesiredSet, type RemovalWait, secretsMaskOf } from "../../../engine/index.ts";
+import { addedByOthers } from "../../../history/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
@@ -341,7 +342,9 @@ export class AutomaticRollback {
       return !isSuspended && !this.#isUnstored(addon) && timer.isExpired(limit, clock.monotonic());
     };
     if (!isDue()) return;
-    const [detail] = await Promise.all([
+    const target = { addon: healthy.storedAs ?? addon, revision };
+    const [movedIn, detail] = await Promise.all([
+      addedByOthers(this.#ports.store, target, term.signal),
       timer.crash === undefined ? podError(term, unready?.ref) : undefined,
       this.#outages.check(term),
       pods.read(this.facts.suspectsIn(addon, rows), 0),
@@ -366,13 +369,12 @@ export class AutomaticRollback {
     onReject(rows.filter((row) => this.#crashes.isChanged(row, healthy.templates)));
     if (
       await writeAutomaticPin(term, names, {
-        addon: healthy.storedAs ?? addon,
-        revision,
+        ...target,
         reason,
         inputs: rejectedBy(digests, healthy),
         version: digests.version,
         members: digests.objects?.members,
-        objects,
+        objects: objects.filter((key) => !movedIn.has(key)),
         at: new Date(clock.now()).toISOString(),
       })
     )

@@ -1,5 +1,5 @@
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
-import { type Revision, type RevisionStore, whyIncomplete } from "../../../history/index.ts";
+import { addedByOthers, type Revision, type RevisionStore, whyIncomplete } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
 import { type ActiveRevision, NOT_ROLLED_BACK } from "../state/active-revisions.ts";
@@ -16,7 +16,7 @@ export type LoadedPin = { readonly pin: Pin } & (
 
 /** The dependencies of {@link AddonRecords}. */
 export interface RecordsPorts {
-  readonly store: Pick<RevisionStore, "list" | "load">;
+  readonly store: Pick<RevisionStore, "list" | "load" | "members">;
   /** Runs an API read. In the daemon, the read is retried until it succeeds. */
   readonly read: <T>(what: string, request: () => Promise<T>) => Promise<T>;
   readonly healthy: ReadonlyMap<string, HealthyVersion>;
@@ -172,6 +172,11 @@ export class AddonRecords {
     if (isKnown && !isReload) return { ...known, pin };
     const loaded = loadedPin(pin, await load(pin.revision));
     return isKnown && loaded.error !== undefined ? known : loaded;
+  }
+
+  /** See {@link addedByOthers}. */
+  addedByOthers(addon: string, revision: number): Promise<ReadonlySet<string>> {
+    return addedByOthers(this.#ports.store, { addon, revision }, this.#ports.signal);
   }
 
   /** For a plan: adds pins that are not stored yet to the add-ons' records, until the next {@link load}. */

@@ -1,0 +1,42 @@
+// Finds the objects that an add-on has taken over from other add-ons. Its rollback did not introduce them, and so keeps them.
+import { ifForbidden } from "../errors/index.ts";
+import { type Members, renamedAddons } from "./addon-changes.ts";
+import { addonOfEntry } from "./revision-index.ts";
+import { ifUnreadable, type RevisionStore } from "./revision-store.ts";
+
+/** The objects of a revision, and the name that an add-on has in it. */
+interface NamedIn {
+  readonly all: Members;
+  readonly name: string;
+}
+
+/**
+ * Whether another add-on had the object in the first of these revisions that has it, or in the revision that added it last.
+ * Pure.
+ */
+export function isFromOtherAddon(key: string, revisions: readonly NamedIn[]): boolean {
+  const origins = [
+    revisions.find(({ all }) => all.has(key)),
+    revisions[revisions.findLastIndex(({ all }) => !all.has(key)) + 1],
+  ];
+  return origins.some((origin) => {
+    const entry = origin?.all.get(key);
+    return entry !== undefined && addonOfEntry(entry) !== origin?.name;
+  });
+}
+
+/** The keys of the objects that other add-ons have added since `revision`. `addon` is the name in that revision. */
+export async function addedByOthers(
+  store: Pick<RevisionStore, "list" | "members">,
+  { addon, revision }: { readonly addon: string; readonly revision: number },
+  signal: AbortSignal,
+): Promise<ReadonlySet<string>> {
+  const since: NamedIn[] = [];
+  for (const each of (await store.list(signal).catch(ifForbidden)) ?? []) {
+    const all = each.revision < revision ? undefined : await store.members(each.revision, signal).catch(ifUnreadable);
+    const { name = addon, all: before = new Map() } = since.at(-1) ?? {};
+    if (all !== undefined) since.push({ all, name: renamedAddons(before, all).get(name) ?? name });
+  }
+  const added = new Set(since.flatMap(({ all }) => [...all.keys()].filter((key) => !since[0]?.all.has(key))));
+  return new Set([...added].filter((key) => isFromOtherAddon(key, since)));
+}
