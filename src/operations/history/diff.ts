@@ -5,6 +5,7 @@ import { describeRef, refKey } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { addonsOfRevision, requireAddon, revisionOfAddon } from "../status/addon-name.ts";
+import { findStatusIfReadable } from "../status/stored-status.ts";
 import { readRollbackScope } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { historyPorts, storeOf } from "./history-ports.ts";
@@ -63,7 +64,10 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
     isRollback && changed.has(key) && manifest.package?.isChart ? manifest.package.name : [],
   );
   const skippedHooks = await rollbackHooksOf(new Set(packages), ports);
-  const warnings = scope === undefined ? [] : valuesWarnings(changes, before);
+  const warnings = [
+    ...(scope === undefined ? [] : valuesWarnings(changes, before)),
+    ...(isRollback ? await pruneWarnings(ports, [select(before), select(after)]) : []),
+  ];
   return {
     from,
     to,
@@ -72,6 +76,24 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
     ...(skippedHooks.length > 0 && { skippedHooks }),
     ...(warnings.length > 0 && { warnings }),
   };
+}
+
+/**
+ * Warns of the prunes that wait for a condition, because the rollback may meet it. For example, it may remove a volume from
+ * a Pod template. The difference between the `compared` revisions does not show objects that neither has.
+ */
+async function pruneWarnings(ports: HistoryPorts, compared: readonly Revision[]): Promise<readonly string[]> {
+  const { objects = [], waiting = [], findings = [] } = (await findStatusIfReadable(ports)).report?.held ?? {};
+  const shown = new Set(compared.flatMap(({ contents }) => contents.map(({ key }) => key)));
+  const addons = new Set(compared.flatMap(addonsOfRevision));
+  return [...objects, ...waiting].flatMap(({ object, addon = "", findings: places = [] }) => {
+    const own = places.flatMap((at) => findings[at] ?? []);
+    const isWaiting = own.length > 0 && own.every(({ effect, hidden }) => effect === "wait" && !hidden);
+    const isConcerned = addons.has(addon) || own.some(({ about = "" }) => shown.has(about));
+    if (!isWaiting || !isConcerned || shown.has(refKey(object))) return [];
+    const conditions = [...new Set(own.flatMap(({ until }) => until ?? []))].join(" and ") || "its wait ends";
+    return `${describeRef(object)} will be deleted when ${conditions}. The rollback may cause that.`;
+  });
 }
 
 /**
