@@ -102,3 +102,34 @@ describe.skipIf(LACKS_PROGRAMS).each(Object.entries(VOLUMES))(
     });
   },
 );
+
+describe.skipIf(LACKS_PROGRAMS)("the password in a pre-install hook", { timeout: 60_000 }, () => {
+  const hook = `{apiVersion: v1, kind: Secret, metadata: {name: db, annotations: {helm.sh/hook: pre-install}},
+  data: {password: "{{ randAlphaNum 12 | b64enc }}"}}`;
+
+  it("survives the reinstallation of a chart with claim templates, with other values too", async () => {
+    const { root, apply, password } = await database();
+    const template = `${VOLUMES["claim templates"]}\n---\n${hook}`;
+    await apply(db(template, "volume: true"));
+    const before = await password();
+    rmSync(join(root, "db"), { recursive: true });
+    await apply();
+
+    await apply(db(template, "volume: true, other: 1"));
+
+    expect([before?.length, await password()]).toEqual([16, before]);
+  });
+
+  it("survives a rollback of the installation, and a resume with other values", async () => {
+    const { apply, run, password } = await database();
+    await apply(db(hook, "volume: true"));
+    const before = await password();
+    expect((await run("rollback 1 --yes")).code).toBe(0);
+    await apply();
+    await run("resume");
+
+    await apply(db(hook, "volume: true, other: 1"));
+
+    expect([before?.length, await password()]).toEqual([16, before]);
+  });
+});

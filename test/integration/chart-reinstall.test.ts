@@ -26,7 +26,12 @@ data: {v: {{ .Values.v | quote }} }
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: setup, annotations: {helm.sh/hook: post-install}}
-data: {isInstall: {{ .Release.IsInstall | quote }}, password: {{ ternary $password "" (eq .Values.v "shared") | quote }} }
+data: {isInstall: {{ .Release.IsInstall | quote }}, password: {{ ternary (sha256sum $password) $password (eq .Values.v "hashed") | quote }} }
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: setup, annotations: {helm.sh/hook: post-install}}
+stringData: {url: "db://admin:{{ $password }}@db"}
 `;
 
 describeWithControlPlane("a chart that returns to its leftover volume", (plane) => {
@@ -71,7 +76,7 @@ describeWithControlPlane("a chart that returns to its leftover volume", (plane) 
       await admin.delete(`/api/v1/namespaces/${set}/configmaps/setup`);
       return password();
     };
-    return { apply, find, uninstall, password, leaveWithoutRender };
+    return { keelson, apply, find, uninstall, password, leaveWithoutRender };
   }
 
   it("is installed with the password of a revision", async () => {
@@ -81,18 +86,35 @@ describeWithControlPlane("a chart that returns to its leftover volume", (plane) 
     await apply({ v: "1" });
 
     expect((await find("configmaps/settings"))?.data.v).toBe("1");
-    expect((await find("configmaps/setup"))?.data.isInstall).toBe("true");
+    expect((await find("configmaps/setup"))?.data).toEqual({ isInstall: "true", password: atob(before) });
     expect(await password()).toBe(before);
   });
 
   it("is refused if a hook would get another password than the Secret has", async () => {
     const { apply, find, password, leaveWithoutRender } = fixture("hooked");
-    const before = await leaveWithoutRender({ v: "shared" });
+    const before = await leaveWithoutRender({ v: "hashed" });
 
-    const { out, err } = await apply({ v: "shared" });
+    const { out, err } = await apply({ v: "hashed" });
 
     expect(out + err).toContain("left its volumes");
     expect([await find("configmaps/settings"), await password()]).toEqual([undefined, before]);
+  });
+
+  it("gives its hooks the password that a rollback has restored", async () => {
+    const { keelson, apply, find, password, uninstall } = fixture("restored");
+    await apply({ v: "1" });
+    const before = await password();
+    await uninstall();
+    await admin.delete(`${SECRETS}/keelson-render-restored.restored`);
+    expect(await keelson("rollback", "restored", "1", "--yes")).toMatchObject({ code: 0 });
+    await apply({ v: "1" });
+    await keelson("resume");
+
+    await apply({ v: "1" });
+
+    expect((await find("configmaps/setup"))?.data).toEqual({ isInstall: "true", password: atob(before) });
+    expect((await find("secrets/setup"))?.data.url).toBe(btoa(`db://admin:${atob(before)}@db`));
+    expect(await password()).toBe(before);
   });
 
   it("is installed from its last files if they no longer update the Secret", async () => {

@@ -69,6 +69,25 @@ describeWithControlPlane("the versions of a chart", (plane) => {
     };
   }
 
+  it("returns to the running version although a paused workload is further behind", async () => {
+    const { apply, keelson, effects, directory } = fixture("behind");
+    const deployment = (name: string) => `---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: ${name}}, spec: {replicas: 0, selector: {matchLabels: {app: ${name}}},
+  template: {metadata: {labels: {app: ${name}}}, spec: {containers: [{name: c, image: "i:{{ .Values.${name} }}"}]}}}}
+`;
+    writeFiles(directory, { "p/chart/templates/workloads.yaml": deployment("web") + deployment("side") });
+    await apply({ values: { v: "1", web: 1, side: 1 } });
+    await keelson("pause", "Deployment/behind/side");
+    await apply({ values: { v: "2", web: 2, side: 2 } });
+    const running = await effects();
+    await apply({ values: { v: "2", web: 2, side: 3 } });
+    const { migration } = await effects();
+
+    await apply({ values: { v: "2", web: 2, side: 2 } });
+
+    expect(await effects()).toEqual({ ...running, migration });
+  });
+
   it("hands an Unmanaged add-on over with the labels and annotations that it declared", async () => {
     const { apply, find } = fixture("handed");
     await apply({ values: { v: "1" } });

@@ -4,6 +4,7 @@ import { isLongRunning, isWorkload } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import {
   addonOfEntry,
+  lastAppliedRender,
   type PackageRecord,
   type Render,
   type Revision,
@@ -25,10 +26,12 @@ import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { withOverrides } from "../candidates/pipeline.ts";
 import { inputKey } from "../versions/digests.ts";
+import { precedesChart } from "./kept-versions.ts";
 import { byIdentity } from "./object-identity.ts";
+import { hasClaimTemplates } from "./passwords.ts";
 import { type AliasedPackage, inMode, mergedOf } from "./record-sync.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
-import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
+import { type Located, locate, locateHook, mapInParallel } from "./take-over-managers.ts";
 
 /** See {@link isContradicted}. */
 interface RecordSurroundings {
@@ -279,6 +282,7 @@ export async function stillRuns(
  * active then, which may differ from the current ones.
  */
 interface RecordedDigests {
+  /** Includes those of older renders, if this one was applied last. */
   readonly own: readonly string[];
   /**
    * The digests that a later render also had, for example because an override hid the difference. A live object with such a
@@ -304,7 +308,16 @@ export async function recordedDigests(
     const [replacing] = having(later.slice(0, 1));
     const unnamed = all.filter(({ revision, renders }) => revision + 1 === replacing?.revision && !renders?.[name]);
     const digests = await digestsOfAll([...unnamed, ...having([render])].slice(-1));
-    return { own: digests.filter((each) => !ofLater.has(each)), shared: digests.filter((each) => ofLater.has(each)) };
+    // A paused or rejected object can be several versions behind. That does not matter if no later render was applied.
+    const isLast =
+      later.every((each) => having([each]).length > 0) &&
+      having([render]).some((each) => each === lastAppliedRender(all, name));
+    const byRender = new Map(isLast ? all.map((each) => [each.renders?.[name], each]) : []);
+    const older = await digestsOfAll([...byRender.values()]);
+    return {
+      own: [...digests, ...older].filter((each) => !ofLater.has(each)),
+      shared: digests.filter((each) => ofLater.has(each)),
+    };
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;
     return { own: [], shared: [] };
@@ -334,6 +347,25 @@ export async function displacedRevision(
 export async function existedSince({ time }: RevisionSummary, { objects }: Render, term: Term): Promise<boolean> {
   const located = await mapInParallel(objects, (object) => locate(object, term));
   return located.every(({ live }) => Date.parse(live?.metadata.creationTimestamp ?? "") <= Date.parse(time));
+}
+
+/**
+ * Whether a rollback to a revision without the chart has left nothing to upgrade: no object, apart from CRDs and Namespaces,
+ * and no volume. Hooks other than Jobs and Pods count too, because an installation would replace them.
+ */
+export async function isDeletedByRollback(
+  { name, active }: PackageRecord,
+  running: Revision | undefined,
+  term: Term,
+): Promise<boolean> {
+  if (active?.chart === undefined || !precedesChart(running, name) || hasClaimTemplates(active)) return false;
+  const objects = active.objects.filter(({ kind }) => kind !== "Namespace" && kind !== "CustomResourceDefinition");
+  const hooks = active.hooks.filter(({ kind }) => kind !== "Job" && kind !== "Pod");
+  const located = [
+    ...(await mapInParallel(objects, (object) => locate(object, term))),
+    ...(await mapInParallel(hooks, (hook) => locateHook(hook, active, term))),
+  ];
+  return objects.length > 0 && located.every(({ live }) => live === undefined);
 }
 
 /** The digests of a package's objects in one revision. */

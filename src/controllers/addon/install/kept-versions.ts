@@ -9,6 +9,7 @@ import {
   renderId,
 } from "../../../history/index.ts";
 import { haveSameItems } from "../../../object/index.ts";
+import { isFromCrds } from "../../../source/index.ts";
 import { passwordsLeftBy } from "./passwords.ts";
 import { isRemoval, newRun } from "./records.ts";
 
@@ -77,6 +78,11 @@ export function chartObjectsIn({ contents }: Revision, name: string): Render["ob
   return contents.flatMap(({ manifest }) =>
     manifest.package?.name === name && manifest.package.isChart ? [manifest] : [],
   );
+}
+
+/** Whether a revision is from before a chart's installation. It may have `crds/`, which is applied before the hooks. */
+export function precedesChart(revision: Revision | undefined, name: string): boolean {
+  return revision !== undefined && chartObjectsIn(revision, name).every(isFromCrds);
 }
 
 /**

@@ -1,6 +1,6 @@
 // Matches the generated passwords that an uninstall has left in the cluster with the version that they belong to.
-import { isKeelsonError } from "../../../errors/index.ts";
-import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
+import { ifForbidden, isKeelsonError } from "../../../errors/index.ts";
+import { lastAppliedRender, type PackageRecord, type Render, type Revision } from "../../../history/index.ts";
 import { treeOf } from "../../../manifest/index.ts";
 import { digestOf, stringifyJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
@@ -9,7 +9,7 @@ import type { ChangeContext } from "./change-context.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import type { AliasedPackage } from "./record-sync.ts";
 import { earlierOf } from "./returned-record.ts";
-import { locate, mapInParallel } from "./take-over-managers.ts";
+import { locate, locateHook, mapInParallel } from "./take-over-managers.ts";
 
 /** The version of an uninstalled package that its leftover passwords belong to. */
 interface LeftoverVersion {
@@ -33,10 +33,10 @@ export async function leftoverVersion(
     render,
     isCurrent: render?.input === found.input,
   });
-  const renders = [record.active ?? [], (await earlierOf(record, { ports, term })).toReversed()].flat();
   const secrets = dataObjectsOf(record).filter(({ kind }) => kind === "Secret");
   // EnsureExists Secrets keep their passwords, whichever version has created them.
   if (record.active?.input === found.input && !secrets.some(isReconciled)) return versionOf(record.active);
+  const renders = await candidatesOf(record, found, { ports, term });
   const located = await mapInParallel(secrets, (object) => locate(object, context));
   const applied = located.flatMap(({ live }) => appliedOf(live) ?? []);
   const stored = renders.find(({ objects }) => {
@@ -54,7 +54,25 @@ export async function leftoverVersion(
     input === "other"
       ? undefined
       : await (await ports.programs()).fromRevision(revision, found, { ...context, isInstalling: true }, input);
-  return { render: rebuilt ?? record.active, isCurrent: rebuilt !== undefined };
+  // A hook with a new value could set a password that no Secret has.
+  if (rebuilt === undefined || rebuilt.hasNewHookValues) return { render: record.active, isCurrent: false };
+  return { render: rebuilt.render, isCurrent: true };
+}
+
+/**
+ * The record's renders, newest first. Several can have the same passwords, for example through `lookup`. So the render that was
+ * applied last goes first if the files match it. An older one does not, because that would downgrade the volume's data.
+ */
+async function candidatesOf(
+  record: PackageRecord,
+  found: AliasedPackage,
+  { ports, term }: Pick<ChangeContext, "ports" | "term">,
+): Promise<readonly Render[]> {
+  const renders = [record.active ?? [], (await earlierOf(record, { ports, term })).toReversed()].flat();
+  const history = await ports.revisions?.list(term.signal).catch(ifForbidden);
+  const applied = lastAppliedRender(history ?? [], record.name)?.renders?.[record.name];
+  const returned = renders.filter(({ id, input }) => id !== undefined && id === applied && input === found.input);
+  return [...returned, ...renders];
 }
 
 /** The newest revision in which a package has objects with these digests. */
@@ -82,7 +100,7 @@ async function lastRevisionWith(
 export async function withLiveHookSecrets(render: Render, term: Term): Promise<Render> {
   const hooks = await mapInParallel(render.hooks, async (hook) => {
     if (hook.kind !== "Secret") return hook;
-    const { live } = await locate({ ...hook, namespace: hook.namespace ?? render.namespace }, term);
+    const { live } = await locateHook(hook, render, term);
     if (live?.data === undefined) return hook;
     const tree = { ...treeOf(hook), data: live.data };
     return { ...hook, body: stringifyJson(tree), digest: digestOf(tree) };

@@ -5,7 +5,7 @@ import { type PackageRecord, type Render, SECRETS } from "../../../history/index
 import { parseRefKey } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests } from "../../../source/index.ts";
-import { isContradicted } from "./applied-versions.ts";
+import { isContradicted, isDeletedByRollback } from "./applied-versions.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { unlessGone } from "./hook-objects.ts";
 import { isSameRender } from "./kept-versions.ts";
@@ -158,7 +158,8 @@ export async function renderedRecord(
   const isMoved = active !== undefined && active.namespace !== namespace;
   // If the first installation's post-install hooks did not finish, install again: an upgrade would skip those hooks.
   const isUnfinished = active?.input === found.input && owesHooks === true && active.isUpgrade !== true;
-  if (!isMoved && !isUnfinished && !hasLostNamespace(record, situation)) return change(record);
+  const isGone = hasLostNamespace(record, situation) || (await isDeletedByRollback(record, situation.running, term));
+  if (!isMoved && !isUnfinished && !isGone) return change(record);
   // Clear `isInstalled` so that the package is rendered as a fresh installation. Restore it afterwards: the active render is
   // still installed, and the user may revert the files to it.
   const changed = await change({ ...record, isInstalled: false });

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
-import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
+import type { ManifestObject } from "../../../manifest/index.ts";
 import { haveSameItems, MASKED_ANNOTATION } from "../../../object/index.ts";
 import {
   differences,
@@ -17,13 +17,14 @@ import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
 import { blankGeneratorFiles, rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
 import { chartObjectsIn } from "./kept-versions.ts";
-import { byIdentity, identityOf } from "./object-identity.ts";
-import { generatedSecrets, mayHavePasswords } from "./passwords.ts";
+import { identityOf } from "./object-identity.ts";
+import { generatedSecrets, hasClaimTemplates, mayHavePasswords } from "./passwords.ts";
+import { withLiveHookValues, withStoredValues } from "./rebuilt-render.ts";
 import { type AliasedPackage, detailsOf } from "./record-sync.ts";
 import { latestOf, withRender } from "./records.ts";
 import { type Renders, returnToAdopted, type TakeOverContext, takeOver } from "./take-over.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
-import { withLiveGenerated } from "./take-over-live-values.ts";
+import { locateHook, mapInParallel } from "./take-over-managers.ts";
 
 /** Options for rendering a package after a user has changed it. */
 interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
@@ -40,6 +41,13 @@ type RenderContext = Term & { readonly previous?: Render["objects"] | undefined 
 interface Attempt {
   readonly render: Render;
   readonly looksUp: boolean;
+}
+
+/** A render that was rebuilt from a revision. */
+export interface Rebuilt {
+  readonly render: Render;
+  /** A hook has a generated value that none of the revision's objects provides, such as the hash of a password. */
+  readonly hasNewHookValues: boolean;
 }
 
 /** Computes a package's new record by running Helm or kustomize. Writes nothing. */
@@ -67,7 +75,8 @@ export class ProgramRenders {
     // Skip this check during a rollback. It compares the files with `active`, but the cluster runs another version. The user
     // may have reverted the files to that version, and an empty generator file may be correct there.
     if (record.active !== undefined && options.isRolledBack !== true) rejectEmptiedGenerators(record.active, found);
-    const render = await renders.first(record.isInstalled);
+    const fresh = await renders.first(record.isInstalled);
+    const render = record.isInstalled ? fresh : await withLeftoverHooks(fresh, renders, options);
     const { active, owesHooks, isInstalled } = record;
     const isSame =
       isInstalled &&
@@ -86,37 +95,32 @@ export class ProgramRenders {
    * `same-files` means that only the files are known to match, and the chart's values may have changed. The result is then
    * undefined unless the rebuilt objects equal the revision's.
    *
-   * `isInstalling` means that the render's install hooks will run. The result is then undefined if a hook has generated values,
-   * because revisions store no hooks. A hook could otherwise set a password that no Secret has.
+   * `isInstalling` means that the render's install hooks will run.
    */
   async fromRevision(
     revision: Revision,
     found: AliasedPackage,
-    context: DryRunContext & { readonly isInstalling?: true },
+    context: DryRunContext & { readonly isInstalling?: boolean },
     input: "same" | "same-files",
-  ): Promise<Render | undefined> {
+  ): Promise<Rebuilt | undefined> {
     const stored = chartObjectsIn(revision, found.name);
     const renders = this.#rendersOf(found, { ...context, isPlan: false });
     const isInstalling = context.isInstalling === true;
-    let hasGeneratedHooks = false;
-    const rebuilt = async (isUpgrade: boolean): Promise<Render> => {
+    const rebuilt = async (isUpgrade: boolean): Promise<Rebuilt> => {
       const [render, twin] = [await renders.first(isUpgrade), await this.#again(found, isUpgrade, context)];
-      const [twins, ran] = [byIdentity(twin.objects), byIdentity(stored)];
-      hasGeneratedHooks ||= differences(render.hooks, twin.hooks).length > 0;
-      const objects = render.objects.map((each) => {
-        const old = ran.get(identityOf(each));
-        return withLiveGenerated(each, [each, twins.get(identityOf(each))], old && treeOf(old));
-      });
+      const { objects, hooks } = withStoredValues(render, twin, stored);
       // Keep the revision's render id even if the new objects differ, so that the record recognizes the running version.
       const id = revision.renders?.[found.name];
-      return { ...render, id, objects, expiry: firstExpiry(objects), secrets: undefined };
+      return {
+        render: { ...render, id, objects, hooks, expiry: firstExpiry(objects), secrets: undefined },
+        hasNewHookValues: differences(hooks, withStoredValues(twin, render, stored).hooks).length > 0,
+      };
     };
     // Try both an upgrade and an installation, and keep the closer render: the revision does not record which one it was.
-    const distance = ({ objects }: Render): number => differences(stored, context.overridden(objects)).length;
+    const distance = ({ render }: Rebuilt): number => differences(stored, context.overridden(render.objects)).length;
     const first = await rebuilt(!isInstalling);
     const second = distance(first) === 0 ? first : await rebuilt(isInstalling);
     const closer = distance(second) < distance(first) ? second : first;
-    if (isInstalling && hasGeneratedHooks) return undefined;
     return input === "same" || distance(closer) === 0 ? closer : undefined;
   }
 
@@ -280,6 +284,19 @@ export class ProgramRenders {
       looksUp: traits?.looksUp === true,
     };
   }
+}
+
+/**
+ * Keeps the generated values of the Secret hooks that an earlier installation has left. An uninstall leaves those of a chart
+ * with claim templates, because Keelson does not see its volumes. A hook that every upgrade replaces has no lasting password.
+ */
+async function withLeftoverHooks(render: Render, renders: Renders, term: Term): Promise<Render> {
+  const secrets = (hasClaimTemplates(render) ? render.hooks : []).filter(
+    ({ kind, hooks = [] }) => kind === "Secret" && !hooks.some((event) => event.endsWith("-upgrade")),
+  );
+  const located = await mapInParallel(secrets, (hook) => locateHook(hook, render, term));
+  const left = new Map(located.flatMap(({ object, live }) => (live === undefined ? [] : [[object, live] as const])));
+  return left.size === 0 ? render : { ...render, hooks: withLiveHookValues(render, await renders.again(false), left) };
 }
 
 /** A `catch` handler for a render that may fail. Rethrows an abort, and any error that indicates a bug. */

@@ -21,8 +21,9 @@ import {
   stillRuns,
 } from "./applied-versions.ts";
 import type { ChangeContext } from "./change-context.ts";
-import { chartObjectsIn, continuingNext, continuingWith, isSameRender } from "./kept-versions.ts";
+import { chartObjectsIn, continuingNext, continuingWith, isSameRender, precedesChart } from "./kept-versions.ts";
 import { isRefreshed, returnedTo, returnsToChosen } from "./next-step.ts";
+import type { Rebuilt } from "./program-renders.ts";
 import { type AliasedPackage, detailsOf, synced } from "./record-sync.ts";
 import { withRender } from "./records.ts";
 
@@ -67,13 +68,15 @@ async function returnedRender(
   const isNamed = running?.renders?.[record.name] !== undefined;
   const matching = record.earlier?.filter(({ input }) => input === found.input);
   const returned = isNamed ? returnedTo(record, situation) : matching?.at(-1);
-  const displaced = isNamed && returned === undefined ? await displacedRevision(record, found, context) : undefined;
+  const isOtherVersion = isNamed ? returned === undefined : precedesChart(running, record.name);
+  const displaced = isOtherVersion ? await displacedRevision(record, found, context) : undefined;
   const earlier = displaced ? matching?.findLast(({ id }) => id === displaced.renders?.[record.name]) : returned;
   const stored = earlier && synced(await ports.store.open(earlier, term.signal), found);
   const lost = running === undefined ? await lostRender(found, { record, stored }, { ports, term }) : undefined;
-  if (lost !== undefined) return lost;
-  if (stored !== undefined && (isNamed || (await isRunning(stored, record, { ports, term })))) return stored;
-  return running && rebuiltRender(found, { record, running, displaced }, { ports, term });
+  if (lost !== undefined) return lost.render;
+  if (stored !== undefined && (isNamed || displaced || (await isRunning(stored, record, { ports, term }))))
+    return stored;
+  return running && (await rebuiltRender(found, { record, running, displaced }, { ports, term }))?.render;
 }
 
 /**
@@ -86,7 +89,7 @@ async function lostRender(
   found: AliasedPackage,
   { record, stored }: { readonly record: PackageRecord; readonly stored: Render | undefined },
   { ports, term }: Pick<ChangeContext, "ports" | "term">,
-): Promise<Render | undefined> {
+): Promise<Rebuilt | undefined> {
   const last = record.active && (await lastRevisionOf(found, { ...ports, ...term }));
   if (last === undefined) return undefined;
   const { revision, newer } = last;
@@ -140,8 +143,8 @@ async function rebuiltRender(
   found: AliasedPackage,
   { record, running, displaced }: RenderSources,
   { ports, term }: Pick<ChangeContext, "ports" | "term">,
-): Promise<Render | undefined> {
-  const context = { ...ports, ...term };
+): Promise<Rebuilt | undefined> {
+  const context = { ...ports, ...term, isInstalling: !record.isInstalled };
   // Ask the record first, as `returnsToChosen` does. If the two disagreed, the package would be rendered again and again.
   const input = returnedTo(record, ports.situation()) ? "same" : await compareInput(running, found, context);
   if (input !== "other") return (await ports.programs()).fromRevision(running, found, context, input);

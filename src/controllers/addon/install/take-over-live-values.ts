@@ -103,5 +103,7 @@ function wholeOf({ initial, body }: ManifestObject): unknown {
 function withTree(object: ManifestObject, tree: unknown): ManifestObject {
   const { origin, warnings, package: ref } = object;
   const [changed] = loadText(stringifyJson(tree), "live.json").objects;
-  return changed === undefined || ref === undefined ? object : inPackage({ ...changed, origin, warnings }, ref);
+  if (changed === undefined) return object;
+  const { body, digest } = changed;
+  return ref === undefined ? { ...object, body, digest } : inPackage({ ...changed, origin, warnings }, ref);
 }

@@ -86,6 +86,15 @@ export async function locate(object: ManifestObject, { client, signal }: Term): 
   }
 }
 
+/** Like {@link locate}, for a hook. It has no package to take its default namespace from. */
+export async function locateHook(
+  hook: ManifestObject,
+  { namespace }: { readonly namespace: string },
+  term: Term,
+): Promise<Located> {
+  return { ...(await locate({ ...hook, namespace: hook.namespace ?? namespace }, term)), object: hook };
+}
+
 /** Runs a task for each item, several at a time. If a task fails, waits for all others before rejecting. */
 export async function mapInParallel<T, R>(items: readonly T[], task: (item: T) => Promise<R>): Promise<readonly R[]> {
   const limiter = new Limiter(PARALLEL_REQUESTS);
