@@ -5,7 +5,17 @@ import { awaitsAdoption, wasUninstalled } from "./deletions.ts";
 import { DETOUR } from "./detours.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
-import { type Addon, has, hasDeclaredValues, isPackage, MOVABLES, releaseOf, stampOf } from "./source.ts";
+import {
+  type Addon,
+  has,
+  hasDeclaredValues,
+  isDeclared,
+  isPackage,
+  MOVABLES,
+  ownedBy,
+  releaseOf,
+  stampOf,
+} from "./source.ts";
 import type { World } from "./world.ts";
 
 type Statuses = readonly (StatusReport | undefined)[];
@@ -45,12 +55,23 @@ function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
 }
 
 /**
+ * Whether the `disturbed` hooks lack only further runs of an unchanged Job. A rollback to a revision of the previous release
+ * may skip those: see docs/guides/upgrading.md.
+ */
+function skipsOnlyReruns(calm: readonly string[], disturbed: readonly string[]): boolean {
+  const isJob = (line: string): boolean => line.includes("-job succeeded");
+  const firstRuns = (trail: readonly string[]): string =>
+    trail.filter((line, at) => line !== trail.slice(0, at).findLast(isJob)).join();
+  return disturbed.length < calm.length && firstRuns(calm) === firstRuns(disturbed);
+}
+
+/**
  * If a chart has both a dependency and a render error, the stages `failed` and `waiting` count as equal. A leader that has
  * tried to render the chart reports `failed`. After a failover, the new leader first waits for the dependency. The same goes
  * for the state of an add-on that is in sync apart from a prune, which may wait for that chart.
  */
 function unrenderedStatus(
-  { source, disturbed, addons }: Simulation,
+  { source, disturbed, addons, beliefs }: Simulation,
   addon: Addon,
   { state, stage, objects, converged, ready }: NonNullable<ReturnType<typeof entryOf>>,
   held: StatusReport["held"] | undefined,
@@ -62,6 +83,11 @@ function unrenderedStatus(
   if (failsToRender && (stage === "waiting" || stage === "failed")) return "not rendered";
   const isInSync = stage === "current" && converged === objects && ready === objects;
   const hasPrunes = [...(held?.objects ?? []), ...(held?.waiting ?? [])].length > 0;
+  // A version that the previous release has rejected is rendered before it is refused: see docs/guides/upgrading.md. So only in
+  // the other run does the prune of an object that has moved there wait for a render.
+  const isRefusedLate = (id: string) =>
+    id !== addon.id && source.addons[id]!.release.flaw === "image" && ownedBy(source, id).length > 0;
+  if (isInSync && [...beliefs.rejectedByPrevious].some(isRefusedLate)) return "in sync";
   return isInSync && hasPrunes && ["failed", "progressing"].includes(state) && addons.some(hasRenderError)
     ? "prune waits"
     : undefined;
@@ -114,6 +140,7 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
   for (const key of new Set([...calm.keys(), ...disturbed.keys()])) {
     const [first, second] = [calm.get(key) ?? [], disturbed.get(key) ?? []];
     if (first.join() === second.join()) continue;
+    if (simulation.beliefs.mayLackVersions && skipsOnlyReruns(first, second)) continue;
     const from = [...first, ""].findIndex((line, at) => line !== second[at]);
     const rest = (trail: string[]): string => trail.slice(from).join(", ") || "nothing";
     simulation.require(false, "Comparison/effects", `${key}: undisturbed ${rest(first)}; disturbed ${rest(second)}`);
@@ -235,7 +262,7 @@ export function checkEffects(simulation: Simulation): void {
       (effect) => effect.what !== "started" && effect.stamp?.endsWith(DETOUR) === true,
     );
     const kept = [
-      ...MOVABLES.filter((name) => sources.every((each) => !each.addons[each.owners[name]]!.isRemoved)),
+      ...MOVABLES.filter((name) => sources.every((each) => isDeclared(each, name))),
       ...addons
         .filter(({ id }) => sources.every((each) => !each.addons[id]!.isRemoved))
         .flatMap(({ id }) => [id, `${id}-generated`, `${id}-kept`]),

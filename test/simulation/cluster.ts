@@ -11,6 +11,7 @@ const RESOURCES = {
   Secret: ["v1", "secrets"],
   PersistentVolumeClaim: ["v1", "persistentvolumeclaims"],
   Deployment: ["apps/v1", "deployments"],
+  StatefulSet: ["apps/v1", "statefulsets"],
   Job: ["batch/v1", "jobs"],
 } as const;
 export type Kind = keyof typeof RESOURCES;

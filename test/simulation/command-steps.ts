@@ -276,9 +276,9 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     weight: 3,
     play: async (simulation, addon) => {
       // Act like a careful user, and read the list of `keelson prune` first. Do not confirm it if it has a warning. Also do
-      // not confirm it if it lists `claim` or `settings`, because these objects move between add-ons.
+      // not confirm it if it lists an object that moves between add-ons.
       const lists = await simulation.both((world) => world.keelson(["prune", world.nameOf(addon)]));
-      if (!lists.some(({ out }) => /\/(claim|settings)\b|StorageClass settings\b|Fix the source first/.test(out)))
+      if (!lists.some(({ out }) => /\/(claim|settings|late)\b|StorageClass settings\b|Fix the source first/.test(out)))
         await order(simulation, addon, "prune", "--yes");
     },
   },

@@ -45,6 +45,7 @@ function head(addon: Addon, type: string, name: string, annotations: readonly st
 }
 
 export const rollbackAfter: string = `keelson.dev/rollback-after: ${ROLLBACK_AFTER_MS / 1000}s`;
+const CLAIM = "{accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}";
 const podSpec = (image: string): string => `containers: [{name: main, image: "registry.test/${image}"}]`;
 
 /**
@@ -81,8 +82,8 @@ function manifestsOf(addon: Addon, source: Source): string {
     owned.includes("settings") &&
       source.hasStorageClass &&
       `${head(addon, "storage.k8s.io/v1 StorageClass", "settings").replace(/^ {2}namespace: .*\n/m, "")}provisioner: example.test\n`,
-    owned.includes("claim") &&
-      `${head(addon, "v1 PersistentVolumeClaim", "claim")}spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}\n`,
+    owned.includes("late") && `${head(addon, "v1 ConfigMap", "late")}data: {a: b}\n`,
+    owned.includes("claim") && `${head(addon, "v1 PersistentVolumeClaim", "claim")}spec: ${CLAIM}\n`,
   ]
     .filter(Boolean)
     .join("---\n");
@@ -114,6 +115,16 @@ export function chartOf(addon: Addon, source: Source): Record<string, string> {
     "templates/token.yaml":
       has(addon, "hook-secret") &&
       `${head(addon, "v1 Secret", `${id}-token`, [marks[0]!, "helm.sh/hook: pre-install"])}data:\n  password: ${random}\n`,
+    "templates/store.yaml":
+      has(addon, "claim-templates") &&
+      `${head(addon, "apps/v1 StatefulSet", `${id}-store`)}spec:
+  replicas: 0
+  serviceName: ${id}
+  selector: {matchLabels: {app: ${id}-store}}
+  volumeClaimTemplates: [{metadata: {name: data}, spec: ${CLAIM}}]
+  template:
+    metadata: {labels: {app: ${id}-store}}
+    spec: {${podSpec("store:1")}}\n`,
     "templates/job.yaml":
       has(addon, "job") &&
       `${head(addon, "batch/v1 Job", `${id}-job`, marks)}spec:

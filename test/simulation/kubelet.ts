@@ -14,7 +14,7 @@ const condition = (type: string, reason: string, status = "True") => ({
 });
 
 /**
- * Reports the status of Deployments and Jobs, and binds PersistentVolumeClaims. The image tag determines a workload's
+ * Reports the status of workloads, and binds PersistentVolumeClaims. The image tag determines a workload's
  * outcome.
  */
 export class Kubelet {
@@ -43,6 +43,9 @@ export class Kubelet {
     if (isDeleted || object.spec?.template === undefined || this.#started.get(uid) === generation) return;
     if (object.kind === "Job" && this.#started.has(uid)) return;
     this.#started.set(uid, generation);
+    // The charts' StatefulSets have no replicas.
+    if (object.kind === "StatefulSet")
+      return void this.#report(object, { observedGeneration: generation, replicas: 0 });
     const tag = object.spec.template.spec.containers[0].image.split(":")[1];
     const weight = isSubject(object) ? 1 : 0;
     this.#running += weight;

@@ -95,7 +95,7 @@ export async function checkPlan(
   // are in another namespace. They are recognized by the end of their names.
   const isObserved = (line: string): boolean =>
     new RegExp(
-      `^(ConfigMap|Secret|Deployment|Job|PersistentVolumeClaim|StorageClass)/(claim|settings|${addons.map(({ id }) => id).join("|")})\\b`,
+      `^(ConfigMap|Secret|Deployment|Job|PersistentVolumeClaim|StorageClass)/(claim|settings|late|${addons.map(({ id }) => id).join("|")})\\b`,
     ).test(line) && !/-([0-9a-f]{8}|values) /.test(line);
   const linesOf = (isOf: (addon: string) => boolean): readonly string[] =>
     [

@@ -5,6 +5,8 @@ import { DETOURS } from "./detours.ts";
 import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { FORMER_NAME_STEPS } from "./former-names.ts";
+import { LATE_CHART_STEPS } from "./late-charts.ts";
+import { LATE_OBJECT_STEPS } from "./late-objects.ts";
 import { RACE_STEPS } from "./races.ts";
 import { REPLACEMENTS } from "./replacements.ts";
 import { ROLLBACK_TRIPS } from "./rollback-trips.ts";
@@ -25,6 +27,8 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...REPLACEMENTS,
   ...ROLLBACK_TRIPS,
   ...FORMER_NAME_STEPS,
+  ...LATE_CHART_STEPS,
+  ...LATE_OBJECT_STEPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */

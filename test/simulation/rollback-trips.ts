@@ -11,8 +11,7 @@ import { change, edited } from "./source-steps.ts";
  */
 async function refreshUnderPin(simulation: Simulation, addon: Addon, how = "reverted"): Promise<void> {
   const { source, beliefs, calm } = simulation;
-  // After a rollback to a revision of the previous release, an unchanged Job does not run again: see docs/guides/upgrading.md.
-  if (!isIdle(simulation) || (has(addon, "job") && beliefs.mayLackVersions)) return;
+  if (!isIdle(simulation)) return;
   await upgrade(simulation, addon, "version");
   await simulation.command(["rollback", "ADDON", "--yes"], addon);
   await simulation.settle();

@@ -4,7 +4,7 @@ import { isPlain } from "./backups.ts";
 import { CONSUMER, consumerFiles, NAMESPACE } from "./files.ts";
 import type { Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed, has, isPackage } from "./source.ts";
+import { type Addon, changed, has, hasVolume, isPackage } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 import type { World } from "./world.ts";
 
@@ -106,7 +106,7 @@ async function returnWhileHeld(simulation: Simulation, addon: Addon, how: string
  */
 async function uninstallAfterRollback(simulation: Simulation, addon: Addon): Promise<void> {
   const { source, addons, beliefs, calm } = simulation;
-  if (!isIdle(simulation) || source.owners.claim !== addon.id || addons.some(({ after }) => after === addon.id)) return;
+  if (!isIdle(simulation) || !hasVolume(source, addon) || addons.some(({ after }) => after === addon.id)) return;
   const before = passwordOf(calm, addon);
   await upgrade(simulation, addon, "version");
   for (const verb of ["rollback", "resume"]) {
@@ -260,7 +260,7 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
   "abandon-uninstall": { weight: 2, fits: (addon) => has(addon, "delete-hook"), play: abandonUninstall },
   "uninstall-after-rollback": {
     weight: 2,
-    fits: (addon) => has(addon, "generated") && !has(addon, "delete-hook"),
+    fits: (addon) => (has(addon, "generated") || has(addon, "lookup")) && !has(addon, "delete-hook"),
     play: uninstallAfterRollback,
   },
   "return-while-held": {

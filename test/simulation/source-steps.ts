@@ -10,6 +10,7 @@ import {
   changed,
   type Flaw,
   has,
+  hasVolume,
   MOVABLES,
   ownedBy,
   type Release,
@@ -165,7 +166,7 @@ const removeOrRestore: StepKind["play"] = async (simulation, addon, step) => {
   const isKept = last?.what === "deleted" && last.stamp === stampOf(simulation.source, id);
   const before = passwordsOf(simulation, addon);
   await toggle("isRemoved")(simulation, addon, step);
-  if (!isKept || simulation.source.owners.claim !== id) return;
+  if (!isKept || !hasVolume(simulation.source, addon)) return;
   await simulation.settle();
   const isSame = passwordsOf(simulation, addon).every((each, at) => each === (before[at] ?? each));
   simulation.require(isSame, "Truth/password", `${id} has returned to its volume with another password`);

@@ -13,6 +13,7 @@ export const TRAITS = [
   "capabilities",
   "hook-secret",
   "job",
+  "claim-templates",
 ] as const;
 export type Trait = (typeof TRAITS)[number];
 /** The traits that any kind of add-on can have. With `versioned`, most of its objects have the version in their names. */
@@ -68,13 +69,16 @@ export interface AddonSource {
   readonly hasTypo?: boolean;
 }
 
-/** The objects that can move between add-ons: the PersistentVolumeClaim `claim` and the ConfigMap `settings`. */
-export const MOVABLES = ["claim", "settings"] as const;
+/**
+ * The objects that can move between add-ons: the PersistentVolumeClaim `claim`, and the ConfigMaps `settings` and `late`.
+ * At first no add-on has `late`, so the early revisions lack it.
+ */
+export const MOVABLES = ["claim", "settings", "late"] as const;
 export type Movable = (typeof MOVABLES)[number];
 
 export interface Source {
   readonly addons: Readonly<Record<string, AddonSource>>;
-  readonly owners: Readonly<Record<Movable, string>>;
+  readonly owners: Readonly<Partial<Record<Movable, string>>>;
   /** If true, a cluster-scoped object moves together with the ConfigMap `settings`: the StorageClass of that name. */
   readonly hasStorageClass?: boolean | undefined;
 }
@@ -140,6 +144,15 @@ export function canHave(addon: Addon, flaw: Flaw | undefined): boolean {
   if (flaw === "render" || flaw === "slow-render") return addon.kind === "chart";
   return has(addon, flaw === "post-fails" ? "post-hook" : "pre-hooks");
 }
+
+export function isDeclared({ owners, addons }: Source, name: Movable): boolean {
+  const owner = owners[name];
+  return owner !== undefined && !addons[owner]!.isRemoved;
+}
+
+/** Whether an uninstall of the add-on leaves a volume. */
+export const hasVolume = (source: Source, addon: Addon): boolean =>
+  source.owners.claim === addon.id || has(addon, "claim-templates");
 
 export const ownedBy = (source: Source, id: string): Movable[] => MOVABLES.filter((each) => source.owners[each] === id);
 
