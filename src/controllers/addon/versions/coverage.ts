@@ -232,6 +232,8 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     // An automatic rollback does not revert CRDs, because no user has reviewed the rollback.
     return version.kind === "revision" && !(version.isAutomatic && isCrd(each)) ? version.revision : undefined;
   };
+  const fromSource = (each: Declared, moved: Move | undefined): Declared =>
+    decisions.of(moved?.addon).version.kind === "revision" ? underPinnedName(each, moved) : each;
   // While the whole set is pinned too, its revision may have a pinned add-on under another name. The add-on's own pin wins.
   const aliases = aliasesIn(decisions);
   const ownerOf = (each: Declared): string => {
@@ -248,7 +250,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const [[key], addon, moved] = [keysOf(each, objects), addonOf(each.manifest), moves.get(each)];
     // The rollback that the object was assigned to may just have ended, replaced by one under the add-on's new name.
     const revision = revisionOf(moved?.addon ?? addon, each) ?? revisionOf(addon, each);
-    if (revision === undefined) return each;
+    if (revision === undefined) return fromSource(each, moved);
     if (restored.has(key)) return undefined;
     // A rollback removes only the objects that the reverted change introduced. All others stay as they are applied.
     const isInRevision = contents.get(revision)?.has(key) === true;
@@ -338,11 +340,11 @@ function afterMove(ran: Declared, declared: Declared, moved: Move | undefined): 
 }
 
 /**
- * Handles an object that has moved into an add-on that was renamed during its rollback. Rewrites the object's file path to
- * use the add-on's former name, as the rollback does. Otherwise the add-on would run under both names.
+ * If a rolled-back add-on was renamed, gives an object that the rollback does not restore the former name too: one that has
+ * moved in, or a CRD. Otherwise the add-on would run under both names.
  */
 function underPinnedName(declared: Declared, moved: Move | undefined): Declared {
-  if (moved?.isRenamed !== true || moved.addon === undefined) return declared;
+  if (moved?.isRenamed !== true || moved.addon === undefined || declared.manifest.package) return declared;
   const { manifest } = declared;
   const file = moved.addon.endsWith("/") ? moved.addon + basename(manifest.origin.file) : moved.addon;
   return { ...declared, manifest: { ...manifest, origin: { ...manifest.origin, file } } };
