@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import {
-  addonsOf,
   changesByAddon,
   compareVersions,
   describeChange,
@@ -8,6 +7,7 @@ import {
   type Members,
   revisionsOfVersions,
 } from "./addon-changes.ts";
+import { addonsOf } from "./renamed-addons.ts";
 import type { RevisionSummary } from "./revision.ts";
 import { readIndex, withLeaving, writeIndex } from "./revision-index.ts";
 import { listedRevisions } from "./set-history.ts";

@@ -1,15 +1,12 @@
 // Pure functions that derive the history of each add-on by comparing revisions. A revision covers all add-ons, and no
 // separate history is stored per add-on.
-import { addonOfFile } from "../manifest/index.ts";
 import { type Digest, digestOf } from "../object/index.ts";
-import type { RevisionObject, RevisionSummary } from "./revision.ts";
+import { addonsOf, renamedAddons } from "./renamed-addons.ts";
+import type { RevisionSummary } from "./revision.ts";
 import { addonOfEntry, type IndexEntry } from "./revision-index.ts";
 
 /** The objects of a revision, by key. */
 export type Members = ReadonlyMap<string, IndexEntry>;
-
-/** The file and package of each object, by key. */
-type Placement = ReadonlyMap<string, Pick<IndexEntry, "file" | "package">>;
 
 /** How one add-on differs from the previous revision. An object that only moved to another file does not count as changed. */
 export interface AddonChange {
@@ -95,52 +92,6 @@ export function leavingIn(
     return entry !== undefined && (before.get(key)?.isLeaving ?? isNewVersion(changes?.get(addonOfEntry(entry))));
   };
   return new Set([...unpruned].filter(isLeaving));
-}
-
-/**
- * Maps the former names of renamed add-ons to their new names. An add-on counts as renamed if it disappeared and one of its
- * objects is now in a new add-on.
- */
-export function renamedAddons(before: Placement, after: Placement): ReadonlyMap<string, string> {
-  const [had, has] = [addonsOf(before), addonsOf(after)];
-  const renamed = new Map<string, string>();
-  const taken = new Set<string>();
-  for (const [key, entry] of after) {
-    const [was, addon] = [before.get(key), addonOfEntry(entry)];
-    // A Namespace does not indicate a rename, because packages share Namespaces.
-    if (was === undefined || had.has(addon) || taken.has(addon) || key.startsWith("Namespace/")) continue;
-    const former = addonOfEntry(was);
-    if (has.has(former) || renamed.has(former)) continue;
-    renamed.set(former, addon);
-    taken.add(addon);
-  }
-  return renamed;
-}
-
-/**
- * Maps each object from a plain manifest to its file, for {@link renamedAddons}. Each of `invalidFiles` gets an entry too.
- * Otherwise an add-on whose files are all invalid would seem to have disappeared, and could be mistaken for a renamed one.
- */
-export function plainPlacement(
-  objects: Iterable<Pick<RevisionObject, "key" | "manifest">>,
-  invalidFiles: Iterable<string> = [],
-): Placement {
-  const placement = new Map<string, { readonly file: string }>();
-  for (const { key, manifest } of objects) if (manifest.package === undefined) placement.set(key, manifest.origin);
-  for (const file of invalidFiles) placement.set(file, { file });
-  return placement;
-}
-
-/** The path of a plain manifest file after its add-on was renamed. `renamed` is a result of {@link renamedAddons}. */
-export function fileAfterRename(file: string, renamed: ReadonlyMap<string, string>): string {
-  const name = renamed.get(addonOfFile(file));
-  if (name === undefined) return file;
-  return name.endsWith("/") ? name + file.slice(file.indexOf("/") + 1) : name;
-}
-
-/** The names of a revision's add-ons. */
-export function addonsOf(members: Placement): ReadonlySet<string> {
-  return new Set([...members.values()].map(addonOfEntry));
 }
 
 /** Whether any of the add-on's objects were added, changed or removed. False if the add-on was only renamed. */

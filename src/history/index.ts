@@ -20,18 +20,14 @@ export {
   type AddonChange,
   type AddonChanges,
   addonsInRevisions,
-  addonsOf,
   changesByAddon,
   compareVersions,
   describeChange,
-  fileAfterRename,
   fillsHistory,
   isNewVersion,
   isPackageNamespace,
   type Members,
-  plainPlacement,
   type RevisionChanges,
-  renamedAddons,
   revisionsOfVersions,
   sourceName,
   whyIncomplete,
@@ -64,6 +60,15 @@ export type {
   Render,
   RenderDetails,
 } from "./package-record.ts";
+export {
+  addonsOf,
+  byContribution,
+  type Contribution,
+  fileAfterRename,
+  isEdited,
+  plainPlacement,
+  renamedAddons,
+} from "./renamed-addons.ts";
 export { renderId } from "./render-head.ts";
 export { RenderStore } from "./render-store.ts";
 export type { RevisionSource } from "./revision.ts";

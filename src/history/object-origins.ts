@@ -1,13 +1,16 @@
 // Finds the objects that an add-on has taken over from other add-ons. Its rollback did not introduce them, and so keeps them.
-import { ifForbidden } from "../errors/index.ts";
-import { type Members, renamedAddons } from "./addon-changes.ts";
+import { ifForbidden, isKeelsonError } from "../errors/index.ts";
+import type { Members } from "./addon-changes.ts";
+import { renamedAddons } from "./renamed-addons.ts";
 import { addonOfEntry } from "./revision-index.ts";
-import { ifUnreadable, type RevisionStore } from "./revision-store.ts";
+import type { RevisionStore } from "./revision-store.ts";
 
 /** The objects of a revision, and the name that an add-on has in it. */
 interface NamedIn {
   readonly all: Members;
   readonly name: string;
+  /** The revision before it is damaged, so any add-on may have had an object that seems new. */
+  readonly followsDamaged?: boolean;
 }
 
 /**
@@ -21,21 +24,29 @@ export function isFromOtherAddon(key: string, revisions: readonly NamedIn[]): bo
   ];
   return origins.some((origin) => {
     const entry = origin?.all.get(key);
-    return entry !== undefined && addonOfEntry(entry) !== origin?.name;
+    return entry !== undefined && (addonOfEntry(entry) !== origin?.name || origin.followsDamaged === true);
   });
 }
 
-/** The keys of the objects that other add-ons have added since `revision`. `addon` is the name in that revision. */
+/** The keys of the objects that other add-ons may have added since `revision`. `addon` is the name in that revision. */
 export async function addedByOthers(
   store: Pick<RevisionStore, "list" | "members">,
   { addon, revision }: { readonly addon: string; readonly revision: number },
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
   const since: NamedIn[] = [];
-  for (const each of (await store.list(signal).catch(ifForbidden)) ?? []) {
-    const all = each.revision < revision ? undefined : await store.members(each.revision, signal).catch(ifUnreadable);
-    const { name = addon, all: before = new Map() } = since.at(-1) ?? {};
-    if (all !== undefined) since.push({ all, name: renamedAddons(before, all).get(name) ?? name });
+  const revisions = (await store.list(signal).catch(ifForbidden)) ?? [];
+  let followsDamaged = false;
+  for (const each of revisions.filter((later) => later.revision >= revision)) {
+    try {
+      const all = await store.members(each.revision, signal);
+      const { name = addon, all: before = new Map() } = since.at(-1) ?? {};
+      since.push({ all, name: renamedAddons(before, all).get(name) ?? name, followsDamaged });
+      followsDamaged = false;
+    } catch (error) {
+      if (isKeelsonError(error, "Unreadable")) followsDamaged = true;
+      else if (!isKeelsonError(error, "NotFound")) throw error;
+    }
   }
   const added = new Set(since.flatMap(({ all }) => [...all.keys()].filter((key) => !since[0]?.all.has(key))));
   return new Set([...added].filter((key) => isFromOtherAddon(key, since)));

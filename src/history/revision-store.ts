@@ -1,8 +1,9 @@
 import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import { withPackage } from "../manifest/index.ts";
 import { type Digest, parseRefKey } from "../object/index.ts";
-import { leavingIn, renamedAddons } from "./addon-changes.ts";
+import { leavingIn } from "./addon-changes.ts";
 import { type Bodies, groupBodies, initialOf, packText, readBodies, storedBody, writeBodies } from "./pack.ts";
+import { renamedAddons } from "./renamed-addons.ts";
 import type { RevisionSource } from "./revision.ts";
 import {
   compareSets,

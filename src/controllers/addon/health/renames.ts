@@ -2,7 +2,14 @@
 import { withTimeout } from "../../../async/index.ts";
 import type { DesiredObject, DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
-import { addonOfEntry, type RevisionStore } from "../../../history/index.ts";
+import {
+  addonOfEntry,
+  byContribution,
+  type Contribution,
+  isEdited,
+  type Members,
+  type RevisionStore,
+} from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { haveSameItems } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
@@ -30,12 +37,11 @@ interface Successors {
   readonly isGone: (addon: string) => boolean;
 }
 
-/** A removed add-on `name`, its healthy version, and the number of its objects that its successor `addon` has. */
-interface Rename {
+/** A removed add-on `name`, its healthy version, and its successor `addon`. */
+interface Rename extends Contribution {
   readonly name: string;
   readonly version: HealthyVersion;
   readonly addon: string;
-  readonly objects: number;
 }
 
 type Facts = Pick<UpgradeFacts, "isGone">;
@@ -139,8 +145,7 @@ export class Renames {
       const successor = successors.find(({ addon }) => mayInherit(addon, version));
       if (successor !== undefined) found.push({ name, version, ...successor });
     }
-    // If several add-ons were merged, the new one is the upgrade of the one that gave it the most objects.
-    for (const { name, addon, version } of found.sort((a, b) => a.objects - b.objects))
+    for (const { name, addon, version } of found.sort(byContribution).reverse())
       healthy.set(addon, inherited(name, version));
   }
 
@@ -149,20 +154,19 @@ export class Renames {
     name: string,
     { revision, storedAs = name }: HealthyVersion,
     { objects: all, signal }: Pick<Successors, "objects"> & { readonly signal: AbortSignal },
-  ): Promise<readonly Pick<Rename, "addon" | "objects">[]> {
+  ): Promise<readonly Omit<Rename, "name" | "version">[]> {
     const { store } = this.#ports;
-    const ownersIn = async (number: number): Promise<ReadonlyMap<string, string>> => {
-      const members = (await store.members(number, signal).catch(ifMissing)) ?? [];
-      return new Map([...members].map(([key, entry]) => [key, addonOfEntry(entry)]));
-    };
-    const owners = await ownersIn(revision);
+    const membersIn = async (number: number): Promise<Members> =>
+      (await store.members(number, signal).catch(ifMissing)) ?? new Map();
+    const members = await membersIn(revision);
+    const owners = ownersOf(members);
     const moved = all.filter(({ key }) => owners.get(key) === storedAs);
     // Also exclude the add-ons in the last revision before the objects moved. They already ran, and a rollback under the
     // former name would delete their own objects.
     const others = new Set(owners.values());
     const revisions = (moved.length === 0 ? undefined : await store.list(signal).catch(ifMissing)) ?? [];
     for (const { revision: later } of revisions.filter((each) => each.revision > revision).toReversed()) {
-      const last = await ownersIn(later);
+      const last = ownersOf(await membersIn(later));
       if (!moved.some(({ key }) => last.get(key) === name)) continue;
       for (const addon of last.values()) others.add(addon);
       break;
@@ -176,9 +180,17 @@ export class Renames {
     const hasSameWorkloads = (addon: string): boolean =>
       workloads.every(({ key, manifest }) => (owners.get(key) === storedAs) === (addonOf(manifest) === addon));
     return successorsOf({ size, moved: moved.map(({ manifest }) => manifest), others })
-      .map((addon) => ({ addon, objects: moved.filter(({ manifest }) => addonOf(manifest) === addon).length }))
+      .map((addon) => {
+        const own = moved.filter(({ manifest }) => addonOf(manifest) === addon);
+        const edited = own.filter(({ key, manifest }) => isEdited(members.get(key), manifest));
+        return { addon, objects: own.length, edited: edited.length };
+      })
       .filter(({ addon, objects }) => 2 * objects > size || hasSameWorkloads(addon));
   }
+}
+
+function ownersOf(members: Members): ReadonlyMap<string, string> {
+  return new Map([...members].map(([key, entry]) => [key, addonOfEntry(entry)]));
 }
 
 function inherited(name: string, version: HealthyVersion): HealthyVersion {
