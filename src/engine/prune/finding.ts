@@ -15,7 +15,7 @@ export interface Finding {
   readonly effect: "ignore" | "keep" | "orphan" | "confirm" | "wait";
   /** The cause, worded as a clause for use in messages. Empty for a brief wait, which is not reported. */
   readonly message: string;
-  /** The condition for which the deletion waits. It completes the sentence "will be deleted when …". */
+  /** The condition that ends the finding. It completes "will be deleted when …", or for `keep` "stays at least until …". */
   readonly until?: string | undefined;
   /** What the user can do instead of confirming the deletion. */
   readonly remedy?: string | undefined;

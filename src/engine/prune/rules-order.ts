@@ -179,6 +179,6 @@ function asItsContent(about: string, primary: Finding, now: number): Found {
     return ordered(`${name} is orphaned first`, `${name} is orphaned`, now + RESOURCE_MS);
   if (!isHolding(primary)) return { ...ordered(primary.message, primary.until, primary.untilMs), after: primary.after };
   const message = `${name} is kept, and could be deleted with it`;
-  if (primary.effect === "keep") return { effect: "keep", message };
+  if (primary.effect === "keep") return { effect: "keep", message, until: primary.until };
   return { effect: "wait", isStuck: true, isFirm: true, message, until: `${name} is deleted`, about };
 }

@@ -64,7 +64,7 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
     name: "delayed",
     doc: [
       "Its add-on is rolled back, but the undone change did not introduce it: see [what a pin covers](versions.md#what-a-pin-covers).",
-      "stays",
+      "stays while that revision is active",
     ],
     find: (object, facts) =>
       precedesUndoneChange(object, facts)
@@ -73,6 +73,7 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
             // If its removal is already recorded, the next revision must not count it as a part of the pinned version.
             doubt: object.entry.isRemoved === true ? undefined : "first",
             message: "its add-on is rolled back, and the undone change did not create it",
+            until: "another version of its add-on is applied",
           }
         : undefined,
   },

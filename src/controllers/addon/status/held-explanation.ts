@@ -16,7 +16,7 @@ export type RemovalOutcome = "stays" | "confirm" | "delete";
 /** Objects that are not deleted yet for the same reason, and that have the same `outcome`. */
 export interface ExplainedOutcome {
   readonly outcome: RemovalOutcome;
-  /** `Stays`, `Needs your confirmation` or `Will be deleted when …`. */
+  /** `Stays`, `Stays at least until …`, `Needs your confirmation` or `Will be deleted when …`. */
   readonly label: string;
   /** The objects, sorted with CRDs, Namespaces and volumes first. */
   readonly items: readonly HeldItem[];
@@ -131,7 +131,8 @@ function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: Read
   if (staying.length > 0) {
     // Show only the reasons that rule out the deletion, and any warning that the source may still declare the object.
     const findings = all.filter((each) => each.hidden || staying.includes(each));
-    return { outcome: "stays" as const, label: "Stays", findings };
+    const label = staying.every(({ until }) => until) ? `Stays at least until ${staying[0]?.until}` : "Stays";
+    return { outcome: "stays" as const, label, findings };
   }
   // If an error in the source may be hiding the object's manifest, omit the reasons that describe the object as a leftover:
   // it may not have been removed at all.
