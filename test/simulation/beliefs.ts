@@ -20,8 +20,8 @@ export class Beliefs {
   /** The revisions of the undisturbed run in which a chart has an edited hook. A stamp does not identify such a version. */
   readonly withOtherHook: Set<number | undefined> = new Set();
   isSetPinned = false;
-  /** How often a user has rolled an add-on back. */
-  rollbacks = 0;
+  /** How often a user has rolled an add-on back or resumed one. */
+  pinChanges = 0;
   /** True while an extra chart cannot be applied. That chart is not under test, and only one of the two runs has it. */
   hasBrokenNeighbour = false;
   /**
@@ -89,7 +89,7 @@ export class Beliefs {
   /** Records a command that has succeeded. */
   commanded(verb: string, id: string): void {
     if (verb === "rollback") this.pinned.add(id);
-    if (verb === "rollback") this.rollbacks += 1;
+    if (verb === "rollback" || verb === "resume") this.pinChanges += 1;
     if (verb === "resume") this.pinned.delete(id);
     if (verb === "refresh") this.refreshing.add(id);
     if (verb === "pause") this.paused.add(id);

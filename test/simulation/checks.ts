@@ -4,6 +4,7 @@ import { shortAddonName } from "../../src/controllers/addon/state/addon.ts";
 import { awaitsAdoption, wasUninstalled } from "./deletions.ts";
 import { DETOUR } from "./detours.ts";
 import { describeEffect, type Effect } from "./effects.ts";
+import { STAMP } from "./files.ts";
 import type { Simulation } from "./simulation.ts";
 import {
   type Addon,
@@ -203,6 +204,20 @@ function requireProgress(simulation: Simulation, [status]: Statuses): void {
   }
 }
 
+/** Checks that the objects of an add-on's traits have the version that runs. */
+function requireOneVersion(simulation: Simulation, addon: Addon): void {
+  const [{ id }, running] = [addon, simulation.running(addon)];
+  if (running === undefined || simulation.source.addons[id]!.isRemoved || simulation.beliefs.paused.has(id)) return;
+  const keys = [
+    has(addon, "worker") ? `Deployment/${id}-worker` : [],
+    has(addon, "operator") ? `Widget/${id}-widget` : [],
+  ];
+  for (const key of keys.flat()) {
+    const stamp = simulation.calm.cluster.effects.live(key)?.metadata.annotations[STAMP];
+    simulation.require(stamp === running, "Truth/mixed-versions", `${id} runs ${running}, but ${key} has ${stamp}`);
+  }
+}
+
 /** Runs the checks that depend on Keelson having finished its work. If one fails, the caller waits and tries again. */
 export async function checkOutcome(simulation: Simulation): Promise<void> {
   const statuses = await simulation.both((world) => world.status());
@@ -210,6 +225,7 @@ export async function checkOutcome(simulation: Simulation): Promise<void> {
     simulation.require(!isBusy, "Truth/rest", `${name}: no add-on changes, but the daemons keep writing`);
   compareRuns(simulation, statuses);
   requireProgress(simulation, statuses);
+  for (const addon of simulation.addons) requireOneVersion(simulation, addon);
   for (const [at, world] of simulation.worlds.entries()) simulation.deletions.checkOutcomes(world, statuses[at]);
 }
 
@@ -265,12 +281,20 @@ export function checkEffects(simulation: Simulation): void {
       ...MOVABLES.filter((name) => sources.every((each) => isDeclared(each, name))),
       ...addons
         .filter(({ id }) => sources.every((each) => !each.addons[id]!.isRemoved))
-        .flatMap(({ id }) => [id, `${id}-generated`, `${id}-kept`]),
+        .flatMap(({ id }) => [
+          id,
+          ...["generated", "kept", "worker", "widget", "system"].map((name) => `${id}-${name}`),
+        ]),
     ];
     forbid(
       "Layout/deleted",
       "the source has always declared this object",
       ({ key, what }) => what === "deleted" && kept.includes(key.split("/")[1]!),
+    );
+    forbid(
+      "Truth/ensure-exists",
+      "its mode is EnsureExists",
+      ({ key, what }) => key.endsWith("-ensured") && what !== "created",
     );
     for (const addon of addons) {
       const { id } = addon;

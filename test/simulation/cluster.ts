@@ -2,7 +2,7 @@ import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import { type ApiResource, defineResource, type KubeClient } from "../../src/kube/index.ts";
 import type { Live } from "../integration/addon-fixture/admin.ts";
 import { Effects } from "./effects.ts";
-import { NAMESPACE } from "./files.ts";
+import { MISTYPED_NAMESPACE, NAMESPACE } from "./files.ts";
 import { Kubelet } from "./kubelet.ts";
 import type { Machine, Plane } from "./machine/machine.ts";
 
@@ -13,6 +13,11 @@ const RESOURCES = {
   Deployment: ["apps/v1", "deployments"],
   StatefulSet: ["apps/v1", "statefulsets"],
   Job: ["batch/v1", "jobs"],
+} as const;
+const CLUSTER_SCOPED = {
+  StorageClass: ["storage.k8s.io/v1", "storageclasses"],
+  Namespace: ["v1", "namespaces"],
+  CustomResourceDefinition: ["apiextensions.k8s.io/v1", "customresourcedefinitions"],
 } as const;
 export type Kind = keyof typeof RESOURCES;
 export const SYSTEM = "keelson-system";
@@ -29,6 +34,7 @@ export class Cluster {
   readonly effects: Effects;
   readonly kubelet: Kubelet;
   readonly #client: KubeClient;
+  readonly #watchedCrds: Set<string> = new Set();
   readonly #stop = new AbortController();
 
   private constructor(machine: Machine, plane: Plane, client: KubeClient, log: (line: string) => void) {
@@ -57,7 +63,8 @@ export class Cluster {
     await cluster.patch("/api/v1/nodes/worker/status", { status });
     for (const [kind, [apiVersion, plural]] of Object.entries(RESOURCES))
       cluster.#watch(defineResource(apiVersion, kind, plural, { namespaced: true }));
-    cluster.#watch(defineResource("storage.k8s.io/v1", "StorageClass", "storageclasses", { namespaced: false }));
+    for (const [kind, [apiVersion, plural]] of Object.entries(CLUSTER_SCOPED))
+      cluster.#watch(defineResource(apiVersion, kind, plural, { namespaced: false }));
     return cluster;
   }
 
@@ -105,11 +112,19 @@ export class Cluster {
     return text && JSON.parse(text);
   }
 
+  /** Starts to watch a CRD's custom resources, once it is established. */
+  #watchResourcesOf({ metadata, spec, status }: Live): void {
+    const isServed = status?.conditions?.some((each: Live) => each.type === "Established" && each.status === "True");
+    if (!isServed || this.#watchedCrds.has(metadata.uid)) return;
+    this.#watchedCrds.add(metadata.uid);
+    this.#watch(defineResource(`${spec.group}/v1`, spec.names.kind, spec.names.plural, { namespaced: true }));
+  }
+
   #watch(resource: ApiResource): void {
     const { signal } = this.#stop;
     const watching = this.#client.watch(resource, {
       // Watch workloads in all namespaces. Watch `v1` kinds, such as ConfigMaps, only in the add-ons' namespace.
-      ...(resource.group === "" && { namespace: NAMESPACE }),
+      ...(resource.group === "" && resource.kind !== "Namespace" && { namespace: NAMESPACE }),
       resourceVersion: "",
       timeoutSeconds: 1_000_000,
       silenceMs: () => Number.POSITIVE_INFINITY,
@@ -117,8 +132,8 @@ export class Cluster {
       onEvent: (event) => {
         if (event.type === "BOOKMARK") return;
         const object = event.object as unknown as Live;
-        if ((object.metadata.namespace ?? NAMESPACE) === NAMESPACE)
-          this.effects.observe(object, event.type === "DELETED");
+        if (object.metadata.namespace !== MISTYPED_NAMESPACE) this.effects.observe(object, event.type === "DELETED");
+        if (object.spec?.names?.kind === "Widget") this.#watchResourcesOf(object);
         this.kubelet.observe(object, event.type === "DELETED");
       },
     });

@@ -12,8 +12,10 @@ interface Reported {
   readonly outcome: Outcome;
   readonly rules: readonly string[];
   readonly source: Source;
-  /** See `Beliefs.rollbacks`. */
-  readonly rollbacks: number;
+  /** True if the object was said to stay only until another version of its add-on is applied. */
+  readonly isKeptByPin: boolean;
+  /** See `Beliefs.pinChanges`. */
+  readonly pinChanges: number;
 }
 
 /** The prune rules that delay a deletion only until every add-on is applied and healthy. */
@@ -23,14 +25,15 @@ const WAITS_FOR_ADDONS = ["change-incomplete", "package-not-rendered", "upgrade-
  * Returns the outcome and the prune rules of each removed object, by `Kind/name`. `held` is the part of a status or plan
  * that lists the objects which Keelson has not deleted yet. See docs/reference/prune.md.
  */
-function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "outcome" | "rules">> {
+function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "outcome" | "rules" | "isKeptByPin">> {
   const { objects = [], waiting = [], findings = [] } = held ?? {};
   return new Map(
     [...objects, ...waiting].map(({ object, findings: places = [] }) => {
       const own = places.map((at) => findings[at]!);
       const has = (...effects: string[]): boolean => own.some(({ effect }) => effects.includes(effect));
       const outcome = has("keep", "orphan") ? "stays" : has("confirm") ? "needs a confirmation" : "will be deleted";
-      return [`${object.kind}/${object.name}`, { outcome, rules: own.map(({ rule }) => rule) }];
+      const isKeptByPin = has("keep") && own.every(({ effect, until }) => effect !== "keep" || until !== undefined);
+      return [`${object.kind}/${object.name}`, { outcome, isKeptByPin, rules: own.map(({ rule }) => rule) }];
     }),
   );
 }
@@ -56,7 +59,7 @@ export class Deletions {
 
   /** Records the outcomes of removed objects, as reported by the status or by a plan of the current source. */
   note(world: World, held: HeldReport | undefined): void {
-    const context = { source: this.#simulation.source, rollbacks: this.#simulation.beliefs.rollbacks };
+    const context = { source: this.#simulation.source, pinChanges: this.#simulation.beliefs.pinChanges };
     this.#reported.set(
       world,
       new Map([...outcomesIn(held)].map(([key, reported]) => [key, { ...reported, ...context }])),
@@ -72,9 +75,8 @@ export class Deletions {
     for (const { key, what, addon } of simulation.effectsIn(world)) {
       const reported = this.#reported.get(world)?.get(key);
       if (what !== "deleted" || reported === undefined || reported.outcome === "will be deleted") continue;
-      // The object stayed because of the revision that was pinned then. A rollback to an older one may delete it.
-      const isRolledBack = simulation.beliefs.isSetPinned || simulation.beliefs.rollbacks !== reported.rollbacks;
-      if (reported.rules.includes("delayed") && isRolledBack) continue;
+      const { isSetPinned, pinChanges } = simulation.beliefs;
+      if (reported.isKeptByPin && (isSetPinned || pinChanges !== reported.pinChanges)) continue;
       // Skip the check if the source was edited since Keelson reported the outcome. An edit may have declared the object
       // again, which makes the report obsolete.
       const isEdited = (source: Source): boolean =>
@@ -127,14 +129,14 @@ export class Deletions {
    */
   async checkPlan(world: World, planned: HeldReport): Promise<void> {
     const [before, after] = [outcomesIn(planned), outcomesIn((await world.cluster.status())?.held)];
-    const ids = [...MOVABLES, ...this.#simulation.addons.map(({ id }) => id)];
+    const ids = [...MOVABLES, "widgets", ...this.#simulation.addons.map(({ id }) => id)];
     for (const key of new Set([...before.keys(), ...after.keys()])) {
-      if (!ids.includes(key.split(/[/-]/)[1] ?? "")) continue;
+      if (!ids.includes(key.split(/[/.-]/)[1] ?? "")) continue;
       // Skip an object whose prune waits until a package is rendered, for example because the object moved into a paused
       // chart. Only the status lists such an object. A plan omits it, because a plan predicts the state after the wait.
       if (!before.has(key) && after.get(key)?.rules.includes("package-not-rendered")) continue;
-      // An object that the source declares stays either way: as a desired object, or by the rule `delayed`.
-      if ([before, after].every((each) => each.get(key)?.rules.includes("delayed") !== false)) continue;
+      // An object that the source declares stays either way: as a desired object, or because a rollback keeps it.
+      if ([before, after].every((each) => each.get(key)?.isKeptByPin !== false)) continue;
       const [said, became] = [before, after].map((each) => each.get(key)?.outcome ?? "will be deleted");
       const message = `${world.name}: the plan says that ${key} ${said}, and the status that it ${became} (${after.get(key)?.rules})`;
       this.#simulation.require(said === became, "Prediction/outcome", message);

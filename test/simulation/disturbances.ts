@@ -244,6 +244,16 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
             [how!]: how === "file" ? `file-${fresh}.yaml` : `${addon.id}-${fresh}`,
           })),
   },
+  "split-or-join-files": {
+    law: "Layout",
+    weight: 3,
+    fits: ({ kind }) => kind !== "file" && kind !== "chart",
+    play: async (simulation, addon) => {
+      // A package needs a new render for this. If that had to wait, the status would rightly say so.
+      if (isPackage(addon) && (addon.after !== undefined || simulation.beliefs.paused.has(addon.id))) return;
+      await relayout(simulation, addon, () => ({ isSplit: !simulation.disturbed.layoutOf(addon).isSplit }));
+    },
+  },
   "move-values": {
     law: "Layout",
     weight: 4,

@@ -19,7 +19,7 @@ export interface Delivery {
   readonly configMaps: Record<string, string>;
 }
 
-export function crdOf(group: string, kind: string): object {
+export function crdOf(group: string, kind: string): Record<string, unknown> {
   const plural = `${kind.toLowerCase()}s`;
   const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
   return {
@@ -58,6 +58,30 @@ function marksOf(addon: Addon, source: Source): string[] {
   return [`${ADDON}: ${addon.id}`, `${STAMP}: "${stampOf(source, addon.id, { ...release, note })}"`];
 }
 
+const inNamespace = (text: string, namespace?: string): string =>
+  text.replace(/^ {2}namespace: .*\n/m, namespace === undefined ? "" : `  namespace: ${namespace}\n`);
+
+function deploymentSpec(app: string, tag: string | number, minReadySeconds = 0): string {
+  return `spec:
+  replicas: 1
+  minReadySeconds: ${minReadySeconds}
+  selector: {matchLabels: {app: ${app}}}
+  template:
+    metadata: {labels: {app: ${app}}}
+    spec: {${podSpec(`${app}:${tag}`)}}\n`;
+}
+
+/** The manifests of the trait `operator`. */
+function operatorOf(addon: Addon, marks: readonly string[]): readonly string[] {
+  const [namespace, group, owner] = [`${addon.id}-system`, `${addon.id}.example.test`, marks.slice(0, 1)];
+  const crd = head(addon, "apiextensions.k8s.io/v1 CustomResourceDefinition", `widgets.${group}`, owner);
+  return [
+    inNamespace(head(addon, "v1 Namespace", namespace, owner)),
+    `${inNamespace(crd)}spec: ${JSON.stringify(crdOf(group, "Widget").spec)}\n`,
+    inNamespace(head(addon, `${group}/v1 Widget`, `${addon.id}-widget`, marks), namespace),
+  ];
+}
+
 function manifestsOf(addon: Addon, source: Source): string {
   const { id } = addon;
   const { version, flaw, extra } = source.addons[id]!.release;
@@ -67,13 +91,13 @@ function manifestsOf(addon: Addon, source: Source): string {
   const owned = ownedBy(source, id);
   return [
     `${head(addon, "v1 ConfigMap", `${id}-config`, marks)}data: {token: ${token}}\n`,
-    `${head(addon, "apps/v1 Deployment", id, [...marks, ...policy])}spec:
-  replicas: 1
-  minReadySeconds: ${flaw === "invalid" ? -1 : 0}
-  selector: {matchLabels: {app: ${id}}}
-  template:
-    metadata: {labels: {app: ${id}}}
-    spec: {${podSpec(`${id}:${flaw === "image" ? "missing" : version}`)}}\n`,
+    head(addon, "apps/v1 Deployment", id, [...marks, ...policy]) +
+      deploymentSpec(id, flaw === "image" ? "missing" : version, flaw === "invalid" ? -1 : 0),
+    has(addon, "worker") &&
+      head(addon, "apps/v1 Deployment", `${id}-worker`, marks) + deploymentSpec(`${id}-worker`, version),
+    has(addon, "ensured") &&
+      `${head({ ...addon, kind: "file" }, "v1 ConfigMap", `${id}-ensured`, marks.slice(0, 1)).replace("Reconcile", "EnsureExists")}data: {version: v${version}}\n`,
+    ...(has(addon, "operator") ? operatorOf(addon, marks) : []),
     extra && `${head(addon, "v1 ConfigMap", `${id}-extra`, marks.slice(0, 1))}data: {a: b}\n`,
     ...(has(addon, "versioned") ? ["a", "b", "c"] : []).map(
       (name) => `${head(addon, "v1 ConfigMap", `${id}-${name}${version}-extra`, marks.slice(0, 1))}data: {a: b}\n`,
@@ -81,7 +105,7 @@ function manifestsOf(addon: Addon, source: Source): string {
     owned.includes("settings") && `${head(addon, "v1 ConfigMap", "settings")}data: {a: b}\n`,
     owned.includes("settings") &&
       source.hasStorageClass &&
-      `${head(addon, "storage.k8s.io/v1 StorageClass", "settings").replace(/^ {2}namespace: .*\n/m, "")}provisioner: example.test\n`,
+      `${inNamespace(head(addon, "storage.k8s.io/v1 StorageClass", "settings"))}provisioner: example.test\n`,
     owned.includes("late") && `${head(addon, "v1 ConfigMap", "late")}data: {a: b}\n`,
     owned.includes("claim") && `${head(addon, "v1 PersistentVolumeClaim", "claim")}spec: ${CLAIM}\n`,
   ]
@@ -214,6 +238,26 @@ function hostOf(manifests: readonly string[], { lendsExtra }: Layout): Delivery[
   };
 }
 
+/** Puts manifests into files, by their path in the add-on's folder. The file `main` has at least the first manifest. */
+function filesOf(documents: readonly string[], main: string, isSplit = false): [path: string, text: string][] {
+  if (!isSplit) return [[main, documents.join("---\n")]];
+  const pathOf = (text: string): string =>
+    `${/^kind: (\w+)/m.exec(text)![1]}/${/^ {2}name: (.*)/m.exec(text)![1]}.yaml`;
+  return documents.map((text, at) => [at === 0 ? main : pathOf(text), text]);
+}
+
+/** Like {@link chartPackage}, for a kustomization or release manifests. */
+function manifestPackage({ kind }: Addon, documents: readonly string[], { folder, isSplit }: Layout) {
+  const files = filesOf(documents, "objects.yaml", isSplit);
+  const list = `[${files.map(([path]) => path).join(", ")}]\n`;
+  if (kind === "kustomize") files.push(["kustomization.yaml", `resources: ${list}`]);
+  return {
+    configMaps: {},
+    spec: kind === "kustomize" ? "  kustomize: .\n" : `  manifests: ${list}`,
+    files: Object.fromEntries(files.map(([path, text]) => [`addons/${folder}/${path}`, text])),
+  };
+}
+
 export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt: (text: string) => string): Delivery {
   const { id, kind, after } = addon;
   const { isRemoved, hasTypo, release, replicas, hasSecondOverride } = source.addons[id]!;
@@ -230,28 +274,16 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
   if (layout.mistake === "label") documents[0] = documents[0]!.replace("Reconcile", "reconcile");
   const lent = lentBy(addon, layout, documents);
   Object.assign(files, hostOf(lent, layout));
-  const manifests = documents.filter((each) => !lent.includes(each)).join("---\n");
+  const own = documents.filter((each) => !lent.includes(each));
   if (!isPackage(addon)) {
     // Put the typo into every YAML document. Keelson still applies the valid documents of a plain file, and the typo must
     // block the whole add-on.
-    const text =
-      comment + (hasTypo ? manifests.replaceAll("metadata:\n  name", `${typo}metadata:\n  name`) : manifests);
-    return {
-      files: { ...files, [kind === "file" ? `${folder}.yaml` : `${folder}/${layout.file}`]: text },
-      configMaps: {},
-    };
+    for (const [path, text] of filesOf(own, layout.file, layout.isSplit))
+      files[kind === "file" ? `${folder}.yaml` : `${folder}/${path}`] =
+        comment + text.replaceAll("metadata:\n  name", `${typo}metadata:\n  name`);
+    return { files, configMaps: {} };
   }
-  const parts =
-    kind === "chart"
-      ? chartPackage(addon, source, layout, encrypt)
-      : {
-          configMaps: {},
-          spec: kind === "kustomize" ? "  kustomize: .\n" : "  manifests: [objects.yaml]\n",
-          files: {
-            [`${folder}/objects.yaml`]: manifests,
-            ...(kind === "kustomize" && { [`${folder}/kustomization.yaml`]: "resources: [objects.yaml]\n" }),
-          },
-        };
+  const parts = kind === "chart" ? chartPackage(addon, source, layout, encrypt) : manifestPackage(addon, own, layout);
   const annotations = [after && `keelson.dev/after: ${after}`, has(addon, "auto-rollback") && rollbackAfter].filter(
     Boolean,
   );

@@ -1,5 +1,5 @@
 import { Random } from "../random.ts";
-import { type Addon, COMMON_TRAITS, canHave, type Flaw, isPackage, KINDS, TRAITS } from "./source.ts";
+import { type Addon, COMMON_TRAITS, canHave, type Flaw, isPackage, KINDS, TRAITS, type Trait } from "./source.ts";
 
 /**
  * One action of the simulation. A {@link History} is a random sequence of such steps. A step is skipped if its
@@ -118,7 +118,9 @@ export function drawStep(random: Random, name: string, choice: Choice, addon: Ad
 }
 
 export function drawTraits(random: Random, kind: Addon["kind"]): Addon["traits"] {
-  return random.some(kind === "chart" ? TRAITS : COMMON_TRAITS, 0.65);
+  // Most add-ons stay small, because some steps need a single workload, and each object costs time.
+  const chanceOf = (trait: Trait): number => (["ensured", "operator", "worker"].includes(trait) ? 0.25 : 0.65);
+  return (kind === "chart" ? TRAITS : COMMON_TRAITS).filter((trait) => random.chance(chanceOf(trait)));
 }
 
 function generateAddons(random: Random): Addon[] {

@@ -95,7 +95,7 @@ export async function checkPlan(
   // are in another namespace. They are recognized by the end of their names.
   const isObserved = (line: string): boolean =>
     new RegExp(
-      `^(ConfigMap|Secret|Deployment|Job|PersistentVolumeClaim|StorageClass)/(claim|settings|late|${addons.map(({ id }) => id).join("|")})\\b`,
+      `^(?!StatefulSet|Monitor)\\w+/(widgets|claim|settings|late|${addons.map(({ id }) => id).join("|")})\\b`,
     ).test(line) && !/-([0-9a-f]{8}|values) /.test(line);
   const linesOf = (isOf: (addon: string) => boolean): readonly string[] =>
     [
@@ -132,7 +132,13 @@ export async function checkPlan(
   const later = steps
     .filter(({ action }) => action === "wait")
     .map(({ object }) => `${object.kind}/${object.name} deleted`);
-  const unplanned = effects.filter(({ key, what }) => ![...planned, ...later].includes(`${key} ${what}`));
+  // An object whose kind is not pruned has the step `keep`, and a finding which says that it goes with its Namespace.
+  const goesWithNamespace = (at: number): boolean =>
+    planned.includes(held.findings?.[at]?.until?.replace(/^Namespace (.*) is /, "Namespace/$1 ") ?? "");
+  const contents = held.objects
+    .filter(({ findings }) => findings?.every(goesWithNamespace))
+    .map(({ object }) => `${object.kind}/${object.name} deleted`);
+  const unplanned = effects.filter(({ key, what }) => ![...planned, ...later, ...contents].includes(`${key} ${what}`));
   simulation.require(
     unplanned.length === 0,
     "Prediction/unplanned",

@@ -7,6 +7,7 @@ import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { FORMER_NAME_STEPS } from "./former-names.ts";
 import { LATE_CHART_STEPS } from "./late-charts.ts";
 import { LATE_OBJECT_STEPS } from "./late-objects.ts";
+import { MERGE_STEPS } from "./merges.ts";
 import { RACE_STEPS } from "./races.ts";
 import { REPLACEMENTS } from "./replacements.ts";
 import { ROLLBACK_TRIPS } from "./rollback-trips.ts";
@@ -29,6 +30,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...FORMER_NAME_STEPS,
   ...LATE_CHART_STEPS,
   ...LATE_OBJECT_STEPS,
+  ...MERGE_STEPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */

@@ -66,7 +66,7 @@ describe.skipIf(!hasPrograms("helm", "kustomize", "sops", "age-keygen"))("the pr
     expect(real.effects).toContain("Secret/db-generated db updated  password #2");
     expect(real.effects).not.toContain("Secret/db-kept db updated  password #2");
     expect(String(real.effects)).toContain(TOKEN);
-    expect(real.rendered).toMatchObject([{ length: 17 }, { length: 4 }]);
+    expect(real.rendered).toMatchObject([{ length: 22 }, { length: 4 }]);
     expect(await transcriptOn(new VirtualMachine())).toEqual(real);
   });
 });

@@ -11,8 +11,9 @@ import type { World } from "./world.ts";
 export const isIdle = (simulation: Simulation): boolean =>
   isPlain(simulation) && !simulation.beliefs.hasBrokenNeighbour && simulation.beliefs.refreshing.size === 0;
 
-export function passwordOf({ cluster }: World, { id }: Addon): string | undefined {
-  return cluster.effects.live(`Secret/${id}-generated`)?.data.password;
+/** The add-on's generated passwords as one text, including the one that it keeps with `lookup`. */
+export function passwordOf({ cluster }: World, { id }: Addon): string {
+  return ["generated", "kept"].map((name) => cluster.effects.live(`Secret/${id}-${name}`)?.data.password).join();
 }
 
 export async function upgrade(simulation: Simulation, addon: Addon, how: string): Promise<void> {
@@ -240,7 +241,7 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
   "revert-partial-upgrade": {
     weight: 2,
     variants: ["paused", "invalid"],
-    fits: (addon) => has(addon, "generated") && !has(addon, "auto-rollback"),
+    fits: (addon) => has(addon, "generated") && !has(addon, "auto-rollback") && !has(addon, "worker"),
     hasNumber: true,
     play: revertPartialUpgrade,
   },

@@ -272,7 +272,8 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
   },
   "many-rejected-edits": {
     weight: 1,
-    fits: (addon) => addon.kind === "chart" && addon.after === undefined && !has(addon, "auto-rollback"),
+    fits: (addon) =>
+      addon.kind === "chart" && addon.after === undefined && !has(addon, "auto-rollback") && !has(addon, "worker"),
     play: rejectManyAndRevert,
   },
   undo: { weight: 7, play: undo },

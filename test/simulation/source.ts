@@ -14,10 +14,19 @@ export const TRAITS = [
   "hook-secret",
   "job",
   "claim-templates",
+  "ensured",
+  "operator",
+  "worker",
 ] as const;
 export type Trait = (typeof TRAITS)[number];
-/** The traits that any kind of add-on can have. With `versioned`, most of its objects have the version in their names. */
-export const COMMON_TRAITS: readonly Trait[] = ["auto-rollback", "versioned"];
+/**
+ * The traits that any kind of add-on can have:
+ * - `versioned`: most of its objects have the version in their names.
+ * - `ensured`: it has an EnsureExists ConfigMap, whose manifest changes with each version.
+ * - `operator`: it has a Namespace, a CRD, and a custom resource in that Namespace.
+ * - `worker`: it has a second Deployment, which no defect affects.
+ */
+export const COMMON_TRAITS: readonly Trait[] = ["auto-rollback", "versioned", "ensured", "operator", "worker"];
 
 /**
  * The properties of an add-on that never change. `traits` are optional features, such as hooks. Only charts have those that
@@ -112,6 +121,8 @@ export interface Layout {
   readonly file: string;
   readonly values: (typeof VALUE_PLACES)[number];
   readonly comment: string;
+  /** If true, each object has a file of its own. Not for charts, or add-ons that are a single file. */
+  readonly isSplit?: boolean;
   /**
    * A deliberate mistake:
    * - `name`, `namespace`: that field is wrong in a chart's keelson.yaml.

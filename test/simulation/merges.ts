@@ -1,0 +1,61 @@
+// A simulation step in which two add-ons become one, in the same change as an upgrade.
+import { pathOf } from "./cluster.ts";
+import { NEIGHBOUR } from "./effects.ts";
+import { rollbackAfter, tinyAddon } from "./files.ts";
+import { isIdle, upgrade } from "./round-trips.ts";
+import type { StepKind } from "./simulation.ts";
+import { type Addon, has } from "./source.ts";
+
+const GUEST = `${NEIGHBOUR}-guest`;
+
+function manifestsOf(names: readonly string[], host: Addon): string {
+  const policy = has(host, "auto-rollback") ? `\n    ${rollbackAfter}` : "";
+  return names.map((name) => tinyAddon(name, "1").replace("annotations:", `annotations:${policy}`)).join("---\n");
+}
+
+/**
+ * Upgrades an add-on and rolls it back. In the disturbed run, the upgrade also merges a smaller or larger add-on into its
+ * folder, and mostly renames that folder. The rollback must undo the upgrade, and keep the other add-on's objects.
+ */
+const rollBackMerge: StepKind["play"] = async (simulation, addon, { how, n = 0 }) => {
+  if (!isIdle(simulation)) return;
+  const { disturbed: world, machine, beliefs } = simulation;
+  const fresh = Math.floor(machine.now() / 1000);
+  // These names sort before those of the add-on.
+  const names = Array.from({ length: n % 2 === 0 ? 1 : 16 }, (_, at) => `a-${fresh}-${at}`);
+  const placeIn = (folder: string) =>
+    world.neighbours.set(GUEST, { [`addons/${folder}/guest.yaml`]: manifestsOf(names, addon) });
+  const uids = async (): Promise<string> => {
+    const objects = await Promise.all(names.map((name) => world.cluster.get(pathOf("ConfigMap", name))));
+    return objects.map((each) => each?.metadata.uid).join();
+  };
+  placeIn(`${GUEST}-${fresh}`);
+  await simulation.publishToBoth();
+  const before = await uids();
+  if (n < 4) world.layouts.set(addon.id, { ...world.layoutOf(addon), folder: `${addon.id}-${fresh}` });
+  placeIn(world.layoutOf(addon).folder);
+  simulation.delivery = undefined;
+  await upgrade(simulation, addon, how === "automatic" ? "image" : "version");
+  if (how === "manual") {
+    await simulation.command(["rollback", "ADDON", "--yes"], addon);
+    beliefs.commanded("rollback", addon.id);
+    await simulation.settle();
+  }
+  placeIn(`${GUEST}-${fresh}`);
+  await simulation.publishToBoth();
+  simulation.require((await uids()) === before, "Layout/deleted", `the rollback of ${addon.id} deleted merged objects`);
+  // Fix the upgrade first. Removing an object of the rejected version would count as a fix, in one run only.
+  if (how === "automatic") await upgrade(simulation, addon, "version");
+  world.neighbours.delete(GUEST);
+  await simulation.publishToBoth();
+};
+
+export const MERGE_STEPS: Readonly<Record<string, StepKind>> = {
+  "roll-back-merge": {
+    weight: 2,
+    hasNumber: true,
+    variants: ["manual", "automatic"],
+    fits: (addon, how) => addon.kind === "folder" && (how === "manual" || has(addon, "auto-rollback")),
+    play: rollBackMerge,
+  },
+};
