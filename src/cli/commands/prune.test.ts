@@ -112,7 +112,7 @@ describe("a confirmation", () => {
   });
 });
 
-it("deletes a removed package although an unrelated file has become empty, as a daemon that saw it does", async () => {
+it("holds a removed package while a file of the same change is empty, as planned", async () => {
   const release = { "p/keelson.yaml": descriptor({ manifests: ["r.yaml"] }, "p", "default"), "p/r.yaml": map("p") };
   const made = await cluster({ ...release, "a.yaml": map("a"), "z.yaml": map("z") });
   await made.run("apply DIR");
@@ -122,7 +122,10 @@ it("deletes a removed package although an unrelated file has become empty, as a 
   const { out } = await made.run("plan DIR");
   await made.run("apply DIR");
 
-  expect(out).toMatch(/deletes ConfigMap default.p\n.*works only after the daemon.*1 delete, 1 hold/s);
+  expect(out).toMatch(/a.yaml exists but declares nothing.*works only after the daemon.*2 hold/s);
+  expect([await made.data("p"), await made.data("a")]).toEqual([{ v: "1" }, { v: "1" }]);
+  made.write({ "a.yaml": map("a") });
+  await made.run("apply DIR");
   expect([await made.data("p"), await made.data("a")]).toEqual([undefined, { v: "1" }]);
 });
 

@@ -10,6 +10,7 @@ const findings: HeldReport["findings"] = [
   { rule: "prune-disabled", effect: "keep", message: "it is protected" },
   { rule: "in-pod-template", effect: "wait", message: "web names it", until: "none does", about: "Pod/a/web" },
   { rule: "doubtful-source", effect: "wait", message: "a.yaml has an error", until: "it is fixed", hidden: true },
+  { rule: "delayed", effect: "keep", message: "it is rolled back", until: "the pin ends" },
 ];
 const object = (kind: string, name: string, found: readonly number[], confirmable = true) => ({
   object: { group: "", kind, namespace: "a", name },
@@ -45,6 +46,11 @@ describe("printHeld", () => {
       Service a/d
   To delete the 3 objects that you can confirm: keelson prune --confirm d
 `);
+  });
+
+  it("says how long an object stays, unless another rule keeps it for good", () => {
+    expect(printed({ objects: [object("Service", "a", [6], false)] })).toContain("Stays at least until the pin ends:");
+    expect(printed({ objects: [object("Service", "a", [6, 3], false)] })).not.toContain("at least");
   });
 
   it("names a workload that needs an object, unless the same confirmation deletes it", () => {

@@ -116,7 +116,7 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
   {
     name: "doubtful-source",
     doc: [
-      "In the change that removed it, or later, a file became unreadable, its own file became empty, or its folder lost its mount or is an empty volume. The time in which its add-on was pinned, or waited for a render, counts too. Or this node lags behind in a rolling upgrade.",
+      "In the change that removed it, or later, a file became unreadable or empty, or its folder lost its mount or is an empty volume. The time in which its add-on was pinned, or waited for a render, counts too. Or this node lags behind in a rolling upgrade.",
       "deleted when that is fixed (held)",
     ],
     find: doubt(({ live }, { source }) => untilFixed(source?.doubtOf(live.ref, LASTING))),

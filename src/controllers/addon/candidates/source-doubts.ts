@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import type { DesiredSet, LastingDoubt } from "../../../engine/index.ts";
 import { describeUnreadable, WAS_EMPTY } from "../../../engine/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
@@ -67,7 +68,7 @@ export function doubtsOf(seen: Seen): Doubts {
     return began;
   };
   const lasting = lastingDoubts(seen, note);
-  const unreadable = [...emptiedDoubts(seen, note), ...unreadableDoubts(seen, note), ...descriptorDoubts(seen, note)];
+  const unreadable = [...unreadableDoubts(seen, note), ...emptyFileDoubts(seen, note)];
   const anywhere = [...lasting, newest(unreadable) ?? []].flat().sort((a, b) => b.since - a.since);
   const lastingOnly = anywhere.filter((doubt) => "lasting" in doubt);
   const byFile = new Map(unreadable.map((doubt) => [doubt.file, doubt]));
@@ -135,10 +136,14 @@ function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { read
   }));
 }
 
-/** An empty descriptor counts as unreadable, because its folder may be any package. */
-function descriptorDoubts({ facts }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
+/**
+ * An empty file counts as unreadable, because any object may have moved into it. Inside a package only the descriptor does,
+ * because charts often have empty files. Those hold only the objects that they declared.
+ */
+function emptyFileDoubts({ facts }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
+  const folders = [...(facts.packages?.values() ?? [])].map((descriptor) => posix.dirname(descriptor));
   return [...facts.blank]
-    .filter(isDescriptorPath)
+    .filter((file) => isDescriptorPath(file) || !folders.some((folder) => isBelow(file, folder)))
     .map((file) => ({ file, ...blankDoubt(file, note(`blank ${file}`)) }));
 }
 
@@ -151,22 +156,6 @@ function strayDoubts({ facts }: Seen, note: Note): readonly Doubt[] {
     since: note(`stray ${file}`),
     reason: `${file} may belong to a package whose ${DESCRIPTOR_FILE} is missing: restore ${DESCRIPTOR_FILE}, or remove the file`,
   }));
-}
-
-/**
- * Finds the files that had an error and are now empty. What they were meant to declare is still unknown, so they count as
- * unreadable until they have content or are removed.
- */
-function emptiedDoubts({ facts, before, set }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
-  return [...facts.blank].flatMap((file) => {
-    // The key of a problem is `FILE@DIGEST`.
-    const prefix = `unreadable ${file}@`;
-    const began = [...before].flatMap(([what, since]) => (what.startsWith(prefix) ? since : []));
-    // An invalid document has protected the object that it named, whenever that was removed. So its doubt begins now.
-    if (began.length === 0 && [...before.keys()].some((what) => what.startsWith(`unresolved ${file} `)))
-      began.push(set);
-    return began.length === 0 ? [] : { file, ...blankDoubt(file, note(prefix, Math.max(...began))) };
-  });
 }
 
 /**

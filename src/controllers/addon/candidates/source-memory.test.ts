@@ -98,16 +98,13 @@ describe("an object that is removed while its file is renamed", () => {
 });
 
 describe("an object that is missing", () => {
-  it.each([
-    ["db/keelson.yaml", true],
-    ["db/other.yaml", false],
-  ])("is protected if %s has become empty: %s", async (file, isProtected) => {
+  it.each(["db/keelson.yaml", "db/other.yaml"])("is protected if %s has become empty", async (file) => {
     const story = await begun();
     await story.declare(rest, { blank: new Set([file]) });
     story.restart(DNS);
     await story.declare(rest, { blank: new Set([file]) });
 
-    expect(story.memory.doubtOf(dns) !== undefined).toBe(isProtected);
+    expect(story.memory.doubtOf(dns)).toContain(file);
   });
 
   it.each([
@@ -209,11 +206,10 @@ describe("an object that is missing", () => {
     expect(story.memory.doubtOf(dns)).toBeUndefined();
   });
 
-  it("is not held if an older error's file becomes empty", async () => {
+  it("is not held by a file that was empty before", async () => {
     const story = new Story();
-    for (const files of [whole, whole, rest]) await story.declare({ ...files, "old.yaml": "a: [" });
 
-    await story.declare({ ...rest, "old.yaml": "" });
+    for (const files of [whole, whole, rest]) await story.declare({ ...files, "old.yaml": "" });
 
     expect(story.memory.doubtOf(dns)).toBeUndefined();
   });
@@ -371,7 +367,8 @@ describe("another leader's state", () => {
     ours.memory.remember(theirs.memory.state(["Service/default/a"]));
 
     expect(ours.memory.doubtOf(dns)).toContain("dns.yaml");
-    expect(ours.memory.doubtOf(ref("Service", "a"))).toBeUndefined();
+    expect(ours.memory.fileOf(ref("Service", "a"))).toBe("a.yaml");
+    expect(ours.memory.doubtOf(ref("Service", "a"))).toMatch(/^dns.yaml/);
   });
 });
 
