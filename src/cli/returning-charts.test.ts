@@ -36,7 +36,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that returns", { timeout: 60_000 }, () 
     await apply();
 
     writeFiles(root, db("two"));
-    expect((await json("plan DIR")).steps).toMatchObject([{ action: "hold" }, { action: "hold" }]);
+    expect((await json("plan DIR")).steps).toMatchObject([{ action: "keep" }, { action: "keep" }]);
     expect((await run("apply -R -f DIR")).out).toContain("its input has changed since");
     await apply(db("one"));
 

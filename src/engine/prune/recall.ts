@@ -34,14 +34,16 @@ export class Recall {
 
   /**
    * Whether to ask the source which file used to declare an object. The file identifies the object's add-on. An object of a
-   * package names its add-on in a label, so ask about it only if a source error could explain why it is missing.
+   * package names its add-on in a label, so a stored file is enough unless a source error could explain why it is missing.
+   * It needs a file all the same, because it may have moved into a paused one.
    */
   readonly #isDue = ({ key, ref, hasApplyEntry, package: of }: LiveRecord): boolean => {
     const { source, inventory } = this.#situation;
-    const { files, sinceMs } = inventory.of(key);
-    // A file from the stored state may have been renamed since.
-    if (!hasApplyEntry || this.#asked.has(key) || (files.length > 0 && Number.isFinite(sinceMs))) return false;
-    return of === undefined || (source?.doubtOf(ref) ?? source?.protectedBy(ref)) !== undefined;
+    const { files, sinceMs, set } = inventory.of(key);
+    // A file from the stored state may have been renamed since. Without `set`, only a follower has seen the removal.
+    const isKnown = files.length > 0 && Number.isFinite(sinceMs) && set !== undefined;
+    if (!hasApplyEntry || this.#asked.has(key) || isKnown) return false;
+    return of === undefined || files.length === 0 || (source?.doubtOf(ref) ?? source?.protectedBy(ref)) !== undefined;
   };
 
   /** Resets the state when the leadership term ends, so that the next term asks the source again. */

@@ -130,7 +130,11 @@ export class DirectoryEvidence implements RemovalSource {
     });
     for (const key of keys) {
       const { file, package: of } = members?.get(key) ?? {};
-      if (file === undefined || this.inventory.of(key).files.length > 0) continue;
+      const { files, set } = this.inventory.of(key);
+      // A follower keeps outdated renders, so it may have seen the object leave a package that had lost it long before.
+      const isOutdated = (each: string): boolean =>
+        set === undefined && this.#packages.some(({ name, folder }) => name !== of?.name && isInFolder(each, folder));
+      if (file === undefined || !files.every(isOutdated)) continue;
       // Moving a package to another folder stores no revision, so name the current folder too.
       const moved = this.#packages.filter(({ name, folder }) => name === of?.name && !isInFolder(file, folder));
       this.inventory.setOrigin(key, { files: [...moved.map(({ folder }) => `${folder}/${DESCRIPTOR_FILE}`), file] });

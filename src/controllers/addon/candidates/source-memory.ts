@@ -26,6 +26,11 @@ export class SourceMemory {
   #known = -1;
   /** The objects that were missing from the source according to the restored state. See {@link suspend}. */
   #missingAtRestore: ReadonlyMap<string, Origin> = new Map();
+  /**
+   * The keys of `#missingAtRestore`, until the next desired set. The inventory has forgotten those objects if this process saw
+   * a rollback restore them before it became the leader.
+   */
+  #justRestored: readonly string[] = [];
   #isSuspended = false;
   #since: Since = new Map();
   #mounts: ReadonlySet<string> = new Set();
@@ -65,19 +70,6 @@ export class SourceMemory {
       [this.#beforeChange, this.#filesBeforeChange] = [this.#set, this.#last?.facts.files];
     this.#noteLeft(desired.objects);
     this.#noteLost(desired);
-    // Update `#behind`: the add-ons whose applied objects are older than their files. If this node's own files are outdated
-    // (`#isSuspended`), comparing packages with those files proves nothing, so keep the existing entries.
-    const restored = restoredIn(desired);
-    const behind = [...restored, ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
-    const hidden = this.#hiddenSince(desired, restored);
-    // A new entry may continue one that ends now. A package can outlast a pin of the whole set (the entry ""). And a pin can
-    // replace other pins: that of the whole set does, and so does a second rollback that uses the add-on's former name.
-    const ended = [...this.#behind].flatMap(([addon, set]) => (addon === "" || !behind.includes(addon) ? set : []));
-    const startOf = (addon: string): number =>
-      Math.min(this.#beforeChange, ...(restored.includes(addon) ? ended : [this.#behind.get("") ?? Infinity]));
-    const setOf = (addon: string): number =>
-      Math.min(this.#behind.get(addon) ?? startOf(addon), hidden.get(addon) ?? Infinity);
-    this.#behind = new Map(behind.map((addon) => [addon, setOf(addon)]));
     for (const [name, file] of this.#last?.facts.packages ?? [])
       if (!facts.packages?.has(name))
         this.#inventory.setOrigin(refKey(packageRef(name)), { files: [file], set: this.#set });
@@ -86,6 +78,7 @@ export class SourceMemory {
     const ongoing = this.#withoutUndoneEmptiness(desired, facts);
     this.#doubts = doubtsOf({ desired, facts, set: next, before: ongoing, mounts: this.#mounts, source });
     this.#since = this.#doubts.since;
+    this.#noteBehind(desired, facts);
     // Give this desired set a new sequence number only if the source has a new problem. A restart with the same source then
     // does not change the saved state.
     if ([...this.#since.values()].includes(next)) this.#set = next;
@@ -223,6 +216,7 @@ export class SourceMemory {
     }
     this.#inventory.setOrigins(origins);
     this.#missingAtRestore = origins;
+    this.#justRestored = [...origins.keys()];
   }
 
   #lastDeclared(key: string): LastDeclared {
@@ -246,7 +240,29 @@ export class SourceMemory {
       const folder = addonOfFile(this.#last?.facts.packages?.get(addon) ?? addon);
       return files.length === 0 || files.some((file) => addonOfFile(file) === folder);
     };
-    return [...this.#wasBehind].flatMap(([addon, set]) => (addon === "" || isOf(addon) ? set : []));
+    return [...this.#wasBehind].flatMap(([addon, set]) =>
+      addon === "" || isOf(addon) ? this.#beforeErrors(set, files) : [],
+    );
+  }
+
+  /**
+   * Updates `#behind`: the add-ons whose applied objects are older than their files. If this node's own files are outdated
+   * (`#isSuspended`), comparing packages with those files proves nothing, so the existing entries stay. Call it with current
+   * `#doubts`, because a new process has no earlier ones.
+   */
+  #noteBehind(desired: DesiredSet, facts: SourceFacts): void {
+    const restored = restoredIn(desired);
+    const behind = [...restored, ...(this.#isSuspended ? this.#behind.keys() : (facts.outdated ?? []))];
+    const hidden = this.#hiddenSince(desired, restored);
+    this.#justRestored = [];
+    // A new entry may continue one that ends now. A package can outlast a pin of the whole set (the entry ""). And a pin can
+    // replace other pins: that of the whole set does, and so does a second rollback that uses the add-on's former name.
+    const ended = [...this.#behind].flatMap(([addon, set]) => (addon === "" || !behind.includes(addon) ? set : []));
+    const startOf = (addon: string): number =>
+      Math.min(this.#beforeChange, ...(restored.includes(addon) ? ended : [this.#behind.get("") ?? Infinity]));
+    const setOf = (addon: string): number =>
+      Math.min(this.#behind.get(addon) ?? startOf(addon), hidden.get(addon) ?? Infinity);
+    this.#behind = new Map(behind.map((addon) => [addon, setOf(addon)]));
   }
 
   /**
@@ -258,7 +274,7 @@ export class SourceMemory {
    */
   #hiddenSince({ objects, isHeld }: DesiredSet, restored: readonly string[]): ReadonlyMap<string, number> {
     const earliest = new Map<string, number>();
-    for (const key of restored.length === 0 ? [] : this.#inventory.keys()) {
+    for (const key of restored.length === 0 ? [] : [...this.#inventory.keys(), ...this.#justRestored]) {
       const manifest = objects.get(key)?.manifest;
       if (manifest === undefined || this.#inventory.of(key).isRemoved === true) continue;
       const [addon, last] = [isHeld ? "" : addonOf(manifest), this.#lastDeclared(key)];
@@ -329,13 +345,19 @@ export class SourceMemory {
 
   /**
    * The number of the last desired set in which the source is known to have declared the add-on's objects. For a pinned
-   * add-on, that is the last set before the pin began. If `file` became invalid even earlier, it is the last set before that
-   * error. This check is needed because earlier Keelson releases did not store when a pin began.
+   * add-on, that is the last set before the pin began.
    */
   #lastSetOf(addon: string, file: string): number {
     const behind = Math.min(this.#behind.get(addon) ?? Infinity, this.#behind.get("") ?? Infinity);
-    if (behind === Infinity) return this.#beforeChange;
-    return Math.min(behind, (this.#doubts?.invalidSince(file) ?? Infinity) - 1);
+    return behind === Infinity ? this.#beforeChange : this.#beforeErrors(behind, [file]);
+  }
+
+  /**
+   * Returns `set`, or the last set before one of `files` became invalid if that is earlier. A rollback can restore the objects
+   * of a file that was invalid already.
+   */
+  #beforeErrors(set: number, files: readonly string[]): number {
+    return Math.min(set, ...files.map((file) => (this.#doubts?.invalidSince(file) ?? Infinity) - 1));
   }
 }
 
