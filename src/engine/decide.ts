@@ -69,7 +69,13 @@ function decideDesired(desired: DesiredObject, facts: ObjectFacts): Decision {
   if (facts.jobBackoff !== undefined) return { kind: "blocked", detail: facts.jobBackoff.detail };
   if (live?.terminating !== undefined) return { kind: "blocked", detail: terminatingDetail(live.terminating) };
   if (live === undefined) return decideAbsence(desired, facts);
+  if (staysEnsured(desired, live)) return CONVERGED;
   return desired.mode === "Reconcile" ? decideReconcile(desired, live, facts) : decideEnsure(desired, live);
+}
+
+/** Whether a rollback would reconcile an EnsureExists object. It does not, because users own it and may have filled it in. */
+export function staysEnsured({ mode, isRestored }: DesiredObject, { modeLabel }: LiveRecord): boolean {
+  return mode === "Reconcile" && isRestored === true && modeLabel === "EnsureExists";
 }
 
 function decideAbsent({ key }: DesiredObject, live: LiveRecord | undefined): Decision {

@@ -295,10 +295,12 @@ interface Placing {
 /** Whether an object of the previous set can be reused unchanged. */
 function isAsDeclared(
   known: DesiredObject | undefined,
-  { manifest, mode }: Declared,
+  { manifest, mode, restored }: Declared,
   resource: ApiResource | undefined,
 ): known is DesiredObject {
-  return known !== undefined && known.manifest === manifest && known.mode === mode && known.resource === resource;
+  const isSame =
+    known !== undefined && known.manifest === manifest && known.mode === mode && known.resource === resource;
+  return isSame && known.isRestored === (restored !== undefined);
 }
 
 function placeOf({ declared, resource, previous }: Placing, context: ResolveContext): DesiredObject {

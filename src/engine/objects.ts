@@ -1,7 +1,7 @@
 import type { WorkQueue } from "../async/index.ts";
 import type { KeelsonError } from "../errors/index.ts";
 import { addonOf } from "../manifest/index.ts";
-import { decide, isLeavingJob, type ObjectFacts } from "./decide.ts";
+import { decide, isLeavingJob, type ObjectFacts, staysEnsured } from "./decide.ts";
 import { type DesiredObject, type DesiredSet, NOTHING_DESIRED } from "./desired.ts";
 import type { NotedFailure } from "./failures.ts";
 import type { FinishedJob, FinishedJobs } from "./live/finished-jobs.ts";
@@ -335,6 +335,7 @@ export class Objects {
       kind === "converged" &&
       desired?.mode === "Reconcile" &&
       live !== undefined &&
+      !staysEnsured(desired, live) &&
       (row.baseline?.digest !== desired.digest || live.hasYielded)
     )
       row.baseline = baselineOf(live, desired.digest);

@@ -24,10 +24,9 @@ export function isAdoption({ live, desired, reason }: ApplyStep, { predecessors 
  * rollback ends, the volume has neither a manifest nor protection, and would be pruned.
  */
 function losesProtection(live: ApplyStep["live"], { isRestored, ref, manifest }: DesiredObject): boolean {
-  const isProtected = live.isPruneDisabled || live.modeLabel === "EnsureExists";
   return (
     isRestored === true &&
-    isProtected &&
+    live.isPruneDisabled &&
     !isPruneDisabled(manifest.annotations) &&
     (holdsData(ref) || ref.kind === "Secret")
   );

@@ -1,5 +1,5 @@
 import type { Settings } from "../../config/index.ts";
-import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { type StatusReport, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import { diffRevisions as changesBetween, RenderStore, type Revision } from "../../history/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
@@ -18,7 +18,7 @@ export interface DiffQuery {
   /** Default: the newest. */
   readonly to?: number | undefined;
   readonly addon?: string | undefined;
-  /** Preview a rollback from `from` to `to`, which leaves the CRDs of packages as they are. */
+  /** Preview a rollback from `from` to `to`, which leaves EnsureExists objects and the CRDs of packages as they are. */
   readonly isRollback?: boolean;
 }
 
@@ -41,13 +41,17 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
   const select = scope === undefined ? ofAddon(addon, names, to) : ofKeys(new Set(scope.objects));
   if (isRollback) await requireRestorable(ports, select(after), scope?.addon);
   const all = changesBetween(select(before), select(after));
+  const ensured = new Set(
+    before.contents.flatMap(({ key, mode }) => (isRollback && mode === "EnsureExists" ? key : [])),
+  );
+  const unchanged = all.flatMap(({ ref }) => (ensured.has(refKey(ref)) ? describeRef(ref) : []));
   const staying = before.contents.filter(
     ({ ref, manifest }) => ref.kind === "CustomResourceDefinition" && names.includes(manifest.package?.name ?? ""),
   );
   const kept = new Set(isRollback ? staying.map(({ ref }) => refKey(ref)) : []);
   const keptCrds = all.filter(({ ref }) => kept.has(refKey(ref))).map(({ ref }) => ref.name);
   const changes = all
-    .filter(({ ref }) => !kept.has(refKey(ref)))
+    .filter(({ ref }) => !kept.has(refKey(ref)) && !ensured.has(refKey(ref)))
     .map(({ action, ref, file, line, fields }) => ({
       action,
       object: ref,
@@ -64,9 +68,12 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
     isRollback && changed.has(key) && manifest.package?.isChart ? manifest.package.name : [],
   );
   const skippedHooks = await rollbackHooksOf(new Set(packages), ports);
+  const status = isRollback ? (await findStatusIfReadable(ports)).report : undefined;
   const warnings = [
+    ...(unchanged.length === 0 ? [] : [`These EnsureExists objects stay as they are: ${unchanged.join(", ")}`]),
     ...(scope === undefined ? [] : valuesWarnings(changes, before)),
-    ...(isRollback ? await pruneWarnings(ports, [select(before), select(after)]) : []),
+    ...pruneWarnings(status, [select(before), select(after)]),
+    ...pauseWarnings(status, select(before)),
   ];
   return {
     from,
@@ -82,8 +89,8 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
  * Warns of the prunes that wait for a condition, because the rollback may meet it. For example, it may remove a volume from
  * a Pod template. The difference between the `compared` revisions does not show objects that neither has.
  */
-async function pruneWarnings(ports: HistoryPorts, compared: readonly Revision[]): Promise<readonly string[]> {
-  const { objects = [], waiting = [], findings = [] } = (await findStatusIfReadable(ports)).report?.held ?? {};
+function pruneWarnings(status: StatusReport | undefined, compared: readonly Revision[]): readonly string[] {
+  const { objects = [], waiting = [], findings = [] } = status?.held ?? {};
   const shown = new Set(compared.flatMap(({ contents }) => contents.map(({ key }) => key)));
   const addons = new Set(compared.flatMap(addonsOfRevision));
   return [...objects, ...waiting].flatMap(({ object, addon = "", findings: places = [] }) => {
@@ -94,6 +101,15 @@ async function pruneWarnings(ports: HistoryPorts, compared: readonly Revision[])
     const conditions = [...new Set(own.flatMap(({ until }) => until ?? []))].join(" and ") || "its wait ends";
     return `${describeRef(object)} will be deleted when ${conditions}. The rollback may cause that.`;
   });
+}
+
+/** Names the paused add-ons, whose rollback is not applied yet. */
+function pauseWarnings(status: StatusReport | undefined, revision: Revision): readonly string[] {
+  return (status?.pauses ?? []).flatMap(({ addon = "", until }) =>
+    addonsOfRevision(revision).includes(addon)
+      ? `${addon} is paused until ${until}, and is rolled back only after the pause.`
+      : [],
+  );
 }
 
 /**
