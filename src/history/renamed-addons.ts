@@ -1,5 +1,6 @@
 // Finds the add-ons that were renamed between two revisions. Pure.
 import { addonOfFile } from "../manifest/index.ts";
+import { parseRefKey } from "../object/index.ts";
 import type { RevisionObject } from "./revision.ts";
 import { addonOfEntry, type IndexEntry } from "./revision-index.ts";
 
@@ -9,10 +10,11 @@ type Place = Pick<IndexEntry, "file" | "package"> & Partial<Pick<IndexEntry, "di
 /** The place of each object, by key. */
 type Placement = ReadonlyMap<string, Place>;
 
-/** How many objects a removed add-on has passed to a new one, and how many of them were edited in the same change. */
+/** What a removed add-on has passed to a new one. */
 export interface Contribution {
   readonly objects: number;
-  readonly edited: number;
+  /** The keys of the objects that were edited in the same change. */
+  readonly edited: readonly string[];
 }
 
 interface Transfer extends Contribution {
@@ -22,10 +24,12 @@ interface Transfer extends Contribution {
 
 /**
  * Sorts add-ons that were merged into a new one, which continues the history of the first. Edits count most, because a
- * rollback has to undo them.
+ * rollback has to undo them, and above all those of workloads.
  */
 export function byContribution(a: Contribution, b: Contribution): number {
-  return b.edited - a.edited || b.objects - a.objects;
+  const workloads = ({ edited }: Contribution): number =>
+    edited.filter((key) => parseRefKey(key).group === "apps").length;
+  return workloads(b) - workloads(a) || b.edited.length - a.edited.length || b.objects - a.objects;
 }
 
 /** Whether an object is known to be edited. Its digest also changes if it only moves into or out of a package. */
@@ -61,8 +65,13 @@ function transfersBetween(before: Placement, after: Placement): Transfer[] {
     if (was === undefined || had.has(addon) || has.has(addonOfEntry(was)) || key.startsWith("Namespace/")) continue;
     const former = addonOfEntry(was);
     const pair = JSON.stringify([former, addon]);
-    const { objects = 0, edited = 0 } = transfers.get(pair) ?? {};
-    transfers.set(pair, { former, addon, objects: objects + 1, edited: edited + Number(isEdited(was, entry)) });
+    const { objects = 0, edited = [] } = transfers.get(pair) ?? {};
+    transfers.set(pair, {
+      former,
+      addon,
+      objects: objects + 1,
+      edited: isEdited(was, entry) ? [...edited, key] : edited,
+    });
   }
   return [...transfers.values()];
 }

@@ -183,7 +183,7 @@ export class Renames {
       .map((addon) => {
         const own = moved.filter(({ manifest }) => addonOf(manifest) === addon);
         const edited = own.filter(({ key, manifest }) => isEdited(members.get(key), manifest));
-        return { addon, objects: own.length, edited: edited.length };
+        return { addon, objects: own.length, edited: edited.map(({ key }) => key) };
       })
       .filter(({ addon, objects }) => 2 * objects > size || hasSameWorkloads(addon));
   }
