@@ -88,7 +88,7 @@ interface CandidateDigests {
   readonly key?: Digest | undefined;
   /**
    * The digest of a chart's rendered manifests and overrides. Unlike `version`, it does not change when chart values are
-   * later treated as secret and masked.
+   * later treated as secret and masked. For another package, the digest of its objects, whichever files have them.
    */
   readonly render?: Digest | undefined;
   /**

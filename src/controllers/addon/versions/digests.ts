@@ -37,9 +37,13 @@ function memberOf({ manifest: { kind, digest }, mode }: Declared): VersionMember
   return { kind, mode, digest };
 }
 
-/** Omits the Namespaces that are only ensured to exist, because a package adds its own to its objects. */
+/** False for a Namespace that is only ensured to exist, because a package adds that to its objects. */
+function isOwnContent({ manifest, mode }: Declared): boolean {
+  return manifest.kind !== "Namespace" || mode !== "EnsureExists";
+}
+
 function bodiesOf(objects: readonly Declared[], scopes: Scopes): readonly string[] {
-  const own = objects.filter(({ manifest, mode }) => manifest.kind !== "Namespace" || mode !== "EnsureExists");
+  const own = objects.filter(isOwnContent);
   return own.map((each) => contentDigestOf(each.manifest, parseRefKey(keysOf(each, scopes)[0]).namespace));
 }
 
@@ -121,7 +125,10 @@ export function digestsOf(
   // version becomes active, so they can change while the active version stays the same.
   const input = view === undefined ? plainInputOf(own) : digestOf([view.rendered ?? "", version]);
   const overridden = own.filter(({ manifest }) => manifest.overridden).map(({ manifest }) => manifest.digest);
-  const render = view?.renderId && digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);
+  const render =
+    view?.chart === undefined || view.renderId === undefined
+      ? view && plainInputOf(own.filter(isOwnContent))
+      : digestOf([view.renderId, view.rendered ?? "", ...overridden.sort()]);
   const hasMoved = ([each, { isRenamed }]: readonly [Declared, Move]): boolean =>
     isRenamed !== true || ownerOf(each) !== addon;
   // Take an object that moved in as it was before. If it has also been edited, that edit may be the fix.
