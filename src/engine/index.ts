@@ -31,6 +31,7 @@ export type { Change, Executed, Outcome } from "./change-set.ts";
 export type { ChangedField } from "./changed-fields.ts";
 export type { Cluster } from "./cluster.ts";
 export { readinessIn } from "./decide.ts";
+export { writesResourceOf } from "./definitions.ts";
 export type {
   EngineListener as LibraryEngineListener,
   EngineOptions as LibraryEngineOptions,
@@ -63,7 +64,7 @@ export type { Plan } from "./plan.ts";
 export type { PausedUntil, PruneLimit, RemovalOrder } from "./prune/facts.ts";
 export { type Finding, reasonIdOf } from "./prune/finding.ts";
 export { Inventory, isPackageKey, type Origin, packageRef } from "./prune/inventory.ts";
-export { isLongRunning, isWorkload } from "./prune/needs.ts";
+export { isLongRunning, isWorkload, requiredBy } from "./prune/needs.ts";
 export { LASTING, type LastingDoubt, type RemovalEvidence, type RemovalSource } from "./prune/removal-source.ts";
 export { isMounted, ROLLOUT_KINDS } from "./prune/rollouts.ts";
 export { HOOKS_FIRST } from "./prune/rules-order.ts";

@@ -1,14 +1,15 @@
 import type { WorkQueue } from "../async/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf, requeueAfter } from "../errors/index.ts";
 import { fencedClient } from "../kube/index.ts";
-import { describeRef, refKey } from "../object/index.ts";
+import { describeRef, parseRefKey, refKey } from "../object/index.ts";
 import { applyObject } from "./actions/apply.ts";
 import { deleteObject, releaseObject } from "./actions/delete.ts";
 import { ensureObject, relabelObject } from "./actions/ensure.ts";
-import { heldChangeOf } from "./actions/held-change.ts";
+import { HeldChange, heldChangeOf } from "./actions/held-change.ts";
 import type { Change, Executed } from "./change-set.ts";
 import { changedFields } from "./changed-fields.ts";
 import { type Cluster, targetOf } from "./cluster.ts";
+import { writesResourceOf } from "./definitions.ts";
 import { ignoresFields } from "./desired-tree.ts";
 import type { EngineOptions } from "./engine-types.ts";
 import { failureOrigin } from "./failure-origin.ts";
@@ -102,6 +103,7 @@ export class Worker {
       // Build the `Change` record before `#onSuccess` updates the row, because the record needs the row's previous state.
       const change = this.#changeOf(step, started, { ...executed, error: undefined });
       this.#onSuccess(step, executed, started);
+      this.#retryHeldCrd(step);
       this.#ports.onChange(change);
     } catch (thrown) {
       if (isAborted(thrown) || term.aborted) return;
@@ -196,6 +198,18 @@ export class Worker {
       const { name } = live.ref;
       objects.retry((error, retried) => error.code === "NamespaceNotFound" && retried.includes(`/${name}/`));
     }
+  }
+
+  /** Checks a held CRD change again after the last write to its resources, which may have removed the values at risk. */
+  #retryHeldCrd(step: Step): void {
+    const { objects } = this.#ports;
+    objects.retry((error, key) => {
+      if (!(error instanceof HeldChange) || step.reason.kind === "drifted") return false;
+      const crd = parseRefKey(key);
+      const isDue = ({ decision, failure }: ObjectRow): boolean =>
+        decision.kind === "step" && failure === undefined && writesResourceOf(crd, decision.step);
+      return writesResourceOf(crd, step) && ![...objects.open].some(isDue);
+    });
   }
 
   #noteRepair(step: Step, repaired: Repaired): void {

@@ -94,16 +94,7 @@ class Reader {
     const { key: by, ref, readiness } = workload.live;
     // Skip a completed Job: it starts no more Pods, so it needs nothing.
     if (ref.kind === "Job" && readiness === "Current") return [];
-    const spec = fieldOf(podOf(await this.#read(workload)), "spec");
-    const named = [...mentionsIn(spec, "", "required")].map((mention) => mention.replace("/", `/${ref.namespace}/`));
-    const claims = itemsOf(fieldOf(spec, "volumes")).map((volume) =>
-      fieldOf(fieldOf(volume, "persistentVolumeClaim"), "claimName"),
-    );
-    const others = [
-      ["ServiceAccount", fieldOf(spec, "serviceAccountName") ?? fieldOf(spec, "serviceAccount")],
-      ...claims.map((name) => ["PersistentVolumeClaim", name]),
-    ];
-    for (const [kind, name] of others) if (typeof name === "string") named.push(`${kind}/${ref.namespace}/${name}`);
+    const named = requiredBy(await this.#read(workload), ref.namespace);
     return named.length === 0 ? [] : [{ kind: "template", by, named }];
   }
 
@@ -184,6 +175,21 @@ class Reader {
     this.#lists.set(id, known);
     return known;
   }
+}
+
+/** The keys of the ConfigMaps, Secrets, ServiceAccount and claims without which a workload's Pods cannot start. */
+export function requiredBy(workload: unknown, namespace: string): readonly string[] {
+  const spec = fieldOf(podOf(workload), "spec");
+  const named = [...mentionsIn(spec, "", "required")].map((mention) => mention.replace("/", `/${namespace}/`));
+  const claims = itemsOf(fieldOf(spec, "volumes")).map((volume) =>
+    fieldOf(fieldOf(volume, "persistentVolumeClaim"), "claimName"),
+  );
+  const others = [
+    ["ServiceAccount", fieldOf(spec, "serviceAccountName") ?? fieldOf(spec, "serviceAccount")],
+    ...claims.map((name) => ["PersistentVolumeClaim", name]),
+  ];
+  for (const [kind, name] of others) if (typeof name === "string") named.push(`${kind}/${namespace}/${name}`);
+  return named;
 }
 
 /** The Pod template of a workload, or the Pod itself. */

@@ -20,6 +20,7 @@ import {
   refOfStep,
   type SetIdentity,
   type Step,
+  writesResourceOf,
 } from "../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
@@ -105,7 +106,7 @@ async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
   try {
     const held = await heldChangeOf(input, step, signal);
     if (held !== undefined && "desired" in step)
-      return { kind: "refused", problem: { ...step.desired.origin, message: held.message } };
+      return { kind: "refused", problem: { ...step.desired.origin, message: held.message + outlookFor(step, plan) } };
     const warnings = new Set<string>();
     const context = { client, identity, signal, steps: plan.steps, onWarning: (text: string) => warnings.add(text) };
     const { diff, takes, restarts, recreates, remark } = await diffOfStep(step, context);
@@ -130,6 +131,13 @@ async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
     const reason = `${bare.reason}; the server-side dry run failed: ${messageOf(error)}`;
     return { kind: "step", report: { ...bare, reason } };
   }
+}
+
+/** Completes the message about a held CRD change, if the plan may end the hold. */
+function outlookFor(held: Step, { steps }: Plan): string {
+  return steps.some((step) => writesResourceOf(refOfStep(held), step))
+    ? ". This plan changes its resources too: Keelson then checks again, and applies it if nothing is lost"
+    : "";
 }
 
 /** Whether an error persists until a user fixes the file, a permission or the namespace. */

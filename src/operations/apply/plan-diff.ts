@@ -9,6 +9,7 @@ import {
   type SetIdentity,
   type Step,
   storageMigration,
+  writesResourceOf,
 } from "../../engine/index.ts";
 import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
@@ -55,9 +56,9 @@ export async function diffOfStep(step: Step, context: DiffContext): Promise<Step
   switch (step.kind) {
     case "create":
     case "apply":
-      return diffOfApply(step.desired, context);
+      return diffOfApply(step.desired, context).catch((error: unknown) => diffBeforeCrd(error, step, context));
     case "ensure":
-      return diffOfCreate(step.desired, context);
+      return diffOfCreate(step.desired, context).catch((error: unknown) => diffBeforeCrd(error, step, context));
     case "delete":
       return { diff: [], takes: await takenBy(step.live.ref, context) };
     default:
@@ -86,6 +87,26 @@ async function diffOfApply(desired: DesiredObject, context: DiffContext): Promis
       return { ...NOTHING, remark, ...(isRecreated(error, desired, before) && { recreates: true }) };
     throw error;
   }
+}
+
+/**
+ * Handles a custom resource that its current schema rejects. If the plan changes that schema, shows the fields that the
+ * manifest sets. Otherwise rethrows.
+ */
+async function diffBeforeCrd(
+  error: unknown,
+  step: Step & { readonly desired: DesiredObject },
+  { client, identity, steps, signal }: DiffContext,
+): Promise<StepDiff> {
+  const { resource, ref } = step.desired;
+  const hasNewCrd = steps.some(
+    (each) =>
+      each.kind === "apply" && each.live.applied !== each.desired.digest && writesResourceOf(each.desired.ref, step),
+  );
+  if (resource === undefined || !hasNewCrd || !isKeelsonError(error, "SchemaError", "Invalid")) throw error;
+  const before = await client.get(resource, ref, { signal }).catch(absent);
+  const diff = changesOf(before, desiredTree(step.desired, identity)).filter(({ after }) => after !== undefined);
+  return { diff, takes: [], remark: "its current CRD rejects it, and it cannot be checked against the new one yet" };
 }
 
 /** The live object (undefined if it does not exist) and the desired one. */
