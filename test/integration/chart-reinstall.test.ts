@@ -4,7 +4,7 @@ import * as operations from "../../src/cli/operations.ts";
 import { runCli } from "../../src/cli/test-host.case.ts";
 import { chartOf, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS, writeFiles } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
-import { Admin, file, object, reconciled } from "./addon-fixture/index.ts";
+import { Admin, deployment, file, object, reconciled } from "./addon-fixture/index.ts";
 
 const SECRETS = "/api/v1/namespaces/keelson-system/secrets";
 const CHART = `{{ $password := randAlphaNum 16 }}
@@ -32,9 +32,13 @@ apiVersion: v1
 kind: Secret
 metadata: {name: setup, annotations: {helm.sh/hook: post-install}}
 stringData: {url: "db://admin:{{ $password }}@db"}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: setup, annotations: {helm.sh/hook: post-install}}
 `;
 
-describeWithControlPlane("a chart that returns to its leftover volume", (plane) => {
+describeWithControlPlane("a chart with a volume and a password", (plane) => {
   let admin: Admin;
   beforeAll(async () => {
     admin = await Admin.of(plane());
@@ -52,8 +56,8 @@ describeWithControlPlane("a chart that returns to its leftover volume", (plane) 
     };
     const keelson = (...args: string[]) => runCli([...args, "--set", set], { operations, environment });
     const find = (name: string) => admin.get(`/api/v1/namespaces/${set}/${name}`);
-    const apply = (values: object) => {
-      const files = { ...chartOf(CHART), "keelson.yaml": descriptor({ chart: "chart", values }, set, set) };
+    const apply = (values: object, mode = "Reconcile") => {
+      const files = { ...chartOf(CHART), "keelson.yaml": descriptor({ chart: "chart", values, mode }, set, set) };
       writeFiles(`${directory}/p`, files);
       return keelson("apply", directory, "--yes");
     };
@@ -76,7 +80,7 @@ describeWithControlPlane("a chart that returns to its leftover volume", (plane) 
       await admin.delete(`/api/v1/namespaces/${set}/configmaps/setup`);
       return password();
     };
-    return { keelson, apply, find, uninstall, password, leaveWithoutRender };
+    return { directory, keelson, apply, find, uninstall, password, leaveWithoutRender };
   }
 
   it("is installed with the password of a revision", async () => {
@@ -115,6 +119,87 @@ describeWithControlPlane("a chart that returns to its leftover volume", (plane) 
     expect((await find("configmaps/setup"))?.data).toEqual({ isInstall: "true", password: atob(before) });
     expect((await find("secrets/setup"))?.data.url).toBe(btoa(`db://admin:${atob(before)}@db`));
     expect(await password()).toBe(before);
+  });
+
+  it("still has its hook objects if its mode is EnsureExists", async () => {
+    const { directory, keelson, apply, find } = fixture("frozen");
+    await apply({ v: "1", mode: "EnsureExists" }, "EnsureExists");
+    rmSync(`${directory}/p`, { recursive: true });
+    expect((await keelson("plan", directory)).out).not.toContain("hook objects");
+    await keelson("apply", directory, "--yes");
+
+    expect(await apply({ v: "1", mode: "EnsureExists" }, "EnsureExists")).toMatchObject({ code: 0 });
+
+    expect(await find("serviceaccounts/setup")).toBeDefined();
+  });
+
+  it("leaves its hook objects to a workload that has moved to a plain file", async () => {
+    const { directory, keelson, apply, find } = fixture("moved");
+    const web = deployment("web");
+    const workload = file(reconciled({ ...web, metadata: { ...web.metadata, namespace: "moved" } }));
+    writeFiles(directory, { "p/chart/templates/web.yaml": workload });
+    await apply({ v: "1" });
+    rmSync(`${directory}/p`, { recursive: true });
+    writeFiles(directory, { "web.yaml": workload });
+
+    await keelson("apply", directory, "--yes");
+
+    expect(await find("configmaps/settings")).toBeUndefined();
+    expect(await find("serviceaccounts/setup")).toBeDefined();
+  });
+
+  it("leaves a hook object that a workload of another add-on needs", async () => {
+    const { directory, keelson, apply, find } = fixture("needed");
+    const web = deployment("web", {}, { pod: { serviceAccountName: "setup" } });
+    writeFiles(directory, { "web.yaml": file(reconciled({ ...web, metadata: { name: "web", namespace: "needed" } })) });
+    await apply({ v: "1" });
+    rmSync(`${directory}/p`, { recursive: true });
+
+    await keelson("apply", directory, "--yes");
+
+    expect(await find("configmaps/settings")).toBeUndefined();
+    expect(await find("serviceaccounts/setup")).toBeDefined();
+  });
+
+  it("has lost only hook objects that the plan of its removal named", async () => {
+    const { directory, keelson, apply, find } = fixture("planned");
+    await apply({ v: "1" });
+    rmSync(`${directory}/p`, { recursive: true });
+
+    expect((await keelson("plan", directory)).out).toMatch(/hook objects.*ServiceAccount\s+setup/s);
+
+    await keelson("apply", directory, "--yes");
+    expect(await find("serviceaccounts/setup")).toBeUndefined();
+    expect((await keelson("plan", directory)).out).not.toContain("hook objects");
+  });
+
+  it("keeps the password of a Secret that has become EnsureExists through a rollback, as previewed", async () => {
+    const { keelson, apply, find, password } = fixture("filled");
+    await apply({ v: "1" });
+    await apply({ v: "2", mode: "EnsureExists" });
+    const filled = { apiVersion: "v1", kind: "Secret", metadata: { name: "auth" }, data: { password: btoa("mine") } };
+    await admin.apply("/api/v1/namespaces/filled/secrets/auth", filled, "user");
+
+    const { out } = await keelson("rollback", "filled", "--dry-run");
+    await keelson("rollback", "filled", "--yes");
+    await apply({ v: "2", mode: "EnsureExists" });
+
+    expect(out).toContain("stay as they are: Secret filled/auth");
+    expect(out).not.toContain("changed Secret");
+    expect([(await find("configmaps/settings"))?.data.v, await password()]).toEqual(["1", btoa("mine")]);
+  });
+
+  it("is not rolled back during a pause, as previewed", async () => {
+    const { keelson, apply, find } = fixture("paused");
+    for (const v of ["1", "2"]) await apply({ v });
+    await keelson("pause", "paused");
+    await apply({ v: "2" });
+
+    expect((await keelson("rollback", "paused", "--dry-run")).out).toContain("rolled back only after the pause");
+
+    await keelson("rollback", "paused", "--yes");
+    await apply({ v: "2" });
+    expect((await find("configmaps/settings"))?.data.v).toBe("2");
   });
 
   it("is installed from its last files if they no longer update the Secret", async () => {

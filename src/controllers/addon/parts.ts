@@ -271,6 +271,7 @@ export class SetParts {
       versionOf: (name) => ({
         ...this.records.rollbackOf(name),
         isFollowing: prune.isPartial !== true && this.versions.isFollowing(name),
+        lacksDeclaredValues: (this.versions.enforced?.decisions.of().stage ?? "lagging") === "lagging",
       }),
       overridden: (objects) => this.pipeline.overridden(objects),
       overrideDigests: (signal) => this.pipeline.overrideDigests(signal),

@@ -1,4 +1,4 @@
-import { rowsByAddon, type SetParts } from "../../controllers/addon/index.ts";
+import { disposableHooks, rowsByAddon, type SetParts } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
 import { isFromCrds } from "../../source/index.ts";
 import type { PlanReport, StepReport } from "../reports.ts";
@@ -11,6 +11,7 @@ type Warnings = NonNullable<PlanReport["warnings"]>;
  * - versions that were rolled back before, and so are not applied;
  * - stuck StatefulSet Pods;
  * - objects that a paused kustomization drops;
+ * - hook objects of removed charts;
  * - charts that may render more objects once this plan has added an API, such as a CRD.
  */
 export async function planWarnings(
@@ -37,6 +38,7 @@ export async function planWarnings(
     ...ofRejectedVersions(parts),
     ...stuck.map(([addon, message]) => ({ addon, message })),
     ...ofPausedDrops(parts, names),
+    ...ofRemovedCharts(parts),
     ...(await ofNewApis(parts, { names, steps }, signal)),
   ];
 }
@@ -55,6 +57,14 @@ function ofPausedDrops({ packages }: SetParts, names: readonly string[]): Warnin
       message: `when its pause ends, it drops ${kind} ${name}, which then becomes subject to pruning`,
     })),
   );
+}
+
+function ofRemovedCharts({ packages }: SetParts): Warnings {
+  return packages.states.flatMap(({ record, situation }) => {
+    const hooks = disposableHooks(record, situation);
+    const message = `its removal also deletes these hook objects, if they exist and no rule keeps them: ${hooks.join(", ")}`;
+    return hooks.length === 0 ? [] : { addon: record.name, message };
+  });
 }
 
 /**

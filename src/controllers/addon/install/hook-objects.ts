@@ -23,11 +23,6 @@ const FINALIZER = "keelson.dev/hook-result";
 /** The field manager of hook objects. It differs from the add-ons' managers, so hook objects are not reconciled or pruned. */
 const FIELD_MANAGER = HOOK_MANAGER;
 const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
-/**
- * Hook objects of these kinds are never deleted. Deleting them would need a user's confirmation, which hooks do not
- * support.
- */
-const DATA_KINDS = ["CustomResourceDefinition", "Namespace", "PersistentVolume", "PersistentVolumeClaim"];
 
 /** The dependencies for writing hook objects. */
 export interface HookWriter extends Term {
@@ -140,10 +135,7 @@ export async function leaveHooks(
     const target = { namespace: resource.namespaced ? ref.namespace : "", name: ref.name };
     const found = { resource, target, live: await client.get(resource, target, { signal }).catch(unlessGone) };
     const { annotations = {} } = found.live?.metadata ?? {};
-    const isKept =
-      annotations["helm.sh/resource-policy"] === "keep" ||
-      "keelson.dev/prune" in annotations ||
-      DATA_KINDS.includes(ref.kind);
+    const isKept = annotations["helm.sh/resource-policy"] === "keep" || "keelson.dev/prune" in annotations;
     const isHook = "helm.sh/hook" in annotations;
     const isApplied = found.live?.metadata.managedFields?.some(({ manager }) =>
       /^keelson(?:-package)?(?:\.|$)/.test(manager ?? ""),

@@ -8,6 +8,7 @@ import type { ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, holdsData } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { FailureKeeper } from "../health/failure-keeper.ts";
+import { isDisposable } from "./disposable-hooks.ts";
 import { deleteHooks, type HookWriter, leaveHooks, releaseHooks, runHook, type WatchExits } from "./hook-objects.ts";
 import { withInterrupted } from "./kept-versions.ts";
 import type { LiveObjects } from "./live-objects.ts";
@@ -108,7 +109,13 @@ export async function forget(record: PackageRecord, step: HookStep): Promise<voi
     hasClaimTemplates(render) || live.remainingKinds(record.name).some((kind) => NEEDS_SETTINGS.includes(kind));
   let isMoved: Promise<boolean> | undefined;
   const isDeleted = async (ref: HookRef): Promise<boolean> => {
-    if (!isRemoved || (keepsSettings && ["Secret", "ConfigMap"].includes(ref.kind))) return false;
+    if (
+      !isRemoved ||
+      !isDisposable(ref, record, situation()) ||
+      (keepsSettings && ["Secret", "ConfigMap"].includes(ref.kind))
+    )
+      return false;
+    if (live.isRequired(ref)) return false;
     isMoved ??= runsInAnotherSet(render, step);
     return !(await isMoved);
   };

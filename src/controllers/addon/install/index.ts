@@ -7,5 +7,6 @@
  * Within `controllers/addon`, it may import only `state`, `overrides`, `candidates`, `versions` and `health`.
  */
 
+export { disposableHooks } from "./disposable-hooks.ts";
 export { findReleases, NO_RELEASE } from "./helm-release.ts";
 export type { PackagePlan } from "./package-plan.ts";

@@ -9,9 +9,10 @@ import {
   type LiveRecord,
   type ObjectRow,
   type ObjectStatus,
+  requiredBy,
 } from "../../../engine/index.ts";
-import type { HookRun } from "../../../history/index.ts";
-import { addonOf, type ManifestObject, namespaceOf, refOfManifest } from "../../../manifest/index.ts";
+import type { HookRef, HookRun } from "../../../history/index.ts";
+import { addonOf, type ManifestObject, namespaceOf, refOfManifest, treeOf } from "../../../manifest/index.ts";
 import { holdsData, type ObjectRef, refKey } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import type { Decided } from "../versions/desired.ts";
@@ -33,8 +34,13 @@ export interface LiveObjects {
    * some become ready only after the hooks have run.
    */
   isReadyFor(name: string, run: HookRun): boolean;
-  /** Whether these objects of the package include workloads other than Jobs, and other add-ons now declare all of those. */
-  haveWorkloadsMoved(name: string, objects?: readonly ManifestObject[]): boolean;
+  /** Whether other add-ons now declare all, or any, of the workloads among these objects. Jobs do not count. */
+  movedWorkloads(
+    name: string,
+    objects?: readonly ManifestObject[],
+  ): Record<"hasSuccessor" | "hasMovedWorkload", boolean>;
+  /** Whether the Pod template of a desired workload needs a hook's object. */
+  isRequired(hook: HookRef): boolean;
   /** Whether a user has confirmed the removal of a package that has delete hooks. */
   isRemovalConfirmed(name: string): boolean;
   /**
@@ -92,13 +98,21 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       (run.event.startsWith("pre-") ||
         (enforced()?.decisions.of(name).version.kind === "source" && !isDelayed(name, engine.desired))) &&
       [...engine.objects].every((row) => row.desired?.manifest.package?.name !== name || isDone(row, run, engine)),
-    haveWorkloadsMoved(name, objects = []) {
+    movedWorkloads(name, objects = []) {
       const owners = objects.flatMap((object) => {
         const ref = refOfManifest(object);
         return isLongRunning(ref) ? [engine.desired.objects.get(refKey(ref))?.manifest] : [];
       });
-      return owners.length > 0 && owners.every((each) => each !== undefined && addonOf(each) !== name);
+      const moved = owners.filter((each) => each !== undefined && addonOf(each) !== name).length;
+      return { hasSuccessor: moved > 0 && moved === owners.length, hasMovedWorkload: moved > 0 };
     },
+    isRequired: (hook) =>
+      [...engine.desired.objects.values()].some(
+        ({ ref, manifest }) =>
+          ref.namespace === hook.namespace &&
+          isLongRunning(ref) &&
+          requiredBy(treeOf(manifest), ref.namespace).includes(refKey({ ...hook, group: "" })),
+      ),
     isRemovalConfirmed(name) {
       const all = statuses(name);
       // The removal counts as confirmed only once none of the package's prunes is held. Ignore a temporary hold on a

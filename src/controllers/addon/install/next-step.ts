@@ -25,6 +25,8 @@ export interface Situation {
   readonly isRemoved?: boolean;
   /** True if the package is missing from the source, but its workloads keep running in other add-ons, as after a rename. */
   readonly hasSuccessor?: boolean;
+  /** Like `hasSuccessor`, but one such workload is enough. */
+  readonly hasMovedWorkload?: boolean;
   /**
    * What must happen before changed files are rendered: dependencies must become ready, or an invalid override must be
    * fixed.
@@ -34,6 +36,8 @@ export interface Situation {
   readonly isWaitBrief?: boolean;
   /** True if the package follows its files in the source. False if it is pinned, or if this node's files are outdated. */
   readonly isFollowing: boolean;
+  /** True while the engine lacks the source's manifests, as at a start. `valuesFrom` may then yield outdated values. */
+  readonly lacksDeclaredValues?: boolean;
   /**
    * After a rollback, the revision that is active instead of the package's render. It stays set until the version from the
    * source is ready.

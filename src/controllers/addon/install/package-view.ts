@@ -9,6 +9,7 @@ import {
   keptValuesOf,
   namesObject,
   packageProblem,
+  referencesOf,
   renderManifests,
 } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
@@ -145,6 +146,8 @@ function isReplaced({ record, situation }: PackageState): boolean {
   // changing any object, so it does not count as replaced.
   const [{ name, active, next }, { running, found }] = [record, situation];
   if (running === undefined || (active?.id !== undefined && active.id === running.renders?.[name])) return false;
+  // Outdated values can make reverted files look like the version that was rolled back.
+  if (situation.lacksDeclaredValues === true && found !== undefined && referencesOf(found).length > 0) return true;
   return (
     situation.isBeingWritten || isRefreshed(record, situation) || (next !== undefined && next.input === found?.input)
   );

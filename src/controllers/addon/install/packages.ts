@@ -53,7 +53,7 @@ export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "sign
   /** Which version the package may run, given any pin and whether this node's files are out of date. */
   readonly versionOf: (
     name: string,
-  ) => Pick<Situation, "isFollowing" | "running" | "applied" | "isReviewed" | "barred">;
+  ) => Pick<Situation, "isFollowing" | "lacksDeclaredValues" | "running" | "applied" | "isReviewed" | "barred">;
   /** See `Situation.isRemoved`. */
   readonly isRemoved: (name: string) => boolean;
   /** What the package must wait for before it is rendered: its dependencies, or the fix of an override. */
@@ -386,7 +386,7 @@ export class Packages {
       isBeingWritten: false,
       ...(found && this.#changing.check(found, record && latestOf(record), version.running !== undefined)),
       isRemoved: found === undefined && this.#ports.isRemoved(name),
-      hasSuccessor: found === undefined && this.#ports.live.haveWorkloadsMoved(name, record?.active?.objects),
+      ...(found === undefined && this.#ports.live.movedWorkloads(name, record?.active?.objects)),
       isPaused: this.#ports.live.isPaused(name),
       cannotReturn: noReturnTo === found?.input,
       ...(found?.kind === "valid" && this.#ports.awaitedBy(found)),

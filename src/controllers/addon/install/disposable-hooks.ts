@@ -1,0 +1,28 @@
+// Decides which hook objects the removal of a package may delete. Pure.
+import type { HookRef, PackageRecord } from "../../../history/index.ts";
+import type { Situation } from "./next-step.ts";
+import { hookObjectsOf } from "./records.ts";
+
+/**
+ * Hook objects of these kinds are never deleted. Deleting them would need a user's confirmation, which hooks do not
+ * support.
+ */
+const DATA_KINDS = ["CustomResourceDefinition", "Namespace", "PersistentVolume", "PersistentVolumeClaim"];
+
+/**
+ * Whether the removal of a package may delete a hook's object. If the package keeps running, because it is EnsureExists or a
+ * workload has moved to another add-on, nothing would create the object again. Only Jobs and Pods go then.
+ */
+export function isDisposable({ kind }: HookRef, record: PackageRecord, situation: Situation): boolean {
+  const keepsRunning = (record.active ?? record.next)?.isEnsureExists === true || situation.hasMovedWorkload === true;
+  return keepsRunning ? kind === "Job" || kind === "Pod" : !DATA_KINDS.includes(kind);
+}
+
+/** For a plan: the hook objects that a pending removal may delete, each as `Secret db`. */
+export function disposableHooks(record: PackageRecord, situation: Situation): readonly string[] {
+  const isCleanedUp = record.isUninstalled === true && record.owesCleanup !== true;
+  if (situation.found !== undefined || !situation.isFollowing || record.isOrphaning === true || isCleanedUp) return [];
+  return hookObjectsOf(record).flatMap((ref) =>
+    isDisposable(ref, record, situation) ? `${ref.kind} ${ref.name}` : [],
+  );
+}
