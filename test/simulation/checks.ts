@@ -4,7 +4,6 @@ import { shortAddonName } from "../../src/controllers/addon/state/addon.ts";
 import { awaitsAdoption, wasUninstalled } from "./deletions.ts";
 import { DETOUR } from "./detours.ts";
 import { describeEffect, type Effect } from "./effects.ts";
-import { STAMP } from "./files.ts";
 import type { Simulation } from "./simulation.ts";
 import {
   type Addon,
@@ -17,6 +16,7 @@ import {
   releaseOf,
   stampOf,
 } from "./source.ts";
+import { changesEnsured, requireOneVersion } from "./trait-checks.ts";
 import type { World } from "./world.ts";
 
 type Statuses = readonly (StatusReport | undefined)[];
@@ -204,20 +204,6 @@ function requireProgress(simulation: Simulation, [status]: Statuses): void {
   }
 }
 
-/** Checks that the objects of an add-on's traits have the version that runs. */
-function requireOneVersion(simulation: Simulation, addon: Addon): void {
-  const [{ id }, running] = [addon, simulation.running(addon)];
-  if (running === undefined || simulation.source.addons[id]!.isRemoved || simulation.beliefs.paused.has(id)) return;
-  const keys = [
-    has(addon, "worker") ? `Deployment/${id}-worker` : [],
-    has(addon, "operator") ? `Widget/${id}-widget` : [],
-  ];
-  for (const key of keys.flat()) {
-    const stamp = simulation.calm.cluster.effects.live(key)?.metadata.annotations[STAMP];
-    simulation.require(stamp === running, "Truth/mixed-versions", `${id} runs ${running}, but ${key} has ${stamp}`);
-  }
-}
-
 /** Runs the checks that depend on Keelson having finished its work. If one fails, the caller waits and tries again. */
 export async function checkOutcome(simulation: Simulation): Promise<void> {
   const statuses = await simulation.both((world) => world.status());
@@ -291,11 +277,7 @@ export function checkEffects(simulation: Simulation): void {
       "the source has always declared this object",
       ({ key, what }) => what === "deleted" && kept.includes(key.split("/")[1]!),
     );
-    forbid(
-      "Truth/ensure-exists",
-      "its mode is EnsureExists",
-      ({ key, what }) => key.endsWith("-ensured") && what !== "created",
-    );
+    forbid("Truth/ensure-exists", "its mode is EnsureExists", (effect) => changesEnsured(simulation, world, effect));
     for (const addon of addons) {
       const { id } = addon;
       const stamp = stampOf(source, id);

@@ -87,7 +87,9 @@ async function rollbackSet(simulation: Simulation, back: number): Promise<void> 
   const revisionIn = (world: World): string => String(revisions[worlds.indexOf(world)]);
   const previews = await simulation.both((world) => world.keelson(["rollback", revisionIn(world), "--dry-run"]));
   if (previews.some(({ code }) => code !== 0)) return;
-  for (const { code, err } of await simulation.both((world) => world.keelson(["rollback", revisionIn(world), "--yes"])))
+  for (const { code, err } of await simulation.both((world) =>
+    simulation.order(world, ["rollback", revisionIn(world), "--yes"]),
+  ))
     simulation.require(code === 0, "Prediction/rollback", `the preview succeeded, but the rollback failed: ${err}`);
   beliefs.isSetPinned = true;
   beliefs.lineage.clear();

@@ -85,7 +85,7 @@ export class Deletions {
       // So may a version that was applied and then rolled back within this step, for example after `keelson refresh`.
       const versions = simulation.effectsIn(world).filter((each) => each.key === `ConfigMap/${addon}-config`);
       if (versions.filter((each) => each.what === "updated").length > 1) continue;
-      const named = new RegExp(`^Confirmed;.* ${key.replace("/", " (\\S+/)?")}$`, "ms");
+      const named = new RegExp(`^Confirmed;.* ${key.replace("/", "(\\.\\S+)? (\\S+/)?")}$`, "ms");
       const isConfirmed = reported.outcome !== "stays" && world.prunes.some((out) => named.test(out));
       const message = `${world.name}: ${key} ${reported.outcome} (${reported.rules.join(", ")}), but was deleted`;
       simulation.require(isConfirmed, "Truth/deletion", message);

@@ -229,6 +229,8 @@ async function undoSet(simulation: Simulation, addon: Addon, how: string): Promi
     (how === "away" && !path.startsWith(`addons/${disturbed.layoutOf(addon).folder}/`));
   disturbed.deliver(Object.fromEntries(Object.entries(disturbed.checkout.files).filter(([path]) => isKept(path))));
   await machine.sleep(how === "away" ? 400 : 4_000);
+  // Keep the daemons running: `keelson apply` does not wait for a folder to return.
+  simulation.offline = undefined;
   await simulation.command(["resume"]);
   await machine.sleep(how === "away" ? 400 : 4_000);
   disturbed.deliver();

@@ -196,33 +196,40 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
       await machine.sleep(1_200);
       world.deliver();
     };
-  return async () => {
-    const [up, { beliefs, source }] = [world.nodes.filter(({ isDown }) => !isDown), simulation];
-    // If no daemon sees a change and it is not applied, it holds the objects of an unreadable file: see prune.md.
-    const mayHold =
-      hasUnreadableFile(simulation) && addons.some(({ id }) => beliefs.isHeld(id) || source.addons[id]!.release.flaw);
-    // After the state was lost, only a daemon may find the old version of a returning package healthy: see versions.md.
-    const returns = ({ id }: Addon) =>
-      simulation.sources.at(-2)?.addons[id]?.isRemoved && !source.addons[id]!.isRemoved;
-    const mayLackTarget =
-      beliefs.hasLostUnapplied && addons.some((each) => has(each, "auto-rollback") && returns(each));
-    if (mayHold || mayLackTarget || needsRunningLeader(simulation)) return simulation.publish(world);
-    await Promise.all(up.map((node) => world.stop(node)));
-    await simulation.publish(world);
-    const saved = how === "saved-plan" ? await savePlan(world, machine) : undefined;
-    const flags = saved === undefined ? [] : [`--plan=${saved.path}`];
-    const waits = n % 3 === 0 ? [] : ["--wait", "--timeout=30s"];
-    const { code, out, err } = await world.keelson(["apply", ...flags, "--yes", ...waits], world.leader);
-    // Without --wait, leave the daemons stopped for a while, so that nothing watches the cluster.
-    if (waits.length === 0) await machine.sleep(7_000);
-    else if (code === 0) requireApplied(simulation, world, saved?.plan);
-    requireRolledBack(simulation, world, out);
+  return () => deliverWithoutDaemon(simulation, how, n);
+}
+
+/** Delivers a change while no daemon runs. The first to see it is a new daemon (`restart`), or else `keelson apply`. */
+async function deliverWithoutDaemon(simulation: Simulation, how: string, n: number): Promise<void> {
+  const { disturbed: world, machine, addons } = simulation;
+  const [up, { beliefs, source }] = [world.nodes.filter(({ isDown }) => !isDown), simulation];
+  // If no daemon sees a change and it is not applied, it holds the objects of an unreadable file: see prune.md.
+  const mayHold =
+    hasUnreadableFile(simulation) && addons.some(({ id }) => beliefs.isHeld(id) || source.addons[id]!.release.flaw);
+  // After the state was lost, only a daemon may find the old version of a returning package healthy: see versions.md.
+  const returns = ({ id }: Addon) => simulation.sources.at(-2)?.addons[id]?.isRemoved && !source.addons[id]!.isRemoved;
+  const mayLackTarget = beliefs.hasLostUnapplied && addons.some((each) => has(each, "auto-rollback") && returns(each));
+  if (mayHold || mayLackTarget || needsRunningLeader(simulation)) return simulation.publish(world);
+  await Promise.all(up.map((node) => world.stop(node)));
+  await simulation.publish(world);
+  if (how === "restart") {
     for (const node of up) world.start(node);
-    // `keelson apply` may reject the reverted files as outdated, because the ConfigMap `keelson-nodes` still lists the newer
-    // files for the stopped daemons. If so, wait for the restarted leader to apply the revert instead. The leader first
-    // checks twice that no node has the newer files.
-    if (isRevert(simulation) && err.includes("upgrade this node")) await machine.sleep(LAG_ENDS_MS);
-  };
+    // A new daemon takes reverted files for outdated ones, until it has checked that no node has the newer files.
+    return machine.sleep(isRevert(simulation) ? LAG_ENDS_MS : 0);
+  }
+  const saved = how === "saved-plan" ? await savePlan(world, machine) : undefined;
+  const flags = saved === undefined ? [] : [`--plan=${saved.path}`];
+  const waits = n % 3 === 0 ? [] : ["--wait", "--timeout=30s"];
+  const { code, out, err } = await world.keelson(["apply", ...flags, "--yes", ...waits], world.leader);
+  // Without --wait, leave the daemons stopped for a while, so that nothing watches the cluster.
+  if (waits.length === 0) await machine.sleep(7_000);
+  else if (code === 0) requireApplied(simulation, world, saved?.plan);
+  requireRolledBack(simulation, world, out);
+  for (const node of up) world.start(node);
+  // `keelson apply` may reject the reverted files as outdated, because the ConfigMap `keelson-nodes` still lists the newer
+  // files for the stopped daemons. If so, wait for the restarted leader to apply the revert instead. The leader first
+  // checks twice that no node has the newer files.
+  if (isRevert(simulation) && err.includes("upgrade this node")) await machine.sleep(LAG_ENDS_MS);
 }
 
 export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
@@ -251,6 +258,10 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     play: async (simulation, addon) => {
       // A package needs a new render for this. If that had to wait, the status would rightly say so.
       if (isPackage(addon) && (addon.after !== undefined || simulation.beliefs.paused.has(addon.id))) return;
+      // The files in which a kustomization was rejected stay rejected, even if it was resumed in others: see laws.md.
+      const { source, beliefs } = simulation;
+      const mayBeResumed = source.addons[addon.id]!.release.flaw && !beliefs.isRejected(source, addon.id);
+      if (addon.kind === "kustomize" && has(addon, "auto-rollback") && mayBeResumed) return;
       await relayout(simulation, addon, () => ({ isSplit: !simulation.disturbed.layoutOf(addon).isSplit }));
     },
   },
@@ -281,6 +292,14 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
       return how === "kill" || isUnverifiable ? crash(world, n!) : restoreState(world);
     },
   },
+  "commands-by": {
+    law: "Writer",
+    weight: 3,
+    variants: ["restart", "apply", "daemon"],
+    play: async (simulation, _, { how }) => {
+      simulation.offline = how === "restart" || how === "apply" ? how : undefined;
+    },
+  },
   "node-down-or-leads": {
     law: "Writer",
     weight: 4,
@@ -293,6 +312,7 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     hasNumber: true,
     variants: [
       "kill",
+      "restart",
       "apply",
       "saved-plan",
       "stalled-copy",

@@ -87,7 +87,8 @@ export class Effects {
       record("updated", this.#contentOf(key, object));
   }
 
-  #contentOf(key: string, { kind, data, spec }: Live): string {
+  #contentOf(key: string, { kind, metadata, data, spec }: Live): string {
+    if (key.endsWith("-ensured")) return `${metadata.labels["addonmanager.kubernetes.io/mode"]} ${data.version}`;
     if (kind === "Deployment") return `${spec.template.spec.containers[0].image} x${spec.replicas}`;
     if (kind !== "Secret") return JSON.stringify(data ?? spec?.resources ?? {});
     const known = this.#passwords.get(key) ?? [];

@@ -19,9 +19,10 @@ export interface Delivery {
   readonly configMaps: Record<string, string>;
 }
 
-export function crdOf(group: string, kind: string): Record<string, unknown> {
+export function crdOf(group: string, kind: string, properties?: object): Record<string, unknown> {
   const plural = `${kind.toLowerCase()}s`;
-  const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+  const fields = properties === undefined ? { "x-kubernetes-preserve-unknown-fields": true } : { properties };
+  const schema = { openAPIV3Schema: { type: "object", ...fields } };
   return {
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
@@ -71,23 +72,29 @@ function deploymentSpec(app: string, tag: string | number, minReadySeconds = 0):
     spec: {${podSpec(`${app}:${tag}`)}}\n`;
 }
 
-/** The manifests of the trait `operator`. */
-function operatorOf(addon: Addon, marks: readonly string[]): readonly string[] {
+/** The manifests of the trait `operator`. After the first version, the CRD has another field. */
+function operatorOf(addon: Addon, marks: readonly string[], version: number): readonly string[] {
+  const fields = version === 1 ? ["size"] : ["size", "weight"];
+  const properties = Object.fromEntries(fields.map((name) => [name, { type: "integer" }]));
+  // The resource uses that field only if every rollback restores the CRD too: see docs/reference/versions.md.
+  const used = isPackage(addon) || has(addon, "auto-rollback") ? ["size"] : fields;
+  const values = used.map((name) => `${name}: 1\n`).join("");
   const [namespace, group, owner] = [`${addon.id}-system`, `${addon.id}.example.test`, marks.slice(0, 1)];
   const crd = head(addon, "apiextensions.k8s.io/v1 CustomResourceDefinition", `widgets.${group}`, owner);
   return [
     inNamespace(head(addon, "v1 Namespace", namespace, owner)),
-    `${inNamespace(crd)}spec: ${JSON.stringify(crdOf(group, "Widget").spec)}\n`,
-    inNamespace(head(addon, `${group}/v1 Widget`, `${addon.id}-widget`, marks), namespace),
+    `${inNamespace(crd)}spec: ${JSON.stringify(crdOf(group, "Widget", properties).spec)}\n`,
+    inNamespace(head(addon, `${group}/v1 Widget`, `${addon.id}-widget`, marks), namespace) + values,
   ];
 }
 
 function manifestsOf(addon: Addon, source: Source): string {
   const { id } = addon;
-  const { version, flaw, extra } = source.addons[id]!.release;
+  const { version, flaw, extra, isReconciled } = source.addons[id]!.release;
   const marks = marksOf(addon, source);
   const policy = has(addon, "auto-rollback") && !isPackage(addon) ? [rollbackAfter] : [];
   const token = addon.kind === "chart" ? `"{{ .Values.token }}"` : "none";
+  const mode = isReconciled ? "Reconcile" : "EnsureExists";
   const owned = ownedBy(source, id);
   return [
     `${head(addon, "v1 ConfigMap", `${id}-config`, marks)}data: {token: ${token}}\n`,
@@ -96,8 +103,8 @@ function manifestsOf(addon: Addon, source: Source): string {
     has(addon, "worker") &&
       head(addon, "apps/v1 Deployment", `${id}-worker`, marks) + deploymentSpec(`${id}-worker`, version),
     has(addon, "ensured") &&
-      `${head({ ...addon, kind: "file" }, "v1 ConfigMap", `${id}-ensured`, marks.slice(0, 1)).replace("Reconcile", "EnsureExists")}data: {version: v${version}}\n`,
-    ...(has(addon, "operator") ? operatorOf(addon, marks) : []),
+      `${head({ ...addon, kind: "file" }, "v1 ConfigMap", `${id}-ensured`, marks.slice(0, 1)).replace("Reconcile", mode)}data: {version: v${version}}\n`,
+    ...(has(addon, "operator") ? operatorOf(addon, marks, version) : []),
     extra && `${head(addon, "v1 ConfigMap", `${id}-extra`, marks.slice(0, 1))}data: {a: b}\n`,
     ...(has(addon, "versioned") ? ["a", "b", "c"] : []).map(
       (name) => `${head(addon, "v1 ConfigMap", `${id}-${name}${version}-extra`, marks.slice(0, 1))}data: {a: b}\n`,

@@ -19,7 +19,8 @@ async function reinstall(simulation: Simulation, addon: Addon): Promise<readonly
 /**
  * Rolls back a chart's installation, and resumes. `how` says with which files:
  * - `displaced`: those of a version that an earlier rollback had restored. It must keep its password, and run no hook.
- * - `fixed`: those of a new version. It must be installed, unless a volume or a Secret hook has remained. Then it is an upgrade.
+ * - `fixed`: those of a new version. It must be installed, unless a volume, a Secret hook or an EnsureExists object has
+ *   remained. Then it is an upgrade.
  */
 const rollBackInstallation: StepKind["play"] = async (simulation, addon, { how }) => {
   const [{ source, addons, beliefs, worlds, calm }, { id }] = [simulation, addon];
@@ -39,6 +40,8 @@ const rollBackInstallation: StepKind["play"] = async (simulation, addon, { how }
   await rollBack("--yes");
   beliefs.deletedByRollback.add(id);
   await simulation.settle();
+  const hasRemains =
+    hasVolume(source, addon) || has(addon, "hook-secret") || calm.cluster.effects.live(`ConfigMap/${id}-ensured`);
   const mark = calm.cluster.effects.all.length;
   await (how === "displaced" ? change(simulation, source, addon) : upgrade(simulation, addon, "version"));
   await simulation.settle(4_000);
@@ -47,8 +50,7 @@ const rollBackInstallation: StepKind["play"] = async (simulation, addon, { how }
   await simulation.settle();
   const effects = calm.cluster.effects.all.slice(mark);
   const hooks = ["install", "migrate"].filter((name) => effects.some(({ key }) => key === `Job/${id}-${name}`)).join();
-  const wanted =
-    how === "displaced" ? "" : hasVolume(source, addon) || has(addon, "hook-secret") ? "migrate" : "install";
+  const wanted = how === "displaced" ? "" : hasRemains ? "migrate" : "install";
   const message = `${id} returned as ${stampOf(simulation.source, id)} with the hooks [${hooks}], not [${wanted}]`;
   simulation.require(hooks === wanted, "Truth/install-hook", message);
   simulation.require(

@@ -8,9 +8,9 @@ import { type Addon, has } from "./source.ts";
 
 const GUEST = `${NEIGHBOUR}-guest`;
 
-function manifestsOf(names: readonly string[], host: Addon): string {
+function manifestsOf(names: readonly string[], host: Addon, value: string): string {
   const policy = has(host, "auto-rollback") ? `\n    ${rollbackAfter}` : "";
-  return names.map((name) => tinyAddon(name, "1").replace("annotations:", `annotations:${policy}`)).join("---\n");
+  return names.map((name) => tinyAddon(name, value).replace("annotations:", `annotations:${policy}`)).join("---\n");
 }
 
 /**
@@ -23,13 +23,13 @@ const rollBackMerge: StepKind["play"] = async (simulation, addon, { how, n = 0 }
   const fresh = Math.floor(machine.now() / 1000);
   // These names sort before those of the add-on.
   const names = Array.from({ length: n % 2 === 0 ? 1 : 16 }, (_, at) => `a-${fresh}-${at}`);
-  const placeIn = (folder: string) =>
-    world.neighbours.set(GUEST, { [`addons/${folder}/guest.yaml`]: manifestsOf(names, addon) });
+  const placeIn = (folder: string, value = n === 3 ? "edited" : "1") =>
+    world.neighbours.set(GUEST, { [`addons/${folder}/guest.yaml`]: manifestsOf(names, addon, value) });
   const uids = async (): Promise<string> => {
     const objects = await Promise.all(names.map((name) => world.cluster.get(pathOf("ConfigMap", name))));
     return objects.map((each) => each?.metadata.uid).join();
   };
-  placeIn(`${GUEST}-${fresh}`);
+  placeIn(`${GUEST}-${fresh}`, "1");
   await simulation.publishToBoth();
   const before = await uids();
   if (n < 4) world.layouts.set(addon.id, { ...world.layoutOf(addon), folder: `${addon.id}-${fresh}` });

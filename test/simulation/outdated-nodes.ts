@@ -39,7 +39,7 @@ async function delaysRequest({ addons, source, beliefs, disturbed }: Simulation)
  */
 async function requireReconciled(simulation: Simulation, world: World, before: readonly string[]): Promise<void> {
   const removed = simulation.addons.flatMap(({ id }) =>
-    simulation.source.addons[id]!.isRemoved ? `Deployment/${id}` : [],
+    simulation.source.addons[id]!.isRemoved ? [`Deployment/${id}`, `Deployment/${id}-worker`] : [],
   );
   const expected = [...before, ...removed];
   const dropped = (await heldIn(world)).filter((key) => key.startsWith("Deployment/") && !expected.includes(key));

@@ -3,7 +3,7 @@
 import type { HeldReport } from "../../src/controllers/addon/index.ts";
 import { shortAddonName } from "../../src/controllers/addon/state/addon.ts";
 import { describeEffect } from "./effects.ts";
-import type { Simulation } from "./simulation.ts";
+import { type Simulation, Violation } from "./simulation.ts";
 import { type Addon, has, releaseOf, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
@@ -49,6 +49,8 @@ export interface Plan {
 /** Runs `keelson plan` on the checkout. Undefined if the plan reports that it is incomplete. */
 export async function planIn(world: World): Promise<Plan | undefined> {
   const { code, out } = await world.keelson(["plan", world.directoryOf(world.checkout), "-o", "json"]);
+  const [rejection] = /the API server rejects it: Widget.*/.exec(out) ?? [];
+  if (rejection !== undefined) throw new Violation("Prediction/rejected", `every Widget is valid, but: ${rejection}`);
   const plan: Plan | undefined = code <= 1 ? JSON.parse(out) : undefined;
   for (const { action, object, reason } of plan?.steps ?? []) world.log(`plan: ${action} ${object.name}: ${reason}`);
   return plan;

@@ -1,5 +1,6 @@
 // Fixed sequences of operations around a rollback. As in round-trips.ts, a step starts only if every add-on is in sync.
 import { describeEffect } from "./effects.ts";
+import { LAG_ENDS_MS } from "./outdated-nodes.ts";
 import { isIdle, passwordOf, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, has, type Source, stampOf } from "./source.ts";
@@ -170,7 +171,33 @@ async function returnToRejected(simulation: Simulation, addon: Addon): Promise<v
   simulation.require(own.length === 0, "Truth/rejected", `the rejected version of ${id} had effects: ${own}`);
 }
 
+/**
+ * Upgrades an add-on and rolls it back. In the disturbed run, the revert and `keelson resume` then happen while no daemon runs,
+ * so a new process sees both at once. `n` says where a chart has its values, and whether they are what changes.
+ */
+const undoOffline: StepKind["play"] = async (simulation, addon, { how, n = 0 }) => {
+  const { source, beliefs, calm, disturbed: world } = simulation;
+  if (!isIdle(simulation) || world.nodes.some(({ isDown }) => isDown)) return;
+  if (addon.kind === "chart" && n < 3) {
+    world.layouts.set(addon.id, { ...world.layoutOf(addon), values: n === 0 ? "overridden" : "edited" });
+    await simulation.publishToBoth();
+  }
+  await upgrade(simulation, addon, n % 3 === 2 ? "version" : "values");
+  await simulation.command(["rollback", "ADDON", "--yes"], addon);
+  beliefs.commanded("rollback", addon.id);
+  await simulation.settle();
+  await Promise.all(world.nodes.map((node) => world.stop(node)));
+  await change(simulation, source, addon);
+  await simulation.settle(4_000);
+  for (const each of [calm, world]) await each.keelson(["resume", each.nameOf(addon)]);
+  beliefs.commanded("resume", addon.id);
+  if (how === "apply") await world.keelson(["apply", "--yes"], world.leader);
+  for (const node of world.nodes) world.start(node);
+  await simulation.machine.sleep(LAG_ENDS_MS);
+};
+
 export const ROLLBACK_TRIPS: Readonly<Record<string, StepKind>> = {
+  "undo-offline": { weight: 2, hasNumber: true, variants: ["restart", "apply"], play: undoOffline },
   "refresh-under-pin": {
     weight: 1,
     variants: ["reverted", "displaced"],

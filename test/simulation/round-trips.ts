@@ -34,7 +34,9 @@ async function emptyFile(simulation: Simulation, addon: Addon, how: string): Pro
     kustomize: `${folder}/objects.yaml`,
     chart: `${folder}/chart/${how === "values" ? "values.yaml" : "templates/objects.yaml"}`,
   };
-  disturbed.deliver({ ...files, [`addons/${paths[addon.kind]}`]: "" });
+  const path = `addons/${paths[addon.kind]}`;
+  const { [path]: _, ...others } = files;
+  disturbed.deliver({ ...others, [how === "renamed" ? path.replace(/\.yaml$/, "-renamed.yaml") : path]: "" });
   await machine.sleep(9_000);
   disturbed.deliver();
 }
@@ -228,7 +230,8 @@ export const ROUND_TRIPS: Readonly<Record<string, StepKind>> = {
   "empty-file": {
     law: "Undo",
     weight: 2,
-    variants: ["manifests", "values"],
+    variants: ["manifests", "values", "renamed"],
+    fits: (addon, how) => how !== "renamed" || !isPackage(addon),
     play: (simulation, addon, { how }) => emptyFile(simulation, addon, how!),
   },
   "upgrade-without-values": {

@@ -68,6 +68,8 @@ export class Simulation {
    * cluster.
    */
   delivery: (() => Promise<void>) | undefined;
+  /** If set, the `disturbed` cluster gets rollbacks and resumes while no daemon runs. See {@link order}. */
+  offline: "restart" | "apply" | undefined;
   readonly #options: SimulationOptions;
   readonly #marks: Map<World, number> = new Map();
   readonly #compared: Map<World, number> = new Map();
@@ -169,11 +171,26 @@ export class Simulation {
    */
   async command(args: readonly string[], addon?: Addon): Promise<Ran> {
     const [calm, disturbed] = (await this.both((world) =>
-      world.keelson(args.map((arg) => (arg === "ADDON" && addon !== undefined ? world.nameOf(addon) : arg))),
+      this.order(
+        world,
+        args.map((arg) => (arg === "ADDON" && addon !== undefined ? world.nameOf(addon) : arg)),
+      ),
     )) as [Ran, Ran];
     const message = `keelson ${args.join(" ")} exits with ${calm.code} undisturbed, and with ${disturbed.code} disturbed: ${calm.err}${disturbed.err}`;
     this.require(calm.code === disturbed.code, "Comparison/exit-code", message);
     return calm;
+  }
+
+  /** Runs a command in one cluster. With {@link offline}, a new daemon or `keelson apply` is the first to act on it. */
+  async order(world: World, args: readonly string[]): Promise<Ran> {
+    if (world === this.calm || this.offline === undefined || !["rollback", "resume"].includes(args[0]!))
+      return world.keelson(args);
+    const up = world.nodes.filter(({ daemon }) => daemon !== undefined);
+    await Promise.all(up.map((node) => world.stop(node)));
+    const ran = await world.keelson(args);
+    if (this.offline === "apply") await world.keelson(["apply", "--yes", "--timeout=30s"], world.leader);
+    for (const node of up) world.start(node);
+    return ran;
   }
 
   /** Waits until nothing has happened to the add-ons under test for a while. */

@@ -61,6 +61,7 @@ export function edited(simulation: Simulation, { id }: Addon, how: string): Rele
   const { release } = simulation.source.addons[id]!;
   const fresh = simulation.sources.length + 1;
   if (how === "values") return { ...release, note: `n${fresh}` };
+  if (how === "mode") return { ...release, version: fresh, isReconciled: !release.isReconciled };
   const flaw = FLAWS.includes(how) ? (how as Flaw) : undefined;
   return { ...release, version: fresh, flaw, extra: release.extra !== (how === "objects") };
 }
@@ -218,8 +219,8 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
   simulation.touch(id);
   await simulation.settle();
   for (const world of simulation.worlds) {
-    // Check that the undo had no effect on the add-on. Two effects are allowed: a prune that was already waiting, and a
-    // drift repair.
+    // Check that the undo had no effect on the add-on. Three effects are allowed: a prune that was already waiting, a
+    // drift repair, and a change of mode, which a rollback does not undo.
     const own = simulation.effectsIn(world);
     // Also allow a post hook to run if it was interrupted earlier.
     const isPost = (effect: Effect): boolean => effect.key === `Job/${id}-post` && effect.stamp === stamp;
@@ -233,7 +234,7 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
       .filter(({ key, stamp: own }) => !(keepsOverride && key === `Deployment/${id}` && own === stamp))
       .filter(
         ({ addon: of, key, what }) =>
-          of === id && !/-extra$/.test(key) && !(key.endsWith("-config") && what !== "deleted"),
+          of === id && !/-(extra|ensured)$/.test(key) && !(key.endsWith("-config") && what !== "deleted"),
       );
     const message = `${world.name}: the source returned to ${stamp}, which runs, but: ${effects.map(describeEffect).join(", ")}`;
     simulation.require(effects.length === 0, "Undo/return", message);
@@ -242,6 +243,14 @@ async function undo(simulation: Simulation, addon: Addon): Promise<void> {
 
 export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
   edit: { weight: 12, changesSource: true, variants: ["version", "values", "objects"], play: edit },
+  "change-mode": {
+    weight: 4,
+    changesSource: true,
+    isToggle: true,
+    variants: ["mode"],
+    fits: (addon) => has(addon, "ensured"),
+    play: edit,
+  },
   break: {
     weight: 10,
     changesSource: true,

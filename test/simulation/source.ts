@@ -64,6 +64,8 @@ export interface Release {
   readonly note: string;
   /** Whether the release has an extra ConfigMap. */
   readonly extra: boolean;
+  /** If true, the ConfigMap of the trait `ensured` has the mode Reconcile. */
+  readonly isReconciled?: boolean;
   readonly flaw?: Flaw | undefined;
 }
 
@@ -172,15 +174,17 @@ export const ownedBy = (source: Source, id: string): Movable[] => MOVABLES.filte
  * annotation, so the cluster shows which version they came from.
  */
 export function stampOf(source: Source, id: string, release: Release = source.addons[id]!.release): string {
-  const { version, flaw = "good", extra, note } = release;
-  return [`v${version}`, flaw, extra ? "extra" : "bare", ownedBy(source, id).join("+") || "none", note].join("/");
+  const { version, flaw = "good", extra, note, isReconciled } = release;
+  const name = `v${version}${isReconciled ? "r" : ""}`;
+  return [name, flaw, extra ? "extra" : "bare", ownedBy(source, id).join("+") || "none", note].join("/");
 }
 
 /** The inverse of {@link stampOf}. */
 export function releaseOf(stamp: string): Release {
   const [version = "", flaw, extra, , note = ""] = stamp.split("/");
   return {
-    version: Number(version.slice(1)),
+    version: Number.parseInt(version.slice(1), 10),
+    isReconciled: version.endsWith("r"),
     note,
     extra: extra === "extra",
     ...(flaw !== "good" && { flaw: flaw as Flaw }),
