@@ -2,6 +2,7 @@ import {
   equalJson,
   type FieldSet,
   fieldOf,
+  formatPath,
   guessKeyNames,
   IGNORE_FIELDS_ANNOTATION,
   isJsonObject,
@@ -39,6 +40,27 @@ export function ignoredFieldsOf(object: JsonObject): {
     else paths.push(path);
   }
   return { paths, invalid };
+}
+
+/**
+ * Rewrites the ignored paths of a Secret or ConfigMap so that they match the stored object: `stringData.tls.key` becomes
+ * `data["tls.key"]`. This happens once, when the manifest is loaded, so that it cannot change the meaning of a stored revision.
+ */
+export function withDataPaths(object: JsonObject): JsonObject {
+  const { apiVersion, kind, metadata } = object;
+  if (apiVersion !== "v1" || (kind !== "Secret" && kind !== "ConfigMap") || !isJsonObject(metadata)) return object;
+  const { annotations } = metadata;
+  const setting = fieldOf(annotations, IGNORE_FIELDS_ANNOTATION);
+  if (typeof setting !== "string" || !isJsonObject(annotations)) return object;
+  const written = splitFieldPaths(setting);
+  const stored = written.map((text) =>
+    text
+      .replace(/^\.?stringData\b/, "data")
+      .replace(/^\.?(data|binaryData)\.([\w-]*\.[\w.-]*)$/, (_, map: string, key: string) => formatPath([map, key])),
+  );
+  if (equalJson(stored, written)) return object;
+  const rewritten = { ...annotations, [IGNORE_FIELDS_ANNOTATION]: stored.join(", ") };
+  return { ...object, metadata: { ...metadata, annotations: rewritten } };
 }
 
 /** The object without the fields at these paths. */

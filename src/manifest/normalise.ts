@@ -10,7 +10,7 @@ import {
 } from "../object/index.ts";
 import { controllerAnnotationsOf, withoutPlaceholders } from "./controller-fields.ts";
 import { stripEmptyContainers } from "./empty-containers.ts";
-import { ignoredFieldsOf, withoutIgnoredFields } from "./ignored-fields.ts";
+import { ignoredFieldsOf, withDataPaths, withoutIgnoredFields } from "./ignored-fields.ts";
 import { type DuplicateKeys, isBuiltIn, withoutDuplicateKeys } from "./keyed-lists.ts";
 
 /** A change that normalisation made to an object, to be reported to the manifest's author as a warning. */
@@ -54,7 +54,7 @@ export interface Normalised {
 export function normalise(input: JsonObject): Normalised {
   const findings: Finding[] = [];
   let object = withoutNulls(stripServerFields(input, findings));
-  object = withData(object);
+  object = withData(withDataPaths(object));
   object = withoutPlaceholders(withoutAggregatedRules(object));
   const { object: unique, duplicates } = withoutDuplicateKeys(object);
   for (const { path, keys } of duplicates) {

@@ -63,6 +63,29 @@ describeWithApiServer("a field that Keelson does not manage", (plane) => {
     expect(await specOf(made)).toMatchObject({ replicas: 3 });
   });
 
+  it.each([
+    ["whole", "stringData"],
+    ["dotted", "stringData.db.password"],
+    ["quoted", '.stringData["db.password"]'],
+    ["stored", "data.db.password"],
+  ])("keeps a password with the %s path %s", async (set, fields) => {
+    const secret = (note: string): KubeObject => {
+      const metadata = { name: set, namespace: "default", annotations: { note } };
+      const stringData = { "db.password": `initial ${note}` };
+      return reconciled({ apiVersion: "v1", kind: "Secret", metadata, stringData, data: { note: btoa(note) } });
+    };
+    const daemon = await startDaemon(plane(), { set, files: { "a.yaml": file(secret("1")) } });
+    await daemon.converged();
+
+    daemon.write("a.yaml", file(ignoring(secret("2"), fields)));
+    await noteIs(secret("2"), "2");
+
+    expect((await admin.find(pathOf(secret("2")))).data).toEqual({
+      "db.password": btoa("initial 1"),
+      note: btoa(set === "whole" ? "1" : "2"),
+    });
+  });
+
   it("keeps the number of replicas if the manifest no longer has it", async () => {
     const made = scaled("left-out", 3);
     const daemon = await startDaemon(plane(), { set: "leftout", files: { "a.yaml": file(made) } });
