@@ -4,6 +4,7 @@ import {
   errorsOf,
   heldChangesOf,
   heldReport,
+  mistypedAddons,
   type ProblemReport,
   pinsOf,
   problemReports,
@@ -11,7 +12,7 @@ import {
   unreadyAddons,
   withHeldChanges,
 } from "../../controllers/addon/index.ts";
-import type { EngineStatus, Plan } from "../../engine/index.ts";
+import { type EngineStatus, isHeld, LASTING, type Plan } from "../../engine/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import { DESCRIPTOR_FILE } from "../../source/index.ts";
@@ -39,6 +40,7 @@ export function reportApply(
     ...rolledBack(parts),
     ...problemReports(directory.snapshot, status, errorsOf(parts)),
   ];
+  if (awaitsReadiness && problems.length === 0) problems.push(...hiddenObjects(parts, status, directory));
   for (const { addon, reason, suspended = "--timeout ended before its rollback time" } of rollback.reports)
     if (reason !== undefined)
       log.warn("The upgrade of {addon} is not healthy yet, and is not rolled back: {why}", { addon, why: suspended });
@@ -109,6 +111,25 @@ function unfinishedWaits({ dependencies, pipeline }: SetParts): readonly Problem
       line,
       message: `${object === undefined ? `package ${addon}` : describeRef(object)} still waits for ${after.join(", ")}: ${reason}; run keelson apply again when that is resolved`,
     }));
+}
+
+/**
+ * Reports objects that keep an earlier version because their manifests are not applied, although no file has an error: a file
+ * is empty, or a label is mistyped. `keelson wait` fails for them too.
+ */
+function hiddenObjects(
+  { evidence }: SetParts,
+  status: EngineStatus,
+  { addons }: OpenLoop["directory"],
+): readonly ProblemReport[] {
+  const hidden = status.kept.filter((each) => each.isHidden === true && isHeld(each));
+  const messages = [
+    ...new Set(hidden.flatMap(({ live }) => evidence.doubtOf(live.ref, LASTING) ?? [])),
+    ...[...mistypedAddons(status, addons.omitted)].map(
+      (addon) => `a manifest of ${addon} was skipped: correct its mode label`,
+    ),
+  ];
+  return messages.map((message) => ({ ...NO_PLACE, message }));
 }
 
 function unreadyProblems(parts: SetParts): readonly ProblemReport[] {

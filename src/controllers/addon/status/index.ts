@@ -34,6 +34,7 @@ export {
 } from "./held-explanation.ts";
 export { prunePolicyFrom } from "./prune-settings.ts";
 export { describeAbsence, problemReports, withHeldChanges } from "./status.ts";
+export { mistypedAddons } from "./status-addons.ts";
 export { byUrgency } from "./status-files.ts";
 export { type OverridesReport, overridesReport } from "./status-overrides.ts";
 export type * from "./status-reports.ts";
