@@ -1,6 +1,7 @@
 import type { Settings } from "../../config/index.ts";
 import { type StatusReport, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import { diffRevisions as changesBetween, RenderStore, type Revision } from "../../history/index.ts";
+import { addonOf } from "../../manifest/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
@@ -11,6 +12,7 @@ import type { HistoryPorts } from "./history-ports.ts";
 import { historyPorts, storeOf } from "./history-ports.ts";
 import type { RevisionDiffReport } from "./reports.ts";
 import { requireRestorable } from "./restorable.ts";
+import { readUntouched } from "./rollback-preview.ts";
 
 /** Which revisions to compare. */
 export interface DiffQuery {
@@ -41,17 +43,17 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
   const select = scope === undefined ? ofAddon(addon, names, to) : ofKeys(new Set(scope.objects));
   if (isRollback) await requireRestorable(ports, select(after), scope?.addon);
   const all = changesBetween(select(before), select(after));
-  const ensured = new Set(
-    before.contents.flatMap(({ key, mode }) => (isRollback && mode === "EnsureExists" ? key : [])),
-  );
-  const unchanged = all.flatMap(({ ref }) => (ensured.has(refKey(ref)) ? describeRef(ref) : []));
   const staying = before.contents.filter(
     ({ ref, manifest }) => ref.kind === "CustomResourceDefinition" && names.includes(manifest.package?.name ?? ""),
   );
   const kept = new Set(isRollback ? staying.map(({ ref }) => refKey(ref)) : []);
   const keptCrds = all.filter(({ ref }) => kept.has(refKey(ref))).map(({ ref }) => ref.name);
+  const status = isRollback ? (await findStatusIfReadable(ports)).report : undefined;
+  const objects = new Map([...after.contents, ...before.contents].map((each) => [each.key, each]));
+  const differing = all.flatMap(({ ref }) => objects.get(refKey(ref)) ?? []).filter(({ key }) => !kept.has(key));
+  const untouched = await readUntouched(ports, isRollback ? differing : [], { target: after, status });
   const changes = all
-    .filter(({ ref }) => !kept.has(refKey(ref)) && !ensured.has(refKey(ref)))
+    .filter(({ ref }) => !kept.has(refKey(ref)) && !untouched.keys.has(refKey(ref)))
     .map(({ action, ref, file, line, fields }) => ({
       action,
       object: ref,
@@ -68,12 +70,11 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
     isRollback && changed.has(key) && manifest.package?.isChart ? manifest.package.name : [],
   );
   const skippedHooks = await rollbackHooksOf(new Set(packages), ports);
-  const status = isRollback ? (await findStatusIfReadable(ports)).report : undefined;
   const warnings = [
-    ...(unchanged.length === 0 ? [] : [`These EnsureExists objects stay as they are: ${unchanged.join(", ")}`]),
+    ...untouched.warnings,
     ...(scope === undefined ? [] : valuesWarnings(changes, before)),
     ...pruneWarnings(status, [select(before), select(after)]),
-    ...pauseWarnings(status, select(before)),
+    ...pauseWarnings(status, differing),
   ];
   return {
     from,
@@ -103,13 +104,16 @@ function pruneWarnings(status: StatusReport | undefined, compared: readonly Revi
   });
 }
 
-/** Names the paused add-ons, whose rollback is not applied yet. */
-function pauseWarnings(status: StatusReport | undefined, revision: Revision): readonly string[] {
-  return (status?.pauses ?? []).flatMap(({ addon = "", until }) =>
-    addonsOfRevision(revision).includes(addon)
-      ? `${addon} is paused until ${until}, and is rolled back only after the pause.`
-      : [],
-  );
+/** Names the pauses that delay the rollback of some of these objects. */
+function pauseWarnings(status: StatusReport | undefined, objects: Revision["contents"]): readonly string[] {
+  return (status?.pauses ?? []).flatMap(({ addon, file, object, until }) => {
+    const isDelayed = objects.some(
+      ({ key, manifest }) =>
+        addonOf(manifest) === addon || manifest.origin.file === file || key === (object && refKey(object)),
+    );
+    const name = object === undefined ? (addon ?? file) : describeRef(object);
+    return isDelayed ? `${name} is paused until ${until}, and is rolled back only after the pause.` : [];
+  });
 }
 
 /**

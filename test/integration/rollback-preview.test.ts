@@ -1,0 +1,96 @@
+import { setTimeout } from "node:timers/promises";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import * as operations from "../../src/cli/operations.ts";
+import { runCli } from "../../src/cli/test-host.case.ts";
+import { folderOf, writeFiles } from "../../src/render/packages.case.ts";
+import { describeWithControlPlane } from "../control-plane/index.ts";
+import { Admin } from "./addon-fixture/index.ts";
+
+const PROTECTED = { "keelson.dev/prune": "disabled" };
+
+function configMap(name: string, v: string, { mode = "Reconcile", annotations = {} } = {}) {
+  const metadata = { name, namespace: "default", annotations, labels: { "addonmanager.kubernetes.io/mode": mode } };
+  return { apiVersion: "v1", kind: "ConfigMap", metadata, data: { v } };
+}
+
+describeWithControlPlane("the preview of a rollback", (plane) => {
+  let admin: Admin;
+  beforeAll(async () => {
+    admin = await Admin.of(plane());
+  });
+  afterAll(() => admin.close());
+
+  function fixture(set: string) {
+    const directory = folderOf();
+    const environment = {
+      KUBECONFIG: plane().kubeconfigFor("keelson"),
+      KEELSON_STATE_DIR: folderOf(),
+      HOME: folderOf(),
+    };
+    const keelson = (...args: string[]) => runCli([...args, "--set", set], { operations, environment });
+    const apply = (...objects: object[]) => {
+      const text = objects.map((each) => `---\n${JSON.stringify(each)}\n`).join("");
+      if (text !== "") writeFiles(directory, { "app.yaml": text });
+      return keelson("apply", directory, "--yes");
+    };
+    const values = async () => {
+      const all = await admin.list("/api/v1/namespaces/default/configmaps");
+      return Object.fromEntries(all.map(({ metadata, data }) => [metadata.name, data?.v]));
+    };
+    /** Rolls back. Returns the preview, the objects that it lists as changes, and those that have changed. */
+    const rollBack = async (...revision: string[]) => {
+      const [before, { out }] = [await values(), await keelson("rollback", "app", ...revision, "--dry-run")];
+      await keelson("rollback", "app", ...revision, "--yes");
+      await apply();
+      const after = await values();
+      const listed = [...out.matchAll(/(?:changed|removed|added) ConfigMap default\/([\w-]+)/g)].map(
+        ([, name]) => name,
+      );
+      return {
+        out,
+        listed: listed.sort(),
+        changed: Object.keys(before).filter((name) => before[name] !== after[name]),
+      };
+    };
+    return { keelson, apply, rollBack };
+  }
+
+  it("lists no deletion of an object that is protected, or older than the revision", async () => {
+    const { apply, rollBack } = fixture("kept");
+    await apply(configMap("a", "1"), configMap("older", "1", { annotations: PROTECTED }));
+    // A creationTimestamp has whole seconds.
+    await setTimeout(1_000);
+    await apply(configMap("a", "2"));
+    const added = [configMap("new", "1"), configMap("protected", "1", { annotations: PROTECTED })];
+    await apply(configMap("a", "3"), configMap("older", "1"), ...added);
+
+    const { out, listed, changed } = await rollBack();
+
+    expect([listed, changed]).toEqual([
+      ["a", "new"],
+      ["a", "new"],
+    ]);
+    expect(out).toMatch(/and stay: ConfigMap default\/protected.*and stay: ConfigMap default\/older/s);
+  });
+
+  it("lists no update of an object that an earlier rollback has left EnsureExists", async () => {
+    const { apply, rollBack } = fixture("ensured");
+    for (const v of ["1", "2", "3"])
+      await apply(configMap("b", v), configMap("filled", v, v === "3" ? { mode: "EnsureExists" } : {}));
+    await rollBack("2");
+
+    expect(await rollBack("1")).toMatchObject({ listed: ["b"], changed: ["b"] });
+  });
+
+  it.each([
+    ["file", "app.yaml"],
+    ["object", "configmap/default/object"],
+  ])("warns of a paused %s", async (name, target) => {
+    const { keelson, apply, rollBack } = fixture(name);
+    for (const v of ["1", "2"]) await apply(configMap(name, v));
+    await keelson("pause", target);
+    await apply();
+
+    expect(await rollBack()).toMatchObject({ out: expect.stringContaining("only after the pause"), changed: [] });
+  });
+});
