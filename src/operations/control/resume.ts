@@ -1,5 +1,5 @@
 import type { Settings } from "../../config/index.ts";
-import { isAbout, namesOf, pinReport, targetId, writeResume } from "../../controllers/addon/index.ts";
+import { isAbout, namesOf, type Pin, pinReport, targetId, writeResume } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
@@ -27,7 +27,7 @@ export async function requestResume(ports: HistoryPorts, { by, now }: Request, g
   const named = [...pins.map((pin) => pin.addon), ...broken.map(({ target }) => target && targetId(target))].flatMap(
     (name) => name ?? [],
   );
-  const text = given && (findAddon(given, named) ?? pinnedName((await findStatusIfReadable(ports)).report, given));
+  const text = given && (findAddon(given, named) ?? (await formerName(ports, given, pins)));
   const addon = text === undefined ? undefined : findAddon(text, named);
   if (text !== undefined && hold !== undefined && addon === undefined) {
     const message = `the whole set is pinned to revision ${hold.revision}, not ${text} alone: run keelson resume without an add-on`;
@@ -46,4 +46,16 @@ export async function requestResume(ports: HistoryPorts, { by, now }: Request, g
     ...(ended.length > 0 && { pins: ended }),
     ...(removed.length > 0 && { removed }),
   };
+}
+
+/**
+ * The name under which a renamed add-on is pinned; `text` if there is none. The status lacks the new name while the add-on is
+ * removed or the leader's files are outdated, but the pin has it if the rename came first.
+ */
+async function formerName(ports: HistoryPorts, text: string, pins: readonly Pin[]): Promise<string> {
+  const { report } = await findStatusIfReadable(ports);
+  const name = pinnedName(report, text);
+  const declared = report?.addons?.flatMap((each) => (each.objects > 0 ? each.name : [])) ?? [];
+  if (findAddon(name, declared) !== undefined) return name;
+  return pins.find(({ aliases = [] }) => findAddon(name, aliases) !== undefined)?.addon ?? name;
 }
