@@ -128,12 +128,17 @@ function lastingDoubts({ desired, facts, set, before, source }: Seen, note: Note
   );
 }
 
-function unreadableDoubts({ facts }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
-  return [...facts.unreadable].map(([key, file]) => ({
-    file,
-    since: note(`unreadable ${key}`),
-    reason: facts.isMissing ? "the directory cannot be read: restore it first" : describeUnreadable(file),
-  }));
+function unreadableDoubts({ facts, before, set }: Seen, note: Note): readonly (Doubt & { readonly file: string })[] {
+  return [...facts.unreadable].map(([key, file]) => {
+    // The key of a package's error stays the same if its files are edited, so their digest is noted too. It has an entry of its
+    // own, because earlier releases must recognize the error.
+    const [input, prefix] = [facts.inputs?.get(file), `input ${key} `];
+    const isEdited = input && [...before.keys()].some((each) => each.startsWith(prefix) && each !== prefix + input);
+    const since = note(`unreadable ${key}`, isEdited ? set : undefined);
+    if (input !== undefined) note(prefix + input, since);
+    const reason = facts.isMissing ? "the directory cannot be read: restore it first" : describeUnreadable(file);
+    return { file, since, reason };
+  });
 }
 
 /**

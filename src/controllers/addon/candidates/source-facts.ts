@@ -38,6 +38,8 @@ export interface SourceFacts {
   readonly unresolved: readonly Unresolved[];
   /** The descriptor file of each package, by package name. Default: no packages. */
   readonly packages?: ReadonlyMap<string, string>;
+  /** The input digest of each package, by its descriptor file. Default: no packages. */
+  readonly inputs?: ReadonlyMap<string, string>;
   /** The packages whose objects were rendered from an older version of their files. Default: none. */
   readonly outdated?: readonly string[];
   /**
@@ -93,7 +95,8 @@ export function factsOf(
     rendered === input && isTakingOver !== true ? [] : name,
   );
   const isMissing = state.kind === "missing";
-  const ofPackages = { packages: descriptors, outdated, strays: straysIn(snapshot), lost };
+  const inputs = new Map(packages.map(({ folder, input }) => [`${folder}/${DESCRIPTOR_FILE}`, input]));
+  const ofPackages = { packages: descriptors, inputs, outdated, strays: straysIn(snapshot), lost };
   return { source, files, unreadable, isMissing, blank, mounts, unresolved, ...ofPackages };
 }
 

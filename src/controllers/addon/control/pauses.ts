@@ -1,6 +1,7 @@
 import type { Clock } from "../../../async/index.ts";
 import type { DesiredSet, Engine, PausedUntil } from "../../../engine/index.ts";
 import type { Logger } from "../../../log/index.ts";
+import { addonOfFile } from "../../../manifest/index.ts";
 import { describeRef, equalJson, refKey } from "../../../object/index.ts";
 import type { Pause, PauseTarget } from "../state/control.ts";
 import { targetId } from "../state/control.ts";
@@ -113,12 +114,14 @@ export class Pauses {
     }
     // A paused file or folder may be renamed, so look up its current name inside the callback, once per desired set. The
     // engine calls the callback while it switches to a new desired set. The pause thus covers the new name before any write.
-    let last: { readonly desired: DesiredSet; readonly until: PausedUntil | undefined } | undefined;
-    engine.setPauses((...object) => {
-      const { desired } = engine;
-      if (last?.desired !== desired)
-        last = { desired, until: pausedUntil([...stated, ...this.current], ...suspensions) };
-      return last.until?.(...object);
+    // A new process learns the add-ons of removed objects later, so look again for each removed add-on that it asks about.
+    const bySet = new WeakMap<DesiredSet, Map<string | undefined, PausedUntil | undefined>>();
+    engine.setPauses((ref, file, of) => {
+      const known = bySet.get(engine.desired) ?? new Map<string | undefined, PausedUntil | undefined>();
+      const removed = of?.digest === undefined && file !== undefined ? addonOfFile(file) : undefined;
+      if (!known.has(removed))
+        bySet.set(engine.desired, known.set(removed, pausedUntil([...stated, ...this.current], ...suspensions)));
+      return known.get(removed)?.(ref, file, of);
     });
   }
 

@@ -53,9 +53,10 @@ export async function withHidden(
   const placed = plainPlacement(objects, faulty);
   const recent = new Set(found.map(({ key }) => key));
   const revisions = (await store.list(signal)).filter(({ isImported }) => !isImported).toReversed();
-  for (const [age, { revision }] of revisions.entries()) {
+  for (const [age, { revision, unapplied = [] }] of revisions.entries()) {
     const members = await store.members(revision, signal);
-    if (age === 0) for (const key of createdOnce(members, { desired, hidden, faulty })) lacking.add(key);
+    if (age === 0)
+      for (const key of hiddenWithoutPrune(members, unapplied, { desired, hidden, faulty })) lacking.add(key);
     const dropped = [...lacking].filter((key) => age > 0 && members.has(key) && !recent.has(key));
     for (const key of dropped.filter((each) => pending.has(each))) lacking.delete(key);
     removed.push(...(age === 0 ? [...lacking].filter((key) => members.get(key)?.isLeaving) : dropped));
@@ -125,23 +126,26 @@ export function withLeaving(
 }
 
 /**
- * Finds a revision's EnsureExists objects and Jobs that are missing from the source because of an error, and returns their
- * keys. They need a separate search because `hidden` lists only objects whose prune is blocked. EnsureExists objects are
- * never pruned, and a finished Job may no longer exist.
+ * Finds a revision's objects that are missing from the source because of an error, but have no blocked prune, and so are not
+ * in `hidden`. EnsureExists objects are never pruned, a finished Job may no longer exist, and the objects of an `unapplied`
+ * add-on may not exist yet.
  *
  * An error counts as the cause in two cases:
  * - The object's file has an error (`faulty`).
  * - The object's whole add-on is missing from the desired set, and some of the add-on's objects are in `hidden`.
  */
-function createdOnce(
+function hiddenWithoutPrune(
   members: Members,
+  unapplied: readonly string[],
   { desired, hidden, faulty }: { desired: DesiredSet; hidden: ReadonlySet<string>; faulty: ReadonlySet<string> },
 ): readonly string[] {
   const withHidden = addonsOf(new Map([...members].filter(([key]) => hidden.has(key))));
   const withDesired = new Set([...desired.objects.values()].map(({ manifest }) => addonOf(manifest)));
   return [...members].flatMap(([key, entry]) => {
-    if (desired.objects.has(key) || (entry.mode !== "EnsureExists" && !key.startsWith("Job.batch/"))) return [];
     const addon = addonOfEntry(entry);
+    const isAwaited = unapplied.includes(addon) && entry.isLeaving !== true;
+    if (desired.objects.has(key) || !(isAwaited || entry.mode === "EnsureExists" || key.startsWith("Job.batch/")))
+      return [];
     return faulty.has(entry.file) || (withHidden.has(addon) && !withDesired.has(addon)) ? key : [];
   });
 }
