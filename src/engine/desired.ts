@@ -44,6 +44,8 @@ export interface DesiredObject {
   readonly mayRecreate: boolean;
   /** Set if the manifest comes from a stored revision. */
   readonly isRestored?: boolean;
+  /** Set if only that revision declares the object, and the source does not. */
+  readonly isOnlyRestored?: true;
   readonly manifest: ManifestObject;
 }
 
@@ -300,7 +302,8 @@ function isAsDeclared(
 ): known is DesiredObject {
   const isSame =
     known !== undefined && known.manifest === manifest && known.mode === mode && known.resource === resource;
-  return isSame && known.isRestored === (restored !== undefined);
+  const isOnlyRestored = (restored !== undefined && restored.replaces === undefined) || undefined;
+  return isSame && known.isRestored === (restored !== undefined) && known.isOnlyRestored === isOnlyRestored;
 }
 
 function placeOf({ declared, resource, previous }: Placing, context: ResolveContext): DesiredObject {
@@ -325,6 +328,7 @@ function placeOf({ declared, resource, previous }: Placing, context: ResolveCont
     // the upgrade must recreate it too, but the older manifest may lack the annotation.
     mayRecreate: [manifest, restored?.replaces].some((each) => each?.annotations[RECREATE_ANNOTATION] === "allowed"),
     isRestored: restored !== undefined,
+    ...(restored !== undefined && restored.replaces === undefined && { isOnlyRestored: true }),
     manifest,
   };
 }

@@ -19,15 +19,18 @@ export function isAdoption({ live, desired, reason }: ApplyStep, { predecessors 
 }
 
 /**
- * Whether a rollback would remove the prune protection from a CRD, Namespace, volume or Secret. For example, a user protects
- * a volume, removes its manifest from the source, and then rolls back to a revision without the protection. When the
- * rollback ends, the volume has neither a manifest nor protection, and would be pruned.
+ * Whether a rollback would remove a prune protection that must last. For example, a user protects an object, removes its
+ * manifest from the source, and then rolls back to a revision without the protection. When the rollback ends, the object has
+ * neither a manifest nor protection, and would be pruned. A CRD, Namespace, volume or Secret counts even while it is declared.
  */
-function losesProtection(live: ApplyStep["live"], { isRestored, ref, manifest }: DesiredObject): boolean {
+function losesProtection(
+  live: ApplyStep["live"],
+  { isRestored, isOnlyRestored, ref, manifest }: DesiredObject,
+): boolean {
   return (
     isRestored === true &&
     live.isPruneDisabled &&
     !isPruneDisabled(manifest.annotations) &&
-    (holdsData(ref) || ref.kind === "Secret")
+    (isOnlyRestored === true || holdsData(ref) || ref.kind === "Secret")
   );
 }

@@ -33,9 +33,10 @@ export interface InventoryEntry {
    */
   readonly isRemoved?: boolean;
   /**
-   * The object is deleted only if a user confirms its deletion explicitly. Set in two cases:
+   * The object is deleted only if a user confirms its deletion explicitly. Set in these cases:
    * - The status has reported that the object needs a confirmation.
    * - A user confirmed other deletions, which would have unblocked this one as a side effect.
+   * - Its last manifest protected it, but could not be applied.
    */
   readonly needsConfirmation?: boolean;
 }

@@ -1,7 +1,9 @@
 import { addonOf } from "../../manifest/index.ts";
-import { parseRefKey } from "../../object/index.ts";
+import { isPruneDisabled, parseRefKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { EngineState } from "../engine-types.ts";
+import type { LiveRecord } from "../live/record.ts";
+import type { Objects } from "../objects.ts";
 import type { Kept, Removal } from "../step.ts";
 import { isWholePackage, packageKey } from "./changes.ts";
 import { Confirmations } from "./confirmations.ts";
@@ -61,6 +63,10 @@ export class PruneMemory {
     // Discard the confirmed deletions of objects that are desired again, so that a later removal is evaluated from scratch.
     for (const row of this.confirmations.size > 0 ? objects.all : [])
       if (row.desired !== undefined && row.live !== undefined) this.confirmations.delete(row.live.uid);
+    const dropped = awaitingProtection(objects).filter(
+      ({ key }) => !desired.objects.has(key) && !desired.delayed?.has(key),
+    );
+    inventory.requireConfirmation(dropped.map(({ uid }) => uid));
     const removed = [...objects.candidates].map(({ key }) => key);
     const isNewChange = this.#beginsChange(desired);
     if (isNewChange) changes.begin(changes.state(removed, this.#unapplied()));
@@ -151,7 +157,8 @@ export class PruneMemory {
     );
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
     const copies = this.#situation.changes.restored.filter((key) => this.#isCopy(key)).sort();
-    const passedOver = [...inventory.unseen, ...removals.flatMap(passedOverUid)].sort();
+    const unprotected = awaitingProtection(objects).map(({ uid }) => uid);
+    const passedOver = [...new Set([...inventory.unseen, ...removals.flatMap(passedOverUid), ...unprotected])].sort();
     const uids = new Set(ours.map(({ uid }) => uid));
     return {
       missing,
@@ -249,6 +256,20 @@ function revisionCauseOf({ objects, policies }: DesiredSet, key: string): "rollb
 function passedOverUid(removal: Removal): readonly string[] {
   if (removal.kind !== "kept") return [];
   return removal.findings?.some(({ rule }) => rule === "not-confirmed") ? [removal.live.uid] : [];
+}
+
+/**
+ * The objects whose manifests protect them from pruning, but are not applied because of a pause, an error or a dependency. If
+ * such a manifest is removed next, the deletion needs a confirmation.
+ */
+function awaitingProtection(objects: Objects): readonly LiveRecord[] {
+  const stuck = [...objects.open].filter(
+    ({ decision, failure }) => decision.kind === "paused" || failure !== undefined,
+  );
+  return [...stuck.flatMap(({ desired }) => desired ?? []), ...(objects.desired.delayed?.values() ?? [])]
+    .filter(({ mode, manifest }) => mode === "EnsureExists" || isPruneDisabled(manifest.annotations))
+    .flatMap(({ key }) => objects.get(key)?.live ?? [])
+    .filter((live) => live.isProven && !live.isPruneDisabled);
 }
 
 /**

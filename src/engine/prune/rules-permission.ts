@@ -55,7 +55,7 @@ export const PERMISSION_RULES: readonly Rule[] = [
   {
     name: "not-confirmed",
     doc: [
-      "It needed a confirmation for a reason that has ended, or the confirmation of other objects would have ended its hold.",
+      "It needed a confirmation for a reason that has ended, or the confirmation of other objects would have ended its hold. Or its last manifest protected it or made it `EnsureExists`, but was paused, was rejected or waited for a dependency. The manifests of a package count only once their render is active.",
       "needs confirmation",
     ],
     findAll: notConfirmed,
@@ -86,7 +86,7 @@ function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterab
 
 /** Once an object has been reported as needing a confirmation, blocks its deletion until a user confirms that object. */
 function* notConfirmed(batch: Batch): Iterable<readonly [string, Found]> {
-  const message = "it was held for a confirmation, and none has listed it";
+  const message = "it was held or about to be protected, and no confirmation has listed it";
   for (const { live, entry } of batch.objects) {
     if (entry.needsConfirmation !== true || batch.isRequested(live)) continue;
     if (batch.outcomeOf(live.key)?.open.some(({ effect, rule }) => effect === "confirm" && rule !== "not-confirmed"))
