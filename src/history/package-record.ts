@@ -134,6 +134,11 @@ export interface RenderDetails {
   readonly skipsHooks?: boolean | undefined;
   /** The package's `keelson.yaml` sets `mode: EnsureExists`. */
   readonly isEnsureExists?: boolean | undefined;
+  /**
+   * The render is an upgrade of an EnsureExists chart, so it has updated no object and run no hook. It keeps that mode until its
+   * pre-upgrade hooks have run.
+   */
+  readonly owesUpgrade?: boolean | undefined;
   readonly namespace: string;
   readonly warnings?: readonly string[] | undefined;
   readonly chart?: ChartVersion | undefined;

@@ -61,6 +61,7 @@ const RENDER = v.object({
   progress: v.optional(RUN),
   skipsHooks: FLAG,
   isEnsureExists: FLAG,
+  owesUpgrade: FLAG,
   namespace: v.string(),
   pack: v.object({ name: v.string(), chunks: v.number() }),
   warnings: v.optional(TEXTS),

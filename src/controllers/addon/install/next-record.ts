@@ -10,7 +10,7 @@ import type { ChangeContext } from "./change-context.ts";
 import { unlessGone } from "./hook-objects.ts";
 import { isSameRender } from "./kept-versions.ts";
 import { leftoverVersion, withLiveHookSecrets } from "./leftover-passwords.ts";
-import { hasLostNamespace, isRefreshed, type Situation } from "./next-step.ts";
+import { hasLostNamespace, isRefreshed, isUpgradeDue, type Situation } from "./next-step.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import { type AliasedPackage, detailsOf, needsMasking, synced } from "./record-sync.ts";
 import { latestOf, withRender } from "./records.ts";
@@ -126,7 +126,7 @@ export async function renderedRecord(
   const { ports, term, isPlan } = context;
   if (before.isUninstalled === true) return reinstalledRecord(before, found, context);
   const returned = (await returnedRecord(before, found, context)) ?? (await returnedToAdopted(before, found, context));
-  if (returned !== undefined) return returned;
+  if (returned !== undefined) return withDueUpgrade(returned, found);
   const back = await movedBack(before, found, context);
   if (back !== undefined) return renderedRecord(back, found, context);
   const { live, programs, overridden } = ports;
@@ -166,6 +166,13 @@ export async function renderedRecord(
   return changed.next === undefined || changed.isMigrating === true
     ? changed
     : { ...changed, isInstalled: wasInstalled };
+}
+
+/** Begins the upgrade to the active render if that is due: see {@link isUpgradeDue}. */
+function withDueUpgrade(record: PackageRecord, found: AliasedPackage): PackageRecord {
+  if (record.active === undefined || !isUpgradeDue(record, found)) return record;
+  const next = synced({ ...record.active, owesUpgrade: undefined }, found);
+  return next === undefined ? record : withRender(record, next, randomUUID());
 }
 
 /**

@@ -164,7 +164,7 @@ function hasSetupHooks({ active }: PackageRecord): boolean {
 export function needsRender(record: PackageRecord, situation: Situation): boolean {
   const { found } = situation;
   if (found?.kind !== "valid") return false;
-  if (record.isUninstalled === true || returnsToChosen(record, situation)) return true;
+  if (record.isUninstalled === true || returnsToChosen(record, situation) || isUpgradeDue(record, found)) return true;
   const isInterrupted = record.run === undefined && (record.owesHooks === true || record.next !== undefined);
   return isInterrupted || latestOf(record)?.input !== found.input || isRefreshed(record, situation);
 }
@@ -181,6 +181,12 @@ export function mayReturn(record: PackageRecord, situation: Situation): boolean 
   return (
     isReverted && needsRender(record, situation) && (obstacleOf(record, situation) ?? "dependency") === "dependency"
   );
+}
+
+/** Whether a chart that was edited while it was EnsureExists has become Reconcile. Its objects are upgraded only now. */
+export function isUpgradeDue({ active, next }: PackageRecord, { input, descriptor }: AliasedPackage): boolean {
+  const isReconciled = (descriptor.spec.mode ?? "Reconcile") === "Reconcile";
+  return active?.owesUpgrade === true && active.input === input && next === undefined && isReconciled;
 }
 
 /** Whether a `keelson refresh` is still pending. */
@@ -227,7 +233,7 @@ export function obstacleOf(
     returnedTo(record, situation) !== undefined ||
     matchesRunning(record, situation);
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
-  if (isKnown && !isRefresh) return undefined;
+  if (isKnown && !isRefresh && !isUpgradeDue(record, found)) return undefined;
   // Do not render a paused chart or kustomization. The new render would become active without being applied. Suppose that
   // the user then reverts the edit and ends the pause: Keelson could apply the unwanted render before it has rendered the
   // reverted files. Plain release manifests are safe, because they are rendered at once. They wait only if they have
@@ -248,7 +254,7 @@ export function isUnmanaged(found: FoundPackage): boolean {
 }
 
 /** Whether a package's objects are orphaned instead of deleted. */
-export function isOrphaned({ isOrphaning }: PackageRecord, { found }: Situation): boolean {
+export function isOrphaned({ isOrphaning }: Pick<PackageRecord, "isOrphaning">, { found }: Situation): boolean {
   return found === undefined ? isOrphaning === true : isUnmanaged(found);
 }
 

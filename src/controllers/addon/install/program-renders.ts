@@ -82,7 +82,7 @@ export class ProgramRenders {
       isInstalled &&
       active !== undefined &&
       differences([...active.objects, ...active.hooks], [...render.objects, ...render.hooks]).length === 0;
-    if (!isSame || owesHooks === true) return withRender(record, render, randomUUID());
+    if (!isSame || owesHooks === true || active.owesUpgrade === true) return withRender(record, render, randomUUID());
     // The objects are unchanged, so keep the active render's id: a new id would run the package's Jobs again. The computed
     // id could differ, because masking more values as secret changes it.
     return { ...record, active: { ...render, id: active.id } };
@@ -202,7 +202,8 @@ export class ProgramRenders {
       (found.aliasOf !== undefined && found.descriptor.unsetValues !== undefined) || found.dueMerged !== undefined;
     if (changed.length > 0 && !looksUp && generated.length === 0 && !hasOtherValues) {
       const omits = remaining.some((each) => !rendered.has(identityOf(each)));
-      return { ...render, id: active.id, hooks: active.hooks, holdsRemovals: active.holdsRemovals === true || omits };
+      const { id, hooks, owesUpgrade } = active;
+      return { ...render, id, hooks, owesUpgrade, holdsRemovals: active.holdsRemovals === true || omits };
     }
     const isAddable = added.every((each) => twin.objects.some(({ digest }) => digest === each.digest));
     const objects = isAddable ? [...kept, ...added] : kept;

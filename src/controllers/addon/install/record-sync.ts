@@ -134,11 +134,13 @@ export function synced(render: Render | undefined, found: AliasedPackage): Rende
   const moved = { ...movedTo(found.folder, render), skipsHooks: details.skipsHooks };
   if (render.input !== found.input) return moved;
   if (found.tree === undefined) return { ...moved, ...details, objects: renderManifests(found) };
-  const mode = details.isEnsureExists ? "EnsureExists" : "Reconcile";
+  const isEnsureExists = details.isEnsureExists || render.owesUpgrade === true;
+  const mode = isEnsureExists ? "EnsureExists" : "Reconcile";
   const isSameMode = moved.objects.every((object) => object.package?.mode === mode);
   return {
     ...moved,
     ...details,
+    isEnsureExists,
     parts: moved.parts ?? inputPartsOf(found),
     objects: isSameMode ? moved.objects : moved.objects.map((object) => inMode(object, mode)),
   };

@@ -117,9 +117,11 @@ export function afterHooks(record: PackageRecord, { id, event }: HookRun): Packa
   if (event.startsWith("post-"))
     return { ...record, run: undefined, owesHooks: false, isInstalled: record.isUninstalled !== true };
   const run = newRun(id, postEventOf(event));
+  const { next } = record;
+  const isDeferred = event === "pre-upgrade" && next?.chart !== undefined && next.isEnsureExists === true;
   const activated = {
     ...record,
-    active: record.next,
+    active: isDeferred ? { ...next, owesUpgrade: true } : next,
     next: undefined,
     run,
     owesHooks: true,
