@@ -30,10 +30,17 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
     // Skip versions that were rolled back automatically, except the version that is running now. A user may have
     // deliberately restored that version with `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
-    const isAllowed = isRunning || !isRejected(version);
+    const isAllowed = (isRunning || !isRejected(version)) && !isPartOf(version, versions.at(-1)?.[1]);
     return canRestore(version.members) && isApplied(stored, at) && !isContinued(stored, at, isRejected) && isAllowed;
   });
   return found?.[1].summary.revision;
+}
+
+/** Whether a revision has only a part of the `newest` version, because the other objects waited for a dependency. */
+function isPartOf({ summary, name }: AddonInRevision, newest: AddonInRevision | undefined): boolean {
+  const awaited = summary.awaited?.[name];
+  if (awaited === undefined || newest === undefined) return false;
+  return awaited === (newest.summary.awaited?.[newest.name] ?? storedVersionOf(newest.name, newest.members));
 }
 
 /**

@@ -69,7 +69,7 @@ export class ObjectGate {
     const waiting = [...applied].filter(([{ digest }, version]) => version?.manifest.digest !== digest);
     if (waiting.length === 0) return desired;
     const { discovery, defaultNamespace } = this.#ports.client;
-    const declared = waiting.flatMap(([, version]) => version ?? []);
+    const declared = waiting.flatMap(([object, version]) => (version === undefined ? [] : inFileOf(object, version)));
     const input = { declared, mentioned: [], broken: [], isMissing: false, reduced: desired.reduced };
     const kept = await resolveDesired(input, { discovery, defaultNamespace, signal }, previous);
     const delayed = new Map(waiting.map(([object]) => [object.key, object]));
@@ -154,4 +154,11 @@ function gatedIn({ objects, isHeld, snapshot, policies }: DesiredSet): readonly 
     const { isReviewed, keepsData, keep } = policies?.of(addonOf(manifest)) ?? {};
     return !isReviewed && !keepsData && keep === undefined;
   });
+}
+
+/** Gives the applied version of a plain manifest its current file. Otherwise a renamed add-on would run under both names. */
+function inFileOf({ manifest: { origin, package: of } }: DesiredObject, applied: Declared): Declared {
+  const { manifest } = applied;
+  const isMoved = (of ?? manifest.package) === undefined && manifest.origin.file !== origin.file;
+  return isMoved ? { ...applied, manifest: { ...manifest, origin } } : applied;
 }

@@ -1,12 +1,15 @@
 import type { DesiredSet } from "../../../engine/index.ts";
 import type { RevisionDraft, RevisionSummary, SetDifference } from "../../../history/index.ts";
 import { describeChange, FIRST_REVISION, sourceName } from "../../../history/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
 import { isUnderWay } from "../versions/decide.ts";
 import { activeChart, activeRender, type Decided } from "../versions/desired.ts";
+import { versionsOf } from "../versions/digests.ts";
 import { activeArtifact } from "./artifacts.ts";
 
-/** Maximum number of failed add-ons that a revision's summary lists. The summary must fit into an annotation. */
+/** Maximum number of failed and of waiting add-ons that a revision's summary lists. The summary must fit into an annotation. */
 const MAX_FAILED_ADDONS = 20;
+const MAX_AWAITED = 200;
 
 type Details = Pick<
   RevisionDraft,
@@ -47,11 +50,21 @@ export function describeVersions(desired: DesiredSet, decided: Decided, known: R
       ...known,
       ...(charts.length > 0 && { renders: ofRenders("id"), inputs: ofRenders("input") }),
       ...otherInputsOf(decided),
+      ...awaitedOf(desired),
       ...(isUnfinished && { isUnfinished }),
     },
     isRequested: decided.cause !== undefined,
     artifact: activeArtifact(decided),
   };
+}
+
+function awaitedOf({ objects, delayed }: DesiredSet): Pick<RevisionSummary, "awaited"> {
+  if (!delayed?.size) return {};
+  const waiting = new Set([...delayed.values()].map(({ manifest }) => addonOf(manifest)));
+  const wanted = [...new Map([...objects, ...delayed]).values()].filter(({ manifest }) =>
+    waiting.has(addonOf(manifest)),
+  );
+  return { awaited: Object.fromEntries([...versionsOf(wanted)].slice(0, MAX_AWAITED)) };
 }
 
 function otherInputsOf(decided: Decided): Pick<RevisionSummary, "otherInputs"> {
