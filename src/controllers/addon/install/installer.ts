@@ -19,8 +19,8 @@ import {
   type PackageStep,
 } from "./next-step.ts";
 import { describeHook, type PackageState } from "./package-view.ts";
-import { keepingAlias, needsMasking } from "./record-sync.ts";
-import { isRemoval, latestOf, newRun, uninstalled } from "./records.ts";
+import { keepingAlias, needsMasking, synced } from "./record-sync.ts";
+import { isRemoval, isSkipped, latestOf, newRun, uninstalled } from "./records.ts";
 import { returnedRecord } from "./returned-record.ts";
 
 /** The dependencies of an {@link Installer}. */
@@ -92,8 +92,14 @@ export class Installer {
     const preview = this.#valid(this.#preview);
     const record = preview?.final ?? preview?.record ?? this.#record;
     const { run } = record;
+    const { found } = this.#ports.situation();
     // If the package is back in the source, its remaining delete hooks do not run.
-    if (isRemoval(run) && this.#ports.situation().found !== undefined) return { ...record, run: undefined };
+    if (isRemoval(run) && found !== undefined) return { ...record, run: undefined };
+    // The step `sync` has yet to store that the remaining hooks are skipped.
+    if (run !== undefined && found?.kind === "valid" && isSkipped(synced(latestOf(record), found), run.event)) {
+      const [active, next] = [synced(record.active, found), synced(record.next, found)];
+      return { ...record, active, next, run: { ...run, failure: undefined } };
+    }
     if (run?.failure === undefined || isBackingOff(run, this.#ports.situation())) return record;
     return { ...record, run: { ...run, failure: undefined } };
   }

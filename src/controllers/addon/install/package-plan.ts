@@ -8,7 +8,7 @@ import { isSameRender } from "./kept-versions.ts";
 import { isSuperseded, obstacleOf } from "./next-step.ts";
 import { identityOf, missingFrom } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
-import { passwordsLeftBy } from "./passwords.ts";
+import { isLeftPassword, passwordsLeftBy } from "./passwords.ts";
 import { mergedOf, synced } from "./record-sync.ts";
 import { afterHooks, hookNames, hooksToRun, isFromProgram, isRemoval, latestOf, postEventOf } from "./records.ts";
 
@@ -85,7 +85,8 @@ function changeOf(
   const written = [...render.objects, ...new Set(hooks.filter(({ kind }) => kind === "Secret"))];
   const replaced = generatedIn(
     written,
-    (object, field) => render.isEnsureExists !== true && hasField(before, object, field),
+    (object, field) =>
+      render.isEnsureExists !== true && (hasField(before, object, field) || isLeftPassword(record, object)),
   );
   const dropped = isMigrating || situation.isPaused ? missingFrom(render.objects, before?.objects) : [];
   return {

@@ -66,6 +66,11 @@ export function passwordsLeftBy(record: PackageRecord, objects: readonly Manifes
   return [...new Set([...leftPasswords, ...added])].filter((key) => !declared.has(key));
 }
 
+/** Whether this is a Secret that an earlier upgrade dropped, but kept for a volume. */
+export function isLeftPassword({ active, leftPasswords = [] }: PackageRecord, object: ManifestObject): boolean {
+  return active !== undefined && isSecret(object) && leftPasswords.includes(secretKey(object, active));
+}
+
 /**
  * The package's PersistentVolumeClaims and its Secrets from {@link passwordsOf}, without hooks. Empty if there are no
  * passwords.
