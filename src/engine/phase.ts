@@ -1,4 +1,5 @@
 import type { GroupKind } from "../object/index.ts";
+import { POD_KINDS } from "../object/index.ts";
 
 /**
  * The phases in apply order. All applies of one phase are sent before the next phase starts. Deletes use the reverse order.
@@ -7,18 +8,6 @@ export const PHASES = ["definitions", "configuration", "workloads", "routes", "r
 
 /** Index into {@link PHASES}. */
 export type ApplyPhase = number;
-
-/** Kinds that are Pods or have a Pod template. */
-export const POD_KINDS: ReadonlySet<string> = new Set([
-  "Pod",
-  "ReplicationController",
-  "DaemonSet.apps",
-  "Deployment.apps",
-  "ReplicaSet.apps",
-  "StatefulSet.apps",
-  "Job.batch",
-  "CronJob.batch",
-]);
 
 /** Kinds whose objects make the API server call a Service. */
 export const SERVICE_CALLERS: ReadonlySet<string> = new Set([

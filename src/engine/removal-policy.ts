@@ -6,6 +6,8 @@ export interface RemovalPolicy {
   readonly pinnedAs?: string | undefined;
   /** The add-on is still in the source. Default: not known. */
   readonly isPresent?: boolean | undefined;
+  /** The package's workloads were deleted, so its return is an installation. */
+  readonly isUninstalled?: boolean | undefined;
   /**
    * The digest of the add-on's inputs, as in `PendingVersion.digest`. Set for a package that is in the source, and for each
    * add-on in `RemovalPolicies.pinned`.

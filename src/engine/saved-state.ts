@@ -1,7 +1,8 @@
-import { groupKindKey, holdsData, parseRefKey } from "../object/index.ts";
+import { groupKindKey, holdsData, isLongRunning, parseRefKey } from "../object/index.ts";
 import type { EngineState } from "./engine-types.ts";
 import type { FinishedJobs } from "./live/finished-jobs.ts";
 import type { KnownKinds } from "./live/known-kinds.ts";
+import type { LiveRecord } from "./live/record.ts";
 import type { Watches } from "./live/watches.ts";
 import type { ObjectRow, Objects } from "./objects.ts";
 import type { RemovalJudge } from "./prune/removal-judge.ts";
@@ -74,8 +75,13 @@ export function savedState(
  */
 function runsWithoutRender(name: string, objects: Objects, isSynced: boolean): boolean {
   if (objects.desired.releases?.has(name) === true) return false;
-  // Ignore CRDs, Namespaces, volumes and Secrets, because an uninstall leaves stored data and its passwords behind.
-  const isInstalled = ({ live }: ObjectRow): boolean =>
-    live?.package === name && !holdsData(live.ref) && live.ref.kind !== "Secret";
+  const { isPresent, isUninstalled } = objects.desired.policies?.of(name) ?? {};
+  if (isUninstalled === true) return false;
+  // An uninstall leaves stored data and its passwords behind, and objects that are never pruned.
+  const isLeftOver = ({ ref, modeLabel, isPruneDisabled }: LiveRecord): boolean =>
+    holdsData(ref) ||
+    ref.kind === "Secret" ||
+    (isPresent !== true && !isLongRunning(ref) && (modeLabel === "EnsureExists" || isPruneDisabled));
+  const isInstalled = ({ live }: ObjectRow): boolean => live?.package === name && !isLeftOver(live);
   return !isSynced || [...objects.all].some(isInstalled);
 }

@@ -202,9 +202,10 @@ export class Worker {
 
   /** Checks a held CRD change again after the last write to its resources, which may have removed the values at risk. */
   #retryHeldCrd(step: Step): void {
+    if (step.reason.kind === "drifted") return;
     const { objects } = this.#ports;
     objects.retry((error, key) => {
-      if (!(error instanceof HeldChange) || step.reason.kind === "drifted") return false;
+      if (!(error instanceof HeldChange)) return false;
       const crd = parseRefKey(key);
       const isDue = ({ decision, failure }: ObjectRow): boolean =>
         decision.kind === "step" && failure === undefined && writesResourceOf(crd, decision.step);

@@ -45,7 +45,7 @@ export {
   searchJournal,
   verifyJournal,
 } from "./journal-reader.ts";
-export { addedByOthers, isFromOtherAddon } from "./object-origins.ts";
+export { addedByOthers, isFromOtherAddon, readMembers } from "./object-origins.ts";
 export { matchesPattern, type ObjectPattern, parseObjectPattern } from "./object-pattern.ts";
 export { OverrideStore, type StoredOverrides } from "./override-store.ts";
 export type {

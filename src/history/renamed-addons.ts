@@ -1,6 +1,6 @@
 // Finds the add-ons that were renamed between two revisions. Pure.
 import { addonOfFile } from "../manifest/index.ts";
-import { parseRefKey } from "../object/index.ts";
+import { isLongRunning, parseRefKey } from "../object/index.ts";
 import type { RevisionObject } from "./revision.ts";
 import { addonOfEntry, type IndexEntry } from "./revision-index.ts";
 
@@ -27,8 +27,7 @@ interface Transfer extends Contribution {
  * rollback has to undo them, and above all those of workloads.
  */
 export function byContribution(a: Contribution, b: Contribution): number {
-  const workloads = ({ edited }: Contribution): number =>
-    edited.filter((key) => parseRefKey(key).group === "apps").length;
+  const workloads = ({ edited }: Contribution): number => edited.map(parseRefKey).filter(isLongRunning).length;
   return workloads(b) - workloads(a) || b.edited.length - a.edited.length || b.objects - a.objects;
 }
 
@@ -58,7 +57,7 @@ export function renamedAddons(before: Placement, after: Placement): ReadonlyMap<
 
 function transfersBetween(before: Placement, after: Placement): Transfer[] {
   const [had, has] = [addonsOf(before), addonsOf(after)];
-  const transfers = new Map<string, Transfer>();
+  const transfers = new Map<string, Transfer & { readonly edited: string[] }>();
   for (const [key, entry] of after) {
     const [was, addon] = [before.get(key), addonOfEntry(entry)];
     // A Namespace does not indicate a rename, because packages share Namespaces.
@@ -66,12 +65,8 @@ function transfersBetween(before: Placement, after: Placement): Transfer[] {
     const former = addonOfEntry(was);
     const pair = JSON.stringify([former, addon]);
     const { objects = 0, edited = [] } = transfers.get(pair) ?? {};
-    transfers.set(pair, {
-      former,
-      addon,
-      objects: objects + 1,
-      edited: isEdited(was, entry) ? [...edited, key] : edited,
-    });
+    if (isEdited(was, entry)) edited.push(key);
+    transfers.set(pair, { former, addon, objects: objects + 1, edited });
   }
   return [...transfers.values()];
 }
@@ -84,8 +79,9 @@ export function plainPlacement(
   objects: Iterable<Pick<RevisionObject, "key" | "manifest">>,
   invalidFiles: Iterable<string> = [],
 ): Placement {
-  const placement = new Map<string, { readonly file: string }>();
-  for (const { key, manifest } of objects) if (manifest.package === undefined) placement.set(key, manifest.origin);
+  const placement = new Map<string, Place>();
+  for (const { key, manifest } of objects)
+    if (manifest.package === undefined) placement.set(key, { file: manifest.origin.file, digest: manifest.digest });
   for (const file of invalidFiles) placement.set(file, { file });
   return placement;
 }

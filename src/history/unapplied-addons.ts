@@ -11,6 +11,8 @@ export interface StuckObjects {
   readonly paused?: readonly string[];
   /** The add-ons with changes that are still queued, and so may turn out to be stuck. Default: none. */
   readonly unfinished?: readonly string[];
+  /** The add-ons with a workload that waits for a dependency. The revision has its earlier manifest. Default: none. */
+  readonly delayed?: readonly string[];
   /** Whether an object is a workload that keeps running, unlike a Job. Default: none is. */
   readonly isWorkload?: (key: string) => boolean;
 }
@@ -31,16 +33,16 @@ interface Comparison {
 /** Maximum number of unapplied add-ons in a summary. The summary is an annotation, whose size is limited. */
 const MAX_UNAPPLIED = 1_000;
 
-/** The add-ons with a paused, failed or queued object. If such an add-on was unapplied, it stays unapplied. */
-export function waitingAddons({ stuck = new Map(), unfinished = [] }: StuckObjects): ReadonlySet<string> {
-  return new Set([...stuck.values(), ...unfinished]);
+/** The add-ons with a paused, failed, queued or delayed object. If such an add-on was unapplied, it stays unapplied. */
+export function waitingAddons({ stuck = new Map(), unfinished = [], delayed = [] }: StuckObjects): ReadonlySet<string> {
+  return new Set([...stuck.values(), ...unfinished, ...delayed]);
 }
 
 /**
  * The add-ons whose new version is not running. An object is "stuck" if it is paused or has failed. An add-on is included in
  * any of these cases:
  * - It changed, and all its changed objects are stuck.
- * - It has changed workloads, and all of them are stuck. Other objects, such as ConfigMaps, may have been applied.
+ * - It has changed workloads, and all of them are stuck or delayed. Other objects, such as ConfigMaps, may have been applied.
  * - It is unchanged, was unapplied in the previous revision, and is one of the {@link waitingAddons}. A chart with the same
  *   input counts as unchanged until a workload is applied, because encrypting values changes its objects too.
  * - This is the first revision, and one of its objects is paused. The first two cases can miss such an add-on, because a
@@ -50,7 +52,7 @@ export function unappliedAddons(
   objects: StuckObjects,
   { difference, index, before, renamed, unpruned, inputs = {} }: Comparison,
 ): readonly string[] {
-  const [{ stuck = new Map<string, string>(), paused = [], isWorkload = () => false }, waiting] = [
+  const [{ stuck = new Map<string, string>(), paused = [], delayed = [], isWorkload = () => false }, waiting] = [
     objects,
     waitingAddons(objects),
   ];
@@ -59,10 +61,15 @@ export function unappliedAddons(
     before?.unapplied?.map((addon) => renamed?.get(addon) ?? addon).filter((addon) => waiting.has(addon)),
   );
   const changed = [...difference.added, ...difference.changed].filter((key) => unpruned?.has(key) !== true);
-  const withStuckWorkload = new Set(
-    changed.flatMap((key) => (stuck.has(key) && isWorkload(key) ? stuck.get(key) : [])),
+  const withStuckWorkload = new Set([...delayed, ...changed.filter(isWorkload).flatMap((key) => stuck.get(key) ?? [])]);
+  const edited = new Set(
+    changed.flatMap((key) => {
+      const entry = index.entries.get(key);
+      return entry === undefined || isPackageNamespace(key, entry) ? [] : addonOfEntry(entry);
+    }),
   );
-  for (const key of changed) if (stuck.has(key)) addons.add(stuck.get(key) ?? "");
+  const begun = delayed.filter((addon) => edited.has(addon) || inputs[addon] !== before?.inputs?.[addon]);
+  for (const addon of [...begun, ...changed.flatMap((key) => stuck.get(key) ?? [])]) addons.add(addon);
   for (const key of changed) {
     const entry = index.entries.get(key);
     // A shared Namespace changes whenever another package becomes the first to declare it.

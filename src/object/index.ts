@@ -130,3 +130,4 @@ export {
   ROLLBACK_AFTER_ANNOTATION,
   SYSTEM_NAMESPACES,
 } from "./well-known.ts";
+export { isLongRunning, isWorkload, POD_KINDS } from "./workloads.ts";

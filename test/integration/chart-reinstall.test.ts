@@ -148,10 +148,12 @@ describeWithControlPlane("a chart with a volume and a password", (plane) => {
     expect(await find("serviceaccounts/setup")).toBeDefined();
   });
 
-  it("leaves a hook object that a workload of another add-on needs", async () => {
-    const { directory, keelson, apply, find } = fixture("needed");
+  it.each(["declared", "hidden"])("leaves a hook object that a %s workload of another add-on needs", async (set) => {
+    const { directory, keelson, apply, find } = fixture(set);
     const web = deployment("web", {}, { pod: { serviceAccountName: "setup" } });
-    writeFiles(directory, { "web.yaml": file(reconciled({ ...web, metadata: { name: "web", namespace: "needed" } })) });
+    writeFiles(directory, { "web.yaml": file(reconciled({ ...web, metadata: { name: "web", namespace: set } })) });
+    await apply({ v: "1" });
+    if (set === "hidden") writeFiles(directory, { "web.yaml": "typo: [\n" });
     await apply({ v: "1" });
     rmSync(`${directory}/p`, { recursive: true });
 
@@ -187,6 +189,36 @@ describeWithControlPlane("a chart with a volume and a password", (plane) => {
     expect(out).toContain("stay as they are: Secret filled/auth");
     expect(out).not.toContain("changed Secret");
     expect([(await find("configmaps/settings"))?.data.v, await password()]).toEqual(["1", btoa("mine")]);
+  });
+
+  it("has a plan that warns of replacing the password which was kept for its volume", async () => {
+    const { directory, keelson, apply, password } = fixture("toggled");
+    await apply({ v: "1" });
+    const before = await password();
+    writeFiles(`${directory}/p`, chartOf("{apiVersion: v1, kind: ConfigMap, metadata: {name: settings} }\n"));
+    await keelson("apply", directory, "--yes");
+    expect(await password()).toBe(before);
+    writeFiles(`${directory}/p`, chartOf(CHART));
+
+    expect((await keelson("plan", directory)).out).toMatch(/Secret auth.*replaces the current value/);
+  });
+
+  it("has a plan without hooks once a failed hook is skipped", async () => {
+    const { directory, keelson, apply, find } = fixture("skipped");
+    await apply({ v: "1" });
+    const metadata = { name: "migrate", annotations: { "helm.sh/hook": "pre-upgrade" } };
+    const rejected = JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { "no key": "" } }, null, 1);
+    writeFiles(directory, { "p/chart/templates/hook.yaml": rejected });
+    expect(await apply({ v: "2" })).toMatchObject({ code: 1 });
+    const spec = { chart: "chart", values: { v: "2" }, hooks: "Skip" };
+    writeFiles(directory, { "p/keelson.yaml": descriptor(spec, "skipped", "skipped") });
+
+    const { out } = await keelson("plan", directory);
+    await keelson("apply", directory, "--yes");
+
+    expect(out).not.toContain("migrate");
+    expect(out).toContain("ConfigMap skipped/settings");
+    expect((await find("configmaps/settings"))?.data.v).toBe("2");
   });
 
   it("is not rolled back during a pause, as previewed", async () => {

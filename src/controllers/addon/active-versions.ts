@@ -11,6 +11,7 @@ import type { Pauses } from "./control/pauses.ts";
 import { describePinChange, logPinChange, type PinChange, pinChanges } from "./control/pin-changes.ts";
 import { suspendedByUnknownVersions } from "./control/suspension.ts";
 import type { Renames } from "./health/renames.ts";
+import type { PackagesPorts } from "./install/packages.ts";
 import type { LagCheck } from "./revisions/lag.ts";
 import { type ActiveRevision, writeActiveRevisions } from "./state/active-revisions.ts";
 import { type Control, describeRollback } from "./state/control.ts";
@@ -117,6 +118,12 @@ export class ActiveVersions {
     // instead of the source's.
     const isOverruled = ["pinned", "lagging"].includes(this.#enforced?.decisions.of(addon).stage ?? "");
     return isKnown && !isOverruled && overrule(records.recordOf(addon, true), lag) === undefined;
+  }
+
+  /** How rollbacks and outdated files restrict the rendering of a package. */
+  limitsOf(name: string): ReturnType<PackagesPorts["versionOf"]> {
+    const lacksDeclaredValues = (this.#enforced?.decisions.of().stage ?? "lagging") === "lagging";
+    return { ...this.#ports.records.rollbackOf(name), isFollowing: this.isFollowing(name), lacksDeclaredValues };
   }
 
   /** Called with a new state of the source. Resolves when the engine has the resulting desired set. */

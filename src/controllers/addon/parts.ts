@@ -268,11 +268,7 @@ export class SetParts {
       intervalMs,
       isSinglePass: this.#context.mode !== "daemon",
       settleMs: prune.settleMs,
-      versionOf: (name) => ({
-        ...this.records.rollbackOf(name),
-        isFollowing: prune.isPartial !== true && this.versions.isFollowing(name),
-        lacksDeclaredValues: (this.versions.enforced?.decisions.of().stage ?? "lagging") === "lagging",
-      }),
+      versionOf: (name) => ({ ...this.versions.limitsOf(name), ...(prune.isPartial && { isFollowing: false }) }),
       overridden: (objects) => this.pipeline.overridden(objects),
       overrideDigests: (signal) => this.pipeline.overrideDigests(signal),
       // Only the daemon checks here that the files have stopped changing. `apply` and `plan` have already waited.

@@ -4,10 +4,10 @@
 import { Limiter } from "../../async/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import type { GroupKind, KubeObject, ObjectRef } from "../../object/index.ts";
-import { fieldOf, groupKindKey, isJsonObject, parseJson, refKey, refOf } from "../../object/index.ts";
+import { fieldOf, groupKindKey, isJsonObject, isWorkload, parseJson, refKey, refOf } from "../../object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import type { LiveRecord } from "../live/record.ts";
-import { POD_KINDS, SERVICE_CALLERS } from "../phase.ts";
+import { SERVICE_CALLERS } from "../phase.ts";
 import { mentionsIn } from "./rollouts.ts";
 
 /** A dependency of the object `by` on other objects. All objects are identified by key. */
@@ -33,16 +33,6 @@ export interface SetObject {
 const NAMED_BY_PODS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "ServiceAccount", "PersistentVolumeClaim"]);
 const PARALLEL = 8;
 
-/** Whether objects of a kind run Pods. */
-export function isWorkload(kind: GroupKind): boolean {
-  return POD_KINDS.has(groupKindKey(kind));
-}
-
-/** Whether objects of a kind are workloads that keep running. A Job does not. */
-export function isLongRunning(kind: GroupKind): boolean {
-  return isWorkload(kind) && kind.kind !== "Job";
-}
-
 /**
  * Whether a kind is a custom resource. Built-in groups have no dot or end in `.k8s.io`. A few CRDs use that suffix too.
  * Treating such CRDs as built-in is safe, because their resources can be deleted without an operator.
@@ -56,7 +46,7 @@ export function isCustomResource({ group }: GroupKind): boolean {
  * their kinds.
  */
 export async function findNeeds(
-  cluster: Cluster,
+  cluster: Pick<Cluster, "client">,
   { objects, toRemove }: { readonly objects: readonly SetObject[]; readonly toRemove: readonly ObjectRef[] },
   signal: AbortSignal,
 ): Promise<readonly Need[]> {
@@ -78,13 +68,13 @@ export async function findNeeds(
 
 /** Reads the cluster for one dependency check, and fetches each object at most once. */
 class Reader {
-  readonly #cluster: Cluster;
+  readonly #cluster: Pick<Cluster, "client">;
   readonly #objects: readonly SetObject[];
   readonly #signal: AbortSignal;
   readonly #limiter: Limiter = new Limiter(PARALLEL);
   readonly #lists: Map<string, Promise<ReadonlyMap<string, KubeObject>>> = new Map();
 
-  constructor(cluster: Cluster, objects: readonly SetObject[], signal: AbortSignal) {
+  constructor(cluster: Pick<Cluster, "client">, objects: readonly SetObject[], signal: AbortSignal) {
     this.#cluster = cluster;
     this.#objects = objects;
     this.#signal = signal;
@@ -178,7 +168,7 @@ class Reader {
 }
 
 /** The keys of the ConfigMaps, Secrets, ServiceAccount and claims without which a workload's Pods cannot start. */
-export function requiredBy(workload: unknown, namespace: string): readonly string[] {
+function requiredBy(workload: unknown, namespace: string): readonly string[] {
   const spec = fieldOf(podOf(workload), "spec");
   const named = [...mentionsIn(spec, "", "required")].map((mention) => mention.replace("/", `/${namespace}/`));
   const claims = itemsOf(fieldOf(spec, "volumes")).map((volume) =>

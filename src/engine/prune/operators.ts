@@ -1,9 +1,9 @@
 // Finds the removed objects, such as an operator, that must keep running until a custom resource is deleted. Has no side
 // effects.
 
+import { isWorkload } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
 import type { Removed } from "./facts.ts";
-import { isWorkload } from "./needs.ts";
 
 /** Whether an object belongs to an add-on that may run the operator of a custom resource or CRD. */
 export type MayOperate = (object: Removed, resource: Removed) => boolean;

@@ -5,7 +5,7 @@ import { isKeelsonError } from "../../errors/index.ts";
 import type { ObjectRef } from "../../object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import type { LiveRecord } from "../live/record.ts";
-import type { Objects } from "../objects.ts";
+import type { ObjectRow, Objects } from "../objects.ts";
 import type { Obstacle } from "../step.ts";
 import { foreignContents, isContainer } from "./contents.ts";
 import type { PruneFacts } from "./facts.ts";
@@ -70,13 +70,13 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
     obstacleTo: (ref, isBeingRemoved, signal) =>
       isContainer(ref) ? foreignContents(cluster, { ref, isBeingRemoved }, signal) : rollouts().needing(ref, signal),
     needsOf: hasSource
-      ? (toRemove, signal) => findNeeds(cluster, { objects: setObjects(objects), toRemove }, signal)
+      ? (toRemove, signal) => findNeeds(cluster, { objects: setObjects(objects.all), toRemove }, signal)
       : undefined,
   };
 }
 
 /** The live objects that the set declares or has applied, and those that it is about to create. */
-function setObjects({ all }: Objects): readonly SetObject[] {
+export function setObjects(all: Iterable<ObjectRow>): readonly SetObject[] {
   return [...all].flatMap(({ live, desired, decision, failure }): readonly SetObject[] => {
     // Include missing objects that are about to be created. A finished Job that is gone is not included, because it counts
     // as in sync.

@@ -1,11 +1,10 @@
 // The third group of prune rules: has the rest of the source change that removed the object been applied?
 
-import { holdsData, parseRefKey } from "../../object/index.ts";
+import { holdsData, isWorkload, parseRefKey } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { isWholePackage } from "./changes.ts";
 import type { ObjectRule, PruneFacts, Removed } from "./facts.ts";
 import type { Found } from "./finding.ts";
-import { isWorkload } from "./needs.ts";
 import { leftOver } from "./rules-ownership.ts";
 import type { Unapplied } from "./unapplied.ts";
 

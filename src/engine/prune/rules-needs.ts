@@ -1,10 +1,10 @@
 // The fourth group of prune rules: does a remaining object still need the removed one?
 
-import { describeRef, parseRefKey } from "../../object/index.ts";
+import { describeRef, isWorkload, parseRefKey } from "../../object/index.ts";
 import { declaredWithin, describeSome, isContainer } from "./contents.ts";
 import type { Batch, PruneFacts, Removed, Rule } from "./facts.ts";
 import { type Found, isBrief } from "./finding.ts";
-import { isCustomResource, isWorkload, type Need } from "./needs.ts";
+import { isCustomResource, type Need } from "./needs.ts";
 import { operatorsAmong } from "./operators.ts";
 
 type Findings = Iterable<readonly [string, Found]>;

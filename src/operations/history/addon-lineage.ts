@@ -1,6 +1,6 @@
 // Follows one add-on through the stored revisions, including renames.
+
 import { addedSince } from "../../controllers/addon/index.ts";
-import { isLongRunning } from "../../engine/index.ts";
 import { ifForbidden, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import {
   type AddonChange,
@@ -13,9 +13,10 @@ import {
   isNewVersion,
   type Members,
   type RevisionSummary,
+  readMembers,
   renamedAddons,
 } from "../../history/index.ts";
-import { parseRefKey } from "../../object/index.ts";
+import { isLongRunning, parseRefKey } from "../../object/index.ts";
 import { findAddon, requireAddon } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
 import { controlOf, type HistoryPorts, readUnrecorded, storeOf } from "./history-ports.ts";
@@ -34,6 +35,8 @@ export interface AddonInRevision {
   readonly change: AddonChange | undefined;
   /** True if no other add-on has changed since the previous stored revision. */
   readonly isAlone: boolean;
+  /** True if the previous stored revision cannot be read. */
+  readonly followsDamaged?: boolean;
 }
 
 /** The history of an add-on. */
@@ -53,11 +56,7 @@ export async function readLineage(
   revisions: readonly RevisionSummary[],
   { text, place = "the history" }: { readonly text: string; readonly place?: string },
 ): Promise<Lineage> {
-  const read: { readonly summary: RevisionSummary; readonly all: Members }[] = [];
-  for (const summary of revisions) {
-    const all = await storeOf(ports).members(summary.revision, ports.signal).catch(ifUnreadable);
-    if (all !== undefined) read.push({ summary, all });
-  }
+  const read = await readMembers(storeOf(ports), revisions, ports.signal);
   const steps = read.map((each, at) => ({
     ...each,
     changes: changesByAddon(read[at - 1]?.all ?? new Map(), each.all),
@@ -78,12 +77,12 @@ export async function readLineage(
     addon = [...changes].find(([, { formerName }]) => formerName === addon)?.[0] ?? addon;
   const stored: AddonInRevision[] = [];
   let name = addon;
-  for (const [at, { summary, all, changes }] of [...steps.entries()].toReversed()) {
+  for (const [at, { summary, all, changes, followsDamaged }] of [...steps.entries()].toReversed()) {
     const [own, change] = [name, changes.get(name)];
     const members = new Map([...all].filter(([, entry]) => addonOfEntry(entry) === own));
     const isAlone = [...changes].every(([other, each]) => other === own || !isNewVersion(each));
     const upgrade = isNewVersion(change) ? change : changeOfInput(own, steps[at - 1]?.summary, summary);
-    const each = { summary, name, members, all, change: upgrade, isAlone };
+    const each = { summary, name, members, all, change: upgrade, isAlone, followsDamaged };
     stored.unshift(each);
     if (isNameOfOther(stored, changes, steps[at - 1]?.all)) break;
     name = change?.formerName ?? (change?.added === members.size ? nameBefore(each, read.slice(0, at)) : name);

@@ -6,6 +6,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import { RevisionStore, setDigest } from "../../history/index.ts";
 import { createPlainClient } from "../../kube/index.ts";
 import { digestOf, refKey, refOf } from "../../object/index.ts";
+import { requestResume } from "../control/resume.ts";
 import { readRollbackScope } from "./addon-lineage.ts";
 import { findPreviousRevision } from "./previous-revision.ts";
 import { requestRollback } from "./rollback.ts";
@@ -71,4 +72,22 @@ it("finds the objects for a preview without permission to read ConfigMaps", asyn
   );
 
   expect((await readRollbackScope(ports, "db/", 1)).objects).toEqual(["ConfigMap/default/a", "ConfigMap/default/x"]);
+});
+
+it("does not cover an object that a damaged revision may have had in another add-on", async () => {
+  const ports = await portsWith(["db/a=1 web/b=1", "db/a=1 web/b=1 web/x=1", "db/a=2 db/x=1 web/b=1"]);
+  const { members } = RevisionStore.prototype;
+  const spy = vi.spyOn(RevisionStore.prototype, "members").mockImplementation(function (this: RevisionStore, ...args) {
+    return args[0] === 2 ? Promise.reject(new KeelsonError("Unreadable", "damaged")) : members.apply(this, args);
+  });
+  onTestFinished(() => spy.mockRestore());
+
+  expect((await readRollbackScope(ports, "db/", 1)).objects).toEqual(["ConfigMap/default/a"]);
+});
+
+it("resumes a renamed add-on by the name that its rollback was given, although no status lists that name", async () => {
+  const ports = await portsWith(["db/a=1", "store/a=2"]);
+  await requestRollback(ports, { addon: "store", revision: 1, by: "admin", now: 0 });
+
+  expect(await requestResume(ports, { by: "admin", now: 0 }, "store")).toMatchObject({ pins: [{ addon: "db/" }] });
 });

@@ -1,6 +1,5 @@
 // Finds out from a package's live objects which of its versions is running.
 
-import { isLongRunning, isWorkload } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import {
   addonOfEntry,
@@ -18,6 +17,8 @@ import {
   type Digest,
   groupVersionKindOf,
   holdsData,
+  isLongRunning,
+  isWorkload,
   type KubeObject,
   MODE_LABEL,
   PACKAGE_LABEL,
@@ -242,9 +243,8 @@ export async function stillRuns(
 ): Promise<boolean> {
   const active = later.at(-1);
   if (active === undefined) return false;
-  // If both renders are EnsureExists, Keelson updates no existing object. It is then harmless to assume that the earlier
-  // render still runs, and to keep its generated values.
-  if (active.isEnsureExists === true && earlier.isEnsureExists === true) return true;
+  if (active.owesUpgrade === true && active.namespace === earlier.namespace)
+    return later.length === 1 || stillRuns(earlier, later.slice(0, -1), context);
   const own = context.overridden(earlier.objects.map((each) => inMode(each, "Reconcile")));
   const known = new Set([...own, ...context.overridden(earlier.objects)].map(({ digest }) => digest));
   const locateAll = (objects: readonly ManifestObject[]): Promise<readonly Located[]> =>
@@ -273,8 +273,10 @@ export async function stillRuns(
   const workloads = changed.every(hasLongRunning)
     ? await telling(changed.flat().filter((each) => isWorkload(groupVersionKindOf(each))))
     : [];
-  const areDecisive = hasLongRunning(workloads.map(({ object }) => object));
-  return runsAll(areDecisive ? workloads : await telling(changed.at(-1) ?? []));
+  if (!hasLongRunning(workloads.map(({ object }) => object))) return runsAll(await telling(changed.at(-1) ?? []));
+  if (workloads.some(({ live }) => live !== undefined)) return runsAll(workloads);
+  // None of the changed workloads exists: they have new names, or an apiVersion that is not served.
+  return runsAll(await telling(own.filter((each) => isLongRunning(groupVersionKindOf(each)))));
 }
 
 /**
@@ -304,6 +306,8 @@ export async function recordedDigests(
     const having = (of: readonly Render[]): readonly RevisionSummary[] =>
       all.filter(({ renders }) => of.some(({ id }) => id !== undefined && renders?.[name] === id));
     const ofLater = new Set(await digestsOfAll(having(later)));
+    // The revision of an unapplied render can have the earlier objects in place of those that wait.
+    const ofApplied = new Set(await digestsOfAll(having(later).filter(({ unapplied }) => !unapplied?.includes(name))));
     // A revision of an earlier Keelson release names no render. It has this one if the next revision has its successor.
     const [replacing] = having(later.slice(0, 1));
     const unnamed = all.filter(({ revision, renders }) => revision + 1 === replacing?.revision && !renders?.[name]);
@@ -315,8 +319,8 @@ export async function recordedDigests(
     const byRender = new Map(isLast ? all.map((each) => [each.renders?.[name], each]) : []);
     const older = await digestsOfAll([...byRender.values()]);
     return {
-      own: [...digests, ...older].filter((each) => !ofLater.has(each)),
-      shared: digests.filter((each) => ofLater.has(each)),
+      own: [...digests.filter((each) => !ofApplied.has(each)), ...older.filter((each) => !ofLater.has(each))],
+      shared: digests.filter((each) => ofApplied.has(each)),
     };
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "Unreadable", "Forbidden")) throw error;

@@ -1,21 +1,17 @@
 // Decides which hook objects the removal of a package may delete. Pure.
 import type { HookRef, PackageRecord } from "../../../history/index.ts";
+import { groupVersionKindOf, holdsData } from "../../../object/index.ts";
 import type { Situation } from "./next-step.ts";
 import { hookObjectsOf } from "./records.ts";
 
 /**
- * Hook objects of these kinds are never deleted. Deleting them would need a user's confirmation, which hooks do not
- * support.
- */
-const DATA_KINDS = ["CustomResourceDefinition", "Namespace", "PersistentVolume", "PersistentVolumeClaim"];
-
-/**
  * Whether the removal of a package may delete a hook's object. If the package keeps running, because it is EnsureExists or a
  * workload has moved to another add-on, nothing would create the object again. Only Jobs and Pods go then.
+ * An object that holds data never goes: that would need a confirmation, which hooks do not support.
  */
-export function isDisposable({ kind }: HookRef, record: PackageRecord, situation: Situation): boolean {
+export function isDisposable(ref: HookRef, record: PackageRecord, situation: Situation): boolean {
   const keepsRunning = (record.active ?? record.next)?.isEnsureExists === true || situation.hasMovedWorkload === true;
-  return keepsRunning ? kind === "Job" || kind === "Pod" : !DATA_KINDS.includes(kind);
+  return keepsRunning ? ["Job", "Pod"].includes(ref.kind) : !holdsData(groupVersionKindOf(ref));
 }
 
 /** For a plan: the hook objects that a pending removal may delete, each as `Secret db`. */

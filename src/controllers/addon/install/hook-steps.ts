@@ -107,6 +107,8 @@ export async function forget(record: PackageRecord, step: HookStep): Promise<voi
   const isRemoved = situation().found === undefined && record.isOrphaning !== true;
   const keepsSettings =
     hasClaimTemplates(render) || live.remainingKinds(record.name).some((kind) => NEEDS_SETTINGS.includes(kind));
+  const refs = hookObjectsOf(record).filter((ref) => !isSharedHook(ref));
+  const required = isRemoved ? await live.requiredOf(refs, step) : [];
   let isMoved: Promise<boolean> | undefined;
   const isDeleted = async (ref: HookRef): Promise<boolean> => {
     if (
@@ -115,11 +117,10 @@ export async function forget(record: PackageRecord, step: HookStep): Promise<voi
       (keepsSettings && ["Secret", "ConfigMap"].includes(ref.kind))
     )
       return false;
-    if (live.isRequired(ref)) return false;
+    if (required.includes(ref)) return false;
     isMoved ??= runsInAnotherSet(render, step);
     return !(await isMoved);
   };
-  const refs = hookObjectsOf(record).filter((ref) => !isSharedHook(ref));
   await leaveHooks(refs, isDeleted, {
     ...step,
     isUnmanaged: isOrphaned(record, situation()),

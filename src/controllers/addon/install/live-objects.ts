@@ -2,22 +2,23 @@ import {
   type DesiredObject,
   type DesiredSet,
   type Engine,
+  findNeeds,
   HOOKS_FIRST,
   isData,
   isHeld,
-  isLongRunning,
   type LiveRecord,
   type ObjectRow,
   type ObjectStatus,
-  requiredBy,
+  setObjects,
 } from "../../../engine/index.ts";
 import type { HookRef, HookRun } from "../../../history/index.ts";
-import { addonOf, type ManifestObject, namespaceOf, refOfManifest, treeOf } from "../../../manifest/index.ts";
-import { holdsData, type ObjectRef, refKey } from "../../../object/index.ts";
+import { addonOf, type ManifestObject, namespaceOf, refOfManifest } from "../../../manifest/index.ts";
+import { groupVersionKindOf, holdsData, isLongRunning, type ObjectRef, refKey } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import type { Decided } from "../versions/desired.ts";
 
-/** Queries about a package's objects. They read the engine's state and send no requests. */
+/** Queries about a package's objects. They read the engine's state, and only `requiredOf` sends requests. */
 export interface LiveObjects {
   /** Whether the package has a live object of a kind that an uninstall would delete. */
   isRunning(name: string): boolean;
@@ -39,8 +40,8 @@ export interface LiveObjects {
     name: string,
     objects?: readonly ManifestObject[],
   ): Record<"hasSuccessor" | "hasMovedWorkload", boolean>;
-  /** Whether the Pod template of a desired workload needs a hook's object. */
-  isRequired(hook: HookRef): boolean;
+  /** Those of the hook objects that a workload needs, if that is desired or its prune is held. */
+  requiredOf(hooks: readonly HookRef[], term: Term): Promise<readonly HookRef[]>;
   /** Whether a user has confirmed the removal of a package that has delete hooks. */
   isRemovalConfirmed(name: string): boolean;
   /**
@@ -50,7 +51,7 @@ export interface LiveObjects {
   isUninstalled(name: string): boolean;
   /**
    * Whether the package's workloads in `objects` were deleted, and only the following remain:
-   * - objects whose prune is held
+   * - objects whose prune is held, or that are terminating
    * - objects that moved to another add-on. They can keep this package's annotation for a long time if that add-on is
    *   paused.
    */
@@ -106,13 +107,15 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       const moved = owners.filter((each) => each !== undefined && addonOf(each) !== name).length;
       return { hasSuccessor: moved > 0 && moved === owners.length, hasMovedWorkload: moved > 0 };
     },
-    isRequired: (hook) =>
-      [...engine.desired.objects.values()].some(
-        ({ ref, manifest }) =>
-          ref.namespace === hook.namespace &&
-          isLongRunning(ref) &&
-          requiredBy(treeOf(manifest), ref.namespace).includes(refKey({ ...hook, group: "" })),
-      ),
+    async requiredOf(hooks, term) {
+      const refOf = (hook: HookRef): ObjectRef => ({ ...hook, ...groupVersionKindOf(hook) });
+      const objects = setObjects(engine.objects).filter(
+        ({ live, isDesired }) => isLongRunning(live.ref) && (isDesired || staysForNow(engine.statusOfObject(live.key))),
+      );
+      const needs = await findNeeds(term, { objects, toRemove: hooks.map(refOf) }, term.signal);
+      const named = new Set(needs.flatMap((need) => (need.kind === "template" ? need.named : [])));
+      return hooks.filter((hook) => named.has(refKey(refOf(hook))));
+    },
     isRemovalConfirmed(name) {
       const all = statuses(name);
       // The removal counts as confirmed only once none of the package's prunes is held. Ignore a temporary hold on a
@@ -129,9 +132,11 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
     isUninstalledExceptHeld(name, objects = []) {
       // Look the workloads up by key, because `objectsOf` misses those that keep running in another add-on.
       const workloads = objects.map(refOfManifest).filter(isLongRunning).map(refKey);
-      const isLeft = ({ key, ref }: LiveRecord): boolean =>
-        !isLongRunning(ref) && (engine.desired.objects.has(key) || staysForNow(engine.statusOfObject(key)));
-      const areGone = workloads.length > 0 && workloads.every((key) => engine.object(key)?.live === undefined);
+      const isLeft = ({ key, ref, terminating }: LiveRecord): boolean =>
+        terminating !== undefined ||
+        (!isLongRunning(ref) && (engine.desired.objects.has(key) || staysForNow(engine.statusOfObject(key))));
+      const remaining = workloads.flatMap((key) => engine.object(key)?.live ?? []);
+      const areGone = workloads.length > 0 && remaining.every(({ terminating }) => terminating !== undefined);
       return engine.health.isSynced && areGone && objectsOf(name).every(isLeft);
     },
     isDeleted: (name) =>

@@ -218,10 +218,8 @@ export class Packages {
           ? holdOf(this.#stateOf(name))
           : { reason: `package ${name} may have delete hooks, but ${this.#loadError}`, until: "they can be read" },
       passwordsOf: (name) => keptPasswords(this.#stateOf(name)),
-      isOrphaned: (name) => {
-        const { record, situation } = this.#stateOf(name);
-        return isOrphaned(record, situation);
-      },
+      isOrphaned: (name) => isOrphaned(this.#installers.get(name)?.record ?? {}, this.#situationOf(name)),
+      isUninstalled: (name) => this.#installers.get(name)?.record.isUninstalled === true,
       removedKinds: () => this.removed.flatMap((name) => activeKinds(this.#installers.get(name)?.record)),
     };
   }

@@ -7,9 +7,11 @@ it("counts queued, paused and failed changes, but not the repair of drift", () =
     live: { applied: key.startsWith("drift") ? "new" : "old" },
   });
   const engine = {
+    desired: { objects: new Map() },
     object,
     plan: () => ({ steps: [{ key: "queued" }, { key: "drift" }] }),
     status: () => ({
+      blocked: new Map(),
       failures: new Map([
         ["failed", {}],
         ["drift-failed", {}],
@@ -30,9 +32,10 @@ it("counts all hidden objects of an add-on, if one of them is not applied", () =
     manifest: { digest, origin: { file } },
   });
   const engine = {
+    desired: { objects: new Map() },
     object: () => ({ live: { applied: "old" } }),
     plan: () => ({ steps: [] }),
-    status: () => ({ failures: new Map(), paused: [] }),
+    status: () => ({ blocked: new Map(), failures: new Map(), paused: [] }),
   };
   const copies = [hidden("edited", "a.yaml", "new"), hidden("same", "a.yaml", "old"), hidden("other", "b.yaml", "old")];
 

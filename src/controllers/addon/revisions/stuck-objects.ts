@@ -1,6 +1,7 @@
-import { type Engine, isLongRunning } from "../../../engine/index.ts";
+import type { Engine } from "../../../engine/index.ts";
 import type { RevisionDraft, RevisionObject, StuckObjects } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
+import { isLongRunning } from "../../../object/index.ts";
 
 /**
  * The desired objects whose latest manifest is not applied yet. An object that has only drifted is left out, because its
@@ -29,14 +30,21 @@ export function stuckObjectsOf(
   const copies = hidden
     .map(({ key, manifest }) => [key, addonOf(manifest)] as const)
     .filter(([, addon]) => blocked.has(addon));
+  const isWorkload = (key: string): boolean => {
+    const ref = set.objects.get(key)?.ref;
+    return ref !== undefined && isLongRunning(ref);
+  };
+  const delayed = [...(set.delayed?.values() ?? [])].filter(({ ref }) => isLongRunning(ref));
   return {
+    delayed: delayed.map(({ manifest }) => addonOf(manifest)),
     failed: status.failures.size,
-    stuck: new Map([...unapplied([...status.failures.keys()]), ...paused, ...copies]),
+    stuck: new Map([
+      ...unapplied([...status.failures.keys(), ...[...status.blocked.keys()].filter(isWorkload)]),
+      ...paused,
+      ...copies,
+    ]),
     paused: paused.map(([key]) => key),
     unfinished: unapplied(plan.steps.map(({ key }) => key)).map(([, addon]) => addon),
-    isWorkload(key) {
-      const ref = set.objects.get(key)?.ref;
-      return ref !== undefined && isLongRunning(ref);
-    },
+    isWorkload,
   };
 }

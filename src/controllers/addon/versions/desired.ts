@@ -23,6 +23,7 @@ export interface RemovalGuards {
   holdOf(name: string): RemovalHold | undefined;
   /** Whether a package has `spec.mode: Unmanaged`, or had it when it was removed from the source. */
   isOrphaned(name: string): boolean;
+  isUninstalled?(name: string): boolean;
   /**
    * The kinds in the stored renders of removed packages. The engine searches these kinds for objects to prune. Its saved
    * state may lack them if the last process was killed.
@@ -152,6 +153,7 @@ function policiesOf(
     return {
       ...always,
       isTakingOver: view?.isTakingOver,
+      isUninstalled: guards.isUninstalled?.(addon),
       isHook: view?.isHook,
       wait: guards.waitOf(addon),
       orphan: isPackage && guards.isOrphaned(addon) ? `package ${addon} is Unmanaged` : undefined,
@@ -229,6 +231,7 @@ function pendingOf(view: PackageView, { version, stage, reason: why }: Decision)
   const { name: addon, input: digest, waitsFor, mayDeclare } = view;
   const { state, message = "it is being rendered" } = view.isDeferred ? DEFERRED : view;
   if (state === "current" || state === "unmanaged" || waitsFor === "orphaning") return [];
+  if (isRefreshing(view)) return [];
   // If the package's new version is not rendered yet, assume that it has new objects: any object may have moved into it.
   const isNew =
     view.rendered === undefined || view.isGrowing === true || (state === "rendering" && version.kind === "source");
@@ -242,6 +245,12 @@ function pendingOf(view: PackageView, { version, stage, reason: why }: Decision)
   }
   const reason = `package ${addon} ${state === "failed" ? "failed" : "is in progress"}: ${message}`;
   return [{ ...pending, isDelayed: waitsFor === "dependency", state: PROGRESS[state], reason }];
+}
+
+/** Whether a package waits to be upgraded to the files that it already runs. That is no part of any change of the source. */
+function isRefreshing({ rendered, input, isDeferred, waitsFor, stage = "" }: PackageView): boolean {
+  const isWaiting = waitsFor === "dependency" || waitsFor === "pause" || stage.startsWith("pre-");
+  return rendered === input && isDeferred !== true && isWaiting;
 }
 
 /** A snapshot of the source, with the version that was chosen for each add-on. */

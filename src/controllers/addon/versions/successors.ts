@@ -1,8 +1,8 @@
 // Recognizes an add-on that was renamed. An add-on of plain files is named after its path, so moving the files, or making
 // them a package, renames it. Pure.
-import { isLongRunning } from "../../../engine/index.ts";
+
 import { addonOf, type ManifestObject } from "../../../manifest/index.ts";
-import { groupVersionKindOf } from "../../../object/index.ts";
+import { groupVersionKindOf, isLongRunning } from "../../../object/index.ts";
 
 /** An add-on that is no longer declared. */
 export interface Former {

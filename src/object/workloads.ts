@@ -1,0 +1,27 @@
+import { groupKindKey } from "./ref.ts";
+import type { GroupKind } from "./types.ts";
+
+/** Kinds that are Pods or have a Pod template. */
+export const POD_KINDS: ReadonlySet<string> = new Set([
+  "Pod",
+  "ReplicationController",
+  "DaemonSet.apps",
+  "Deployment.apps",
+  "ReplicaSet.apps",
+  "StatefulSet.apps",
+  "Job.batch",
+  "CronJob.batch",
+  // No cluster serves these any more, but old manifests still declare them.
+  "DaemonSet.extensions",
+  "Deployment.extensions",
+]);
+
+/** Whether objects of a kind run Pods. */
+export function isWorkload(kind: GroupKind): boolean {
+  return POD_KINDS.has(groupKindKey(kind));
+}
+
+/** Whether objects of a kind are workloads that keep running. A Job does not. */
+export function isLongRunning(kind: GroupKind): boolean {
+  return isWorkload(kind) && kind.kind !== "Job";
+}
