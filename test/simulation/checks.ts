@@ -7,7 +7,6 @@ import { describeEffect, type Effect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
 import {
   type Addon,
-  has,
   hasDeclaredValues,
   isDeclared,
   isPackage,
@@ -16,7 +15,7 @@ import {
   releaseOf,
   stampOf,
 } from "./source.ts";
-import { changesEnsured, requireOneVersion } from "./trait-checks.ts";
+import { changesEnsured, requireOneVersion, skipsInstallation } from "./trait-checks.ts";
 import type { World } from "./world.ts";
 
 type Statuses = readonly (StatusReport | undefined)[];
@@ -294,13 +293,10 @@ export function checkEffects(simulation: Simulation): void {
           `${addon.after} has an error`,
           (effect) => effect.key === `Job/${id}-migrate` && effect.what === "succeeded",
         );
-      if (!has(addon, "pre-hooks") || beliefs.isPinned(id) || beliefs.deletedByRollback.has(id)) continue;
-      const { all } = world.cluster.effects;
-      forbid("Truth/install-hook", "it was installed without its install hook", (effect) => {
-        if (effect.key !== `Deployment/${id}` || effect.what !== "created") return false;
-        const since = all.findLastIndex(({ key, what }) => key === effect.key && what === "deleted");
-        return !all.slice(since + 1).some(({ key, what }) => key === `Job/${id}-install` && what === "succeeded");
-      });
+      if (beliefs.isPinned(id) || beliefs.deletedByRollback.has(id)) continue;
+      forbid("Truth/install-hook", "it was installed without its install hook or its Job", (effect) =>
+        skipsInstallation(world, addon, effect),
+      );
     }
   }
 }

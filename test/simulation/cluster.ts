@@ -34,12 +34,14 @@ export class Cluster {
   readonly effects: Effects;
   readonly kubelet: Kubelet;
   readonly #client: KubeClient;
+  readonly #machine: Machine;
   readonly #watchedCrds: Set<string> = new Set();
   readonly #stop = new AbortController();
 
   private constructor(machine: Machine, plane: Plane, client: KubeClient, log: (line: string) => void) {
     this.plane = plane;
     this.#client = client;
+    this.#machine = machine;
     this.effects = new Effects(() => machine.now(), log);
     this.kubelet = new Kubelet(machine, async (object, status) => {
       const { name, namespace, uid } = object.metadata;
@@ -62,9 +64,9 @@ export class Cluster {
     await cluster.create("/api/v1/nodes", { apiVersion: "v1", kind: "Node", metadata: { name: "worker" } });
     await cluster.patch("/api/v1/nodes/worker/status", { status });
     for (const [kind, [apiVersion, plural]] of Object.entries(RESOURCES))
-      cluster.#watch(defineResource(apiVersion, kind, plural, { namespaced: true }));
+      void cluster.#watch(defineResource(apiVersion, kind, plural, { namespaced: true }));
     for (const [kind, [apiVersion, plural]] of Object.entries(CLUSTER_SCOPED))
-      cluster.#watch(defineResource(apiVersion, kind, plural, { namespaced: false }));
+      void cluster.#watch(defineResource(apiVersion, kind, plural, { namespaced: false }));
     return cluster;
   }
 
@@ -112,15 +114,23 @@ export class Cluster {
     return text && JSON.parse(text);
   }
 
-  /** Starts to watch a CRD's custom resources, once it is established. */
-  #watchResourcesOf({ metadata, spec, status }: Live): void {
+  /**
+   * Watches a CRD's custom resources for as long as it is established. A real API server refuses the watch until its cache is
+   * ready, and ends it when the CRD changes.
+   */
+  async #watchResourcesOf({ metadata, spec, status }: Live, isDeleted: boolean): Promise<void> {
+    if (isDeleted) return void this.#watchedCrds.delete(metadata.uid);
     const isServed = status?.conditions?.some((each: Live) => each.type === "Established" && each.status === "True");
     if (!isServed || this.#watchedCrds.has(metadata.uid)) return;
     this.#watchedCrds.add(metadata.uid);
-    this.#watch(defineResource(`${spec.group}/v1`, spec.names.kind, spec.names.plural, { namespaced: true }));
+    const resource = defineResource(`${spec.group}/v1`, spec.names.kind, spec.names.plural, { namespaced: true });
+    while (this.#watchedCrds.has(metadata.uid) && !this.#stop.signal.aborted) {
+      await this.#watch(resource).catch((error) => error.httpStatus === 429 || unlessMissing(error));
+      await this.#machine.sleep(50);
+    }
   }
 
-  #watch(resource: ApiResource): void {
+  async #watch(resource: ApiResource): Promise<void> {
     const { signal } = this.#stop;
     const watching = this.#client.watch(resource, {
       // Watch workloads in all namespaces. Watch `v1` kinds, such as ConfigMaps, only in the add-ons' namespace.
@@ -133,11 +143,11 @@ export class Cluster {
         if (event.type === "BOOKMARK") return;
         const object = event.object as unknown as Live;
         if (object.metadata.namespace !== MISTYPED_NAMESPACE) this.effects.observe(object, event.type === "DELETED");
-        if (object.spec?.names?.kind === "Widget") this.#watchResourcesOf(object);
+        if (object.spec?.names?.kind === "Widget") void this.#watchResourcesOf(object, event.type === "DELETED");
         this.kubelet.observe(object, event.type === "DELETED");
       },
     });
-    void watching.catch((error: unknown) => {
+    await watching.catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
   }

@@ -3,7 +3,7 @@ import { isPlain } from "./backups.ts";
 import { describeEffect } from "./effects.ts";
 import { MISTYPED_NAMESPACE, TASK, taskFiles } from "./files.ts";
 import { fitsFlaw, type Step } from "./history.ts";
-import { isIdle, upgrade } from "./round-trips.ts";
+import { isIdle, requireFailingApply, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, type AddonSource, changed, type Flaw, has, isPackage, type Layout } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
@@ -157,6 +157,7 @@ async function mistype(simulation: Simulation, addon: Addon, how: string): Promi
     await machine.sleep(4_000);
     const { code } = await disturbed.keelson(["wait", disturbed.nameOf(addon), "--timeout=4s"]);
     simulation.require(code !== 0, "Truth/wait", `keelson wait ${addon.id} exits with 0, but its ${how} has a typo`);
+    await requireFailingApply(simulation, `the ${how} of ${addon.id} has a typo`);
   });
 }
 

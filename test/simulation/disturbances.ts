@@ -202,7 +202,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
 /** Delivers a change while no daemon runs. The first to see it is a new daemon (`restart`), or else `keelson apply`. */
 async function deliverWithoutDaemon(simulation: Simulation, how: string, n: number): Promise<void> {
   const { disturbed: world, machine, addons } = simulation;
-  const [up, { beliefs, source }] = [world.nodes.filter(({ isDown }) => !isDown), simulation];
+  const { beliefs, source } = simulation;
   // If no daemon sees a change and it is not applied, it holds the objects of an unreadable file: see prune.md.
   const mayHold =
     hasUnreadableFile(simulation) && addons.some(({ id }) => beliefs.isHeld(id) || source.addons[id]!.release.flaw);
@@ -210,13 +210,19 @@ async function deliverWithoutDaemon(simulation: Simulation, how: string, n: numb
   const returns = ({ id }: Addon) => simulation.sources.at(-2)?.addons[id]?.isRemoved && !source.addons[id]!.isRemoved;
   const mayLackTarget = beliefs.hasLostUnapplied && addons.some((each) => has(each, "auto-rollback") && returns(each));
   if (mayHold || mayLackTarget || needsRunningLeader(simulation)) return simulation.publish(world);
-  await Promise.all(up.map((node) => world.stop(node)));
-  await simulation.publish(world);
-  if (how === "restart") {
-    for (const node of up) world.start(node);
-    // A new daemon takes reverted files for outdated ones, until it has checked that no node has the newer files.
-    return machine.sleep(isRevert(simulation) ? LAG_ENDS_MS : 0);
-  }
+  const mayLag = await world.withoutDaemons(async () => {
+    await simulation.publish(world);
+    return how === "restart" || (await applyOnLeader(simulation, how, n)).includes("upgrade this node");
+  });
+  // A new process takes reverted files for outdated ones, because the ConfigMap `keelson-nodes` still lists the newer files for
+  // the stopped daemons. Wait until the leader has checked twice that no node has those. A command before that would precede the
+  // revert in this run only.
+  if (mayLag && isRevert(simulation)) await machine.sleep(LAG_ENDS_MS);
+}
+
+/** Runs `keelson apply` in the disturbed run, and checks its output. Returns its standard error. */
+async function applyOnLeader(simulation: Simulation, how: string, n: number): Promise<string> {
+  const { disturbed: world, machine } = simulation;
   const saved = how === "saved-plan" ? await savePlan(world, machine) : undefined;
   const flags = saved === undefined ? [] : [`--plan=${saved.path}`];
   const waits = n % 3 === 0 ? [] : ["--wait", "--timeout=30s"];
@@ -225,11 +231,7 @@ async function deliverWithoutDaemon(simulation: Simulation, how: string, n: numb
   if (waits.length === 0) await machine.sleep(7_000);
   else if (code === 0) requireApplied(simulation, world, saved?.plan);
   requireRolledBack(simulation, world, out);
-  for (const node of up) world.start(node);
-  // `keelson apply` may reject the reverted files as outdated, because the ConfigMap `keelson-nodes` still lists the newer
-  // files for the stopped daemons. If so, wait for the restarted leader to apply the revert instead. The leader first
-  // checks twice that no node has the newer files.
-  if (isRevert(simulation) && err.includes("upgrade this node")) await machine.sleep(LAG_ENDS_MS);
+  return err;
 }
 
 export const DISTURBANCES: Readonly<Record<string, StepKind>> = {

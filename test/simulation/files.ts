@@ -88,7 +88,17 @@ function operatorOf(addon: Addon, marks: readonly string[], version: number): re
   ];
 }
 
-function manifestsOf(addon: Addon, source: Source): string {
+/** The start of the manifest of the add-on's Deployment. */
+function deploymentHead(addon: Addon, annotations: readonly string[], obstacle: Layout["obstacle"]): string {
+  const apiVersion = { version: "apps/v1beta2", group: "extensions/v1beta1" }[String(obstacle)] ?? "apps/v1";
+  const after = obstacle === "dependency" ? [AFTER_CONSUMER] : [];
+  return head(addon, `${apiVersion} Deployment`, obstacle === "name" ? `${addon.id}_new` : addon.id, [
+    ...annotations,
+    ...after,
+  ]);
+}
+
+function manifestsOf(addon: Addon, source: Source, obstacle: Layout["obstacle"]): string {
   const { id } = addon;
   const { version, flaw, extra, isReconciled } = source.addons[id]!.release;
   const marks = marksOf(addon, source);
@@ -97,8 +107,8 @@ function manifestsOf(addon: Addon, source: Source): string {
   const mode = isReconciled ? "Reconcile" : "EnsureExists";
   const owned = ownedBy(source, id);
   return [
-    `${head(addon, "v1 ConfigMap", `${id}-config`, marks)}data: {token: ${token}}\n`,
-    head(addon, "apps/v1 Deployment", id, [...marks, ...policy]) +
+    `${head(addon, "v1 ConfigMap", `${id}-config`, [...marks, ...(obstacle === "config" ? [AFTER_CONSUMER] : [])])}data: {token: ${token}}\n`,
+    deploymentHead(addon, [...marks, ...policy], obstacle) +
       deploymentSpec(id, flaw === "image" ? "missing" : version, flaw === "invalid" ? -1 : 0),
     has(addon, "worker") &&
       head(addon, "apps/v1 Deployment", `${id}-worker`, marks) + deploymentSpec(`${id}-worker`, version),
@@ -121,7 +131,7 @@ function manifestsOf(addon: Addon, source: Source): string {
 }
 
 /** The files of an add-on's chart, by their path in it. */
-export function chartOf(addon: Addon, source: Source): Record<string, string> {
+export function chartOf(addon: Addon, source: Source, obstacle?: Layout["obstacle"]): Record<string, string> {
   const { id } = addon;
   const { version, flaw } = source.addons[id]!.release;
   const marks = marksOf(addon, source);
@@ -137,7 +147,7 @@ export function chartOf(addon: Addon, source: Source): Record<string, string> {
   const files = {
     "Chart.yaml": `apiVersion: v2\nname: ${id}\nversion: ${version}.0.0\n`,
     "values.yaml": `note: default\ntoken: default\nrenderSeconds: ${flaw === "slow-render" ? 45 : 0}\n`,
-    "templates/objects.yaml": manifestsOf(addon, source),
+    "templates/objects.yaml": manifestsOf(addon, source, obstacle),
     "templates/check.yaml": flaw === "render" && '{{ fail "this release does not render" }}\n',
     "templates/generated.yaml": has(addon, "generated") && secret("generated", random),
     "templates/kept.yaml":
@@ -200,7 +210,7 @@ function declaredValues(
 function chartPackage(addon: Addon, source: Source, layout: Layout, encrypt: (text: string) => string) {
   const { id } = addon;
   const folder = `addons/${layout.folder}`;
-  const chart = chartOf(addon, source);
+  const chart = chartOf(addon, source, layout.obstacle);
   if (layout.hasOtherHook) chart["templates/more.yaml"] = chart["templates/migrate.yaml"]!.replace("-migrate", "-more");
   const files = Object.fromEntries(Object.entries(chart).map(([path, text]) => [`${folder}/chart/${path}`, text]));
   if (layout.strayFile !== undefined) files[`${folder}/chart/${layout.strayFile}`] = `# ${layout.comment}\n`;
@@ -277,7 +287,7 @@ export function deliveryOf(addon: Addon, source: Source, layout: Layout, encrypt
   if (hasSecondOverride)
     files[`overrides/${id}-second.yaml`] = override.replace(/replicas: \d+/, "revisionHistoryLimit: 3");
   if (layout.mistake === "override") files[`overrides/${id}.yaml`] = `${override}typo: [\n`;
-  const documents = manifestsOf(addon, source).split("---\n");
+  const documents = manifestsOf(addon, source, layout.obstacle).split("---\n");
   if (layout.mistake === "label") documents[0] = documents[0]!.replace("Reconcile", "reconcile");
   const lent = lentBy(addon, layout, documents);
   Object.assign(files, hostOf(lent, layout));
@@ -317,12 +327,13 @@ export function taskFiles(run: number, asPackage: boolean): Delivery["files"] {
 
 /** The name of an add-on whose Deployment uses another add-on's ConfigMap. */
 export const CONSUMER = "consumer";
+const AFTER_CONSUMER = `keelson.dev/after: ${CONSUMER}`;
 
-export function consumerFiles(configMap: string): Delivery["files"] {
+export function consumerFiles(configMap: string, tag = "1"): Delivery["files"] {
   const text = `${head({ id: CONSUMER, kind: "file", traits: [] }, "apps/v1 Deployment", CONSUMER, [`${ADDON}: ${CONSUMER}`])}spec:
   selector: {matchLabels: {app: ${CONSUMER}}}
   template:
     metadata: {labels: {app: ${CONSUMER}}}
-    spec: {${podSpec(`${CONSUMER}:1`)}, volumes: [{name: config, configMap: {name: ${configMap}}}]}\n`;
+    spec: {${podSpec(`${CONSUMER}:${tag}`)}, volumes: [{name: config, configMap: {name: ${configMap}}}]}\n`;
   return { [`addons/${CONSUMER}.yaml`]: text };
 }

@@ -102,6 +102,8 @@ export async function checkPlan(
   const linesOf = (isOf: (addon: string) => boolean): readonly string[] =>
     [
       ...steps
+        // The action `ensure` creates an object, or changes the mode label of one that exists.
+        .map((step) => (step.action === "ensure" ? { ...step, action: "uid" in step ? "apply" : "create" } : step))
         .filter(({ action, addon = "" }) => action in ACTIONS && isOf(addon))
         .map(
           ({ action, object }) =>

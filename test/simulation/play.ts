@@ -8,12 +8,14 @@ import { FORMER_NAME_STEPS } from "./former-names.ts";
 import { LATE_CHART_STEPS } from "./late-charts.ts";
 import { LATE_OBJECT_STEPS } from "./late-objects.ts";
 import { MERGE_STEPS } from "./merges.ts";
+import { PROTECTION_STEPS } from "./protections.ts";
 import { RACE_STEPS } from "./races.ts";
 import { REPLACEMENTS } from "./replacements.ts";
 import { ROLLBACK_TRIPS } from "./rollback-trips.ts";
 import { ROUND_TRIPS } from "./round-trips.ts";
 import { Simulation, type SimulationOptions, type StepKind, Violation } from "./simulation.ts";
 import { SOURCE_STEPS } from "./source-steps.ts";
+import { STALLED_STEPS } from "./stalled-upgrades.ts";
 import { UPGRADE_STEPS } from "./upgrades.ts";
 
 export const STEPS: Readonly<Record<string, StepKind>> = {
@@ -31,6 +33,8 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...LATE_CHART_STEPS,
   ...LATE_OBJECT_STEPS,
   ...MERGE_STEPS,
+  ...STALLED_STEPS,
+  ...PROTECTION_STEPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */

@@ -186,13 +186,13 @@ const undoOffline: StepKind["play"] = async (simulation, addon, { how, n = 0 }) 
   await simulation.command(["rollback", "ADDON", "--yes"], addon);
   beliefs.commanded("rollback", addon.id);
   await simulation.settle();
-  await Promise.all(world.nodes.map((node) => world.stop(node)));
-  await change(simulation, source, addon);
-  await simulation.settle(4_000);
-  for (const each of [calm, world]) await each.keelson(["resume", each.nameOf(addon)]);
-  beliefs.commanded("resume", addon.id);
-  if (how === "apply") await world.keelson(["apply", "--yes"], world.leader);
-  for (const node of world.nodes) world.start(node);
+  await world.withoutDaemons(async () => {
+    await change(simulation, source, addon);
+    await simulation.settle(4_000);
+    for (const each of [calm, world]) await each.keelson(["resume", each.nameOf(addon)]);
+    beliefs.commanded("resume", addon.id);
+    if (how === "apply") await world.keelson(["apply", "--yes"], world.leader);
+  });
   await simulation.machine.sleep(LAG_ENDS_MS);
 };
 

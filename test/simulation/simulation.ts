@@ -185,12 +185,11 @@ export class Simulation {
   async order(world: World, args: readonly string[]): Promise<Ran> {
     if (world === this.calm || this.offline === undefined || !["rollback", "resume"].includes(args[0]!))
       return world.keelson(args);
-    const up = world.nodes.filter(({ daemon }) => daemon !== undefined);
-    await Promise.all(up.map((node) => world.stop(node)));
-    const ran = await world.keelson(args);
-    if (this.offline === "apply") await world.keelson(["apply", "--yes", "--timeout=30s"], world.leader);
-    for (const node of up) world.start(node);
-    return ran;
+    return world.withoutDaemons(async () => {
+      const ran = await world.keelson(args);
+      if (this.offline === "apply") await world.keelson(["apply", "--yes", "--timeout=30s"], world.leader);
+      return ran;
+    });
   }
 
   /** Waits until nothing has happened to the add-ons under test for a while. */

@@ -134,7 +134,12 @@ export interface Layout {
    * - `label`: the mode label of a plain ConfigMap is mistyped.
    */
   readonly mistake?: "name" | "namespace" | "mode" | "override" | "moved-values" | "label" | undefined;
-  /** If true, the chart has one more pre-upgrade hook. Unlike the other layout fields, this changes the chart's content. */
+  /**
+   * What keeps the Deployment from being applied: it waits for a `dependency`, its API `version` or `group` is not served, or its
+   * `name` is invalid. With `config`, the ConfigMap waits for the dependency instead. This changes the add-on's content.
+   */
+  readonly obstacle?: "config" | "dependency" | "version" | "group" | "name" | undefined;
+  /** If true, the chart has one more pre-upgrade hook. This changes the chart's content. */
   readonly hasOtherHook?: boolean;
   /** If set, the add-on's extra ConfigMap and any StorageClass are in another package, of this kind. Not for charts. */
   readonly lendsExtra?: "manifests" | "kustomize" | undefined;

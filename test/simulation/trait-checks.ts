@@ -1,4 +1,4 @@
-// Checks of the objects that the traits `ensured`, `operator` and `worker` add.
+// Checks of the objects that traits add.
 import type { Effect } from "./effects.ts";
 import { STAMP } from "./files.ts";
 import type { Simulation } from "./simulation.ts";
@@ -25,4 +25,13 @@ export function changesEnsured({ source }: Simulation, { cluster }: World, effec
   const own = cluster.effects.all.filter(({ key }) => key === effect.key);
   const wasEnsured = own[own.indexOf(effect) - 1]?.content.startsWith("EnsureExists") === true;
   return wasEnsured && (effect.what === "deleted" || !source.addons[effect.addon]!.release.isReconciled);
+}
+
+/** Whether this creates the add-on's Deployment, although its install hook or its Job has not run since the last uninstall. */
+export function skipsInstallation({ cluster }: World, addon: Addon, effect: Effect): boolean {
+  if (effect.key !== `Deployment/${addon.id}` || effect.what !== "created") return false;
+  const { all } = cluster.effects;
+  const since = all.slice(all.findLastIndex(({ key, what }) => key === effect.key && what === "deleted") + 1);
+  const jobs = [has(addon, "pre-hooks") ? "install" : [], has(addon, "job") ? "job" : []].flat();
+  return jobs.some((name) => !since.some(({ key, what }) => key === `Job/${addon.id}-${name}` && what === "succeeded"));
 }

@@ -202,6 +202,15 @@ export class World {
     await daemon?.ended;
   }
 
+  /** Stops the daemons that run, and starts them again after `work`. */
+  async withoutDaemons<T>(work: () => Promise<T>): Promise<T> {
+    const up = this.nodes.filter(({ daemon }) => daemon !== undefined);
+    await Promise.all(up.map((node) => this.stop(node)));
+    const result = await work();
+    for (const node of up) this.start(node);
+    return result;
+  }
+
   /** Simulates SIGKILL: cuts the daemon off from the cluster at once, then stops it in the background. */
   kill(node: Node): void {
     this.#options.log(`${node.name} is killed`);

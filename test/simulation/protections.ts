@@ -1,0 +1,168 @@
+// Simulation steps in which a user keeps Keelson from updating or deleting objects.
+import { pathOf } from "./cluster.ts";
+import { NEIGHBOUR } from "./effects.ts";
+import { deliveryOf, tinyAddon } from "./files.ts";
+import { isIdle, upgrade } from "./round-trips.ts";
+import type { Simulation, StepKind } from "./simulation.ts";
+import { type Addon, changed, FIRST, has, type Layout } from "./source.ts";
+
+const GUARDED = `${NEIGHBOUR}-guarded`;
+
+const withPruneDisabled = (text: string): string =>
+  text.replace("annotations:", "annotations:\n    keelson.dev/prune: disabled");
+
+/** A ConfigMap in an extra add-on of the disturbed run. `requireKept` checks whether it still exists, and removes both. */
+function guardedObject(simulation: Simulation) {
+  const { disturbed: world, machine } = simulation;
+  const name = `guarded-${Math.floor(machine.now())}`;
+  const declare = (...more: readonly string[]): Promise<void> => {
+    world.neighbours.set(GUARDED, { [`addons/${GUARDED}.yaml`]: [tinyAddon(GUARDED, name), ...more].join("---\n") });
+    return simulation.publishToBoth();
+  };
+  const requireKept = async (isProtected = true): Promise<void> => {
+    const isKept = (await world.cluster.get(pathOf("ConfigMap", name))) !== undefined;
+    simulation.require(
+      isKept === isProtected,
+      "Truth/protection",
+      `a removed object was wrongly ${isKept ? "kept" : "deleted"}`,
+    );
+    await world.cluster.delete(pathOf("ConfigMap", name));
+    world.neighbours.delete(GUARDED);
+    await simulation.publishToBoth();
+  };
+  return { text: tinyAddon(name, "1"), declare, requireKept };
+}
+
+/**
+ * Protects an object of an extra add-on in one change, and removes it in the next. A pause or a dependency keeps the
+ * protection from reaching the cluster, but the object must not be deleted.
+ * `n` chooses who sees the removal: the daemon, a new one or `keelson apply`.
+ */
+const protectWhilePaused: StepKind["play"] = async (simulation, _, { how, n = 0 }) => {
+  const { disturbed: world, machine } = simulation;
+  if (!isIdle(simulation) || world.nodes.some(({ isDown }) => isDown)) return;
+  const { text, declare, requireKept } = guardedObject(simulation);
+  await declare(text);
+  if (how !== "waiting") await world.keelson(["pause", GUARDED]);
+  await machine.sleep(1_000);
+  await declare(
+    how === "mode"
+      ? text.replace("Reconcile", "EnsureExists")
+      : withPruneDisabled(
+          how === "waiting" ? text.replace("annotations:", "annotations:\n    keelson.dev/after: nothing") : text,
+        ),
+  );
+  const remove = async (): Promise<void> => {
+    await declare();
+    await world.keelson(["unpause", GUARDED]);
+    if (n % 3 === 2) await world.keelson(["apply", "--yes"], world.leader);
+  };
+  await (n % 3 === 0 ? remove() : world.withoutDaemons(remove));
+  await simulation.settle();
+  await requireKept();
+};
+
+/**
+ * Protects an object of an extra add-on, and removes it. A rollback to before the protection declares it again for a while. The
+ * resume must not delete it. If the protection is `reverted` instead, a later removal must delete it.
+ */
+const rollBackProtection: StepKind["play"] = async (simulation, _, { how }) => {
+  if (!isIdle(simulation)) return;
+  const { disturbed: world } = simulation;
+  const { text, declare, requireKept } = guardedObject(simulation);
+  await declare(text);
+  const revision = String((await world.status())?.revision);
+  await declare(withPruneDisabled(text));
+  const isReverted = how === "reverted";
+  if (!isReverted) await declare();
+  for (const args of [
+    ["rollback", GUARDED, revision, "--yes"],
+    ["resume", GUARDED],
+  ]) {
+    const { code, err } = await simulation.order(world, args);
+    simulation.require(code === 0, "Truth/protection", `keelson ${args.join(" ")}: ${err}`);
+    await simulation.settle();
+    if (isReverted) await declare(text);
+  }
+  await declare();
+  await requireKept(!isReverted);
+};
+
+/**
+ * Upgrades a chart. In the disturbed run it is EnsureExists meanwhile, so the upgrade reaches its objects only when it becomes
+ * Reconcile again. The same hooks must run.
+ */
+const upgradeWhileEnsured: StepKind["play"] = async (simulation, addon, { how, n = 0 }) => {
+  if (!isIdle(simulation)) return;
+  const { disturbed: world } = simulation;
+  const setMode = (mistake: "mode" | undefined): Promise<void> => {
+    world.layouts.set(addon.id, { ...world.layoutOf(addon), mistake });
+    return simulation.publishToBoth();
+  };
+  await setMode("mode");
+  // `apply --wait` would rightly exit with 0 while the earlier version runs: see laws.md.
+  simulation.delivery = undefined;
+  await upgrade(simulation, addon, how!);
+  const restarts = n % 2 === 1 && !world.nodes.some(({ isDown }) => isDown);
+  if (restarts) await world.withoutDaemons(() => simulation.settle(1_000));
+  await simulation.settle();
+  await setMode(undefined);
+};
+
+/**
+ * Installs an extra chart as EnsureExists, and takes it through the versions in `how`: `E2` is version 2 as EnsureExists, and
+ * `R2` as Reconcile. Its migration must run, and its password change, exactly if a Reconcile version replaces another version.
+ */
+const switchModes: StepKind["play"] = async (simulation, _, { how = "" }) => {
+  if (!isIdle(simulation)) return;
+  const { disturbed: world, machine } = simulation;
+  const id = `${NEIGHBOUR}-${Math.floor(machine.now())}`;
+  const addon: Addon = { id, kind: "chart", traits: ["generated", "pre-hooks"] };
+  const install = async ([mode, version]: string): Promise<readonly unknown[]> => {
+    const source = changed(simulation.source, id, { release: { ...FIRST.release, version: Number(version) } });
+    const layout: Layout = { ...world.layoutOf(addon), mistake: mode === "E" ? "mode" : undefined };
+    world.neighbours.set(id, deliveryOf(addon, source, layout, String).files);
+    await simulation.publishToBoth();
+    const paths = [pathOf("Secret", `${id}-generated`), pathOf("Job", `${id}-migrate`)];
+    const [secret, job] = await Promise.all(paths.map((path) => world.cluster.get(path)));
+    return [secret?.data.password, job?.metadata.uid];
+  };
+  let [running, before] = ["R1", await install("E1")];
+  for (const next of how.split("-")) {
+    const [after, isUpgrade] = [await install(next), next.startsWith("R") && next !== running];
+    const isRight = after.every((each, at) => (each !== before[at]) === isUpgrade);
+    simulation.require(
+      isRight,
+      "Undo/mode",
+      `from ${running} to ${next}, password and hook went from ${before} to ${after}`,
+    );
+    [running, before] = [isUpgrade ? next : running, after];
+  }
+  world.neighbours.delete(id);
+  await simulation.publishToBoth();
+};
+
+/** Every sequence of four versions that ends with Reconcile. */
+const MODE_SEQUENCES: readonly string[] = [1, 2, 3].reduce(
+  (tails) => ["E1", "E2", "E3", "R1", "R2"].flatMap((head) => tails.map((tail) => `${head}-${tail}`)),
+  ["R1", "R2"],
+);
+
+export const PROTECTION_STEPS: Readonly<Record<string, StepKind>> = {
+  "protect-while-paused": {
+    weight: 1,
+    hasNumber: true,
+    variants: ["mode", "annotation", "waiting"],
+    play: protectWhilePaused,
+  },
+  "roll-back-protection": { weight: 1, variants: ["removed", "reverted"], play: rollBackProtection },
+  "switch-modes": { weight: 1, variants: MODE_SEQUENCES, play: switchModes },
+  "upgrade-while-ensured": {
+    weight: 1,
+    hasNumber: true,
+    variants: ["version", "values"],
+    // An EnsureExists chart keeps the objects that an upgrade drops, and does not replace its Job.
+    fits: (addon) => addon.kind === "chart" && !has(addon, "versioned") && !has(addon, "job"),
+    play: upgradeWhileEnsured,
+  },
+};

@@ -1,0 +1,87 @@
+// Simulation steps in which an upgrade or an uninstall reaches only some of an add-on's objects.
+import { pathOf } from "./cluster.ts";
+import { CONSUMER, consumerFiles } from "./files.ts";
+import { isIdle, passwordOf, upgrade } from "./round-trips.ts";
+import type { Simulation, StepKind } from "./simulation.ts";
+import { changed, has, type Layout } from "./source.ts";
+import { change, edited } from "./source-steps.ts";
+
+/** Sets the add-on that objects with `keelson.dev/after` wait for. */
+function setDependency(simulation: Simulation, state: "unready" | "ready" | "gone"): Promise<void> {
+  simulation.touch(CONSUMER);
+  const files = state === "gone" ? {} : consumerFiles("base", state === "ready" ? "1" : "missing");
+  for (const world of simulation.worlds) world.neighbours.set(CONSUMER, files);
+  return simulation.publishToBoth();
+}
+
+/**
+ * Makes an upgrade that meets an obstacle, and reverts it. The add-on must end up as it was, and run no hook for
+ * that. If `n` is odd, it is rolled back first; with 3 or 5, only after the wait for a dependency has ended.
+ */
+const undoStalledUpgrade: StepKind["play"] = async (simulation, addon, { how, n = 0 }) => {
+  if (!isIdle(simulation)) return;
+  const [{ source, calm, worlds, beliefs }, { id }] = [simulation, addon];
+  const setObstacle = (obstacle: Layout["obstacle"]): void => {
+    for (const world of worlds) world.layouts.set(id, { ...world.layoutOf(addon), obstacle });
+  };
+  const stateOf = (): string => `${simulation.running(addon)} ${passwordOf(calm, addon)}`;
+  // If only the ConfigMap waits, the upgrade runs, so a revert alone would be another upgrade.
+  const [waits, isRolledBack] = [how === "dependency" || how === "config", n % 2 === 1 || how === "config"];
+  const before = stateOf();
+  const requireUndone = (check: string): void =>
+    simulation.require(stateOf() === before, check, `${id} had ${before}, and has ${stateOf()}`);
+  if (waits) await setDependency(simulation, "unready");
+  setObstacle(how as Layout["obstacle"]);
+  await upgrade(simulation, addon, "version");
+  if (waits && [3, 5].includes(n)) await setDependency(simulation, "ready");
+  const mark = calm.cluster.effects.all.length;
+  if (isRolledBack) {
+    await simulation.command(["rollback", "ADDON", "--yes"], addon);
+    await simulation.settle();
+    requireUndone("Truth/rollback-target");
+  }
+  setObstacle(undefined);
+  await change(simulation, source, addon);
+  await simulation.settle();
+  if (isRolledBack) await simulation.command(["resume", "ADDON"], addon);
+  beliefs.lineage.delete(id);
+  await simulation.settle();
+  requireUndone("Undo/partial-upgrade");
+  const isMigrated = calm.cluster.effects.all.slice(mark).some(({ key }) => key === `Job/${id}-migrate`);
+  simulation.require(!isMigrated, "Undo/partial-upgrade", `the revert of ${id} ran its migration`);
+  if (waits) await setDependency(simulation, "gone");
+};
+
+/**
+ * Uninstalls a chart while a finalizer keeps its ConfigMap, and restores it before the ConfigMap is gone. The checks after each
+ * step require that to be an installation.
+ */
+const returnWhileTerminating: StepKind["play"] = async (simulation, addon, { how }) => {
+  const [{ source, addons }, { id }] = [simulation, addon];
+  if (!isIdle(simulation) || addons.some(({ after }) => after === id)) return;
+  const setFinalizers = (finalizers: readonly string[] | null) =>
+    simulation.both(({ cluster }) => cluster.patch(pathOf("ConfigMap", `${id}-config`), { metadata: { finalizers } }));
+  await setFinalizers(["example.test/cleanup"]);
+  await change(simulation, changed(source, id, { isRemoved: true }), addon);
+  await simulation.settle();
+  const next = how === "same" ? source : changed(source, id, { release: edited(simulation, addon, how!) });
+  await change(simulation, next, addon);
+  await simulation.settle();
+  await setFinalizers(null);
+};
+
+export const STALLED_STEPS: Readonly<Record<string, StepKind>> = {
+  "undo-stalled-upgrade": {
+    weight: 2,
+    hasNumber: true,
+    variants: ["dependency", "config", "version", "group", "name"],
+    fits: (addon) => !has(addon, "auto-rollback") && !has(addon, "worker"),
+    play: undoStalledUpgrade,
+  },
+  "return-while-terminating": {
+    weight: 1,
+    variants: ["same", "version"],
+    fits: (addon) => addon.kind === "chart" && !has(addon, "delete-hook"),
+    play: returnWhileTerminating,
+  },
+};
