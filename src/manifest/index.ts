@@ -22,8 +22,10 @@ export type { Finding, Normalised } from "./normalise.ts";
 export {
   addonOf,
   addonOfFile,
+  disablesPrune,
   inPackage,
   inPlaceOf,
+  isProtecting,
   namespaceOf,
   refOfManifest,
   treeOf,

@@ -3,6 +3,7 @@ import {
   detach,
   digestOf,
   groupVersionKindOf,
+  isPruneDisabled,
   MODE_LABEL,
   PACKAGE_LABEL,
   parseJson,
@@ -73,4 +74,15 @@ export function addonOfFile(file: string): string {
 export function refOfManifest(manifest: ManifestObject): ObjectRef {
   const { group, kind } = groupVersionKindOf(manifest);
   return { group, kind, namespace: namespaceOf(manifest) ?? "", name: manifest.name };
+}
+
+/** Whether an annotation protects the object from pruning. Helm's is not in `ManifestObject.annotations`. */
+export function disablesPrune(manifest: ManifestObject): boolean {
+  const mayHaveHelmPolicy = manifest.body.includes("resource-policy");
+  return isPruneDisabled(mayHaveHelmPolicy ? (treeOf(manifest).metadata.annotations ?? {}) : manifest.annotations);
+}
+
+/** Whether applying this manifest protects its object from pruning, by an annotation or by its mode. */
+export function isProtecting(manifest: ManifestObject): boolean {
+  return manifest.labels[MODE_LABEL] === "EnsureExists" || disablesPrune(manifest);
 }

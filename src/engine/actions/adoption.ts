@@ -1,5 +1,6 @@
 // Decides whether an apply marks an object as adopted, which keeps it from being pruned. Pure.
-import { holdsData, isPruneDisabled } from "../../object/index.ts";
+import { disablesPrune } from "../../manifest/index.ts";
+import { holdsData } from "../../object/index.ts";
 import type { DesiredObject } from "../desired.ts";
 import type { SetIdentity } from "../set.ts";
 import type { ApplyStep } from "../step.ts";
@@ -30,7 +31,7 @@ function losesProtection(
   return (
     isRestored === true &&
     live.isPruneDisabled &&
-    !isPruneDisabled(manifest.annotations) &&
+    !disablesPrune(manifest) &&
     (isOnlyRestored === true || holdsData(ref) || ref.kind === "Secret")
   );
 }
