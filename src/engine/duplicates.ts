@@ -16,10 +16,18 @@ const SHOWN = 3;
  * Picks the declaration to use for an object that is declared more than once. `declarations` are in file order. The last
  * Reconcile declaration wins or, if there is none, the first EnsureExists declaration. kube-addon-manager gives the same
  * result, because it applies files in order, so switching to Keelson does not change the object.
+ *
+ * Of identical plain manifests, the last wins in either mode. Otherwise copying a file would split its objects between two
+ * add-ons, and deleting the original afterwards would not count as a rename.
  */
 export function activeDeclaration<T extends Declaration>(declarations: readonly T[]): T | undefined {
   const rivals = withoutYielding(declarations);
-  return rivals.findLast(({ mode }) => mode !== "EnsureExists") ?? rivals[0];
+  const [first] = rivals;
+  const textOf = (each?: ManifestObject): string | undefined =>
+    each?.package === undefined ? (each?.initial ?? each?.body) : undefined;
+  const original = textOf(first?.manifest);
+  const isCopy = ({ manifest }: T): boolean => original !== undefined && textOf(manifest) === original;
+  return rivals.findLast(({ mode }) => mode !== "EnsureExists") ?? rivals.findLast(isCopy) ?? first;
 }
 
 /**
