@@ -74,6 +74,14 @@ async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevisi
   return revision && versionInRevision(revision, name);
 }
 
+/** What keeps the source's version of an add-on from being applied. */
+interface Obstacles {
+  /** No object of the pending version can be applied yet, for example because its render or a pre hook has failed. */
+  readonly isNewerBlocked: boolean;
+  /** The source yields none of the add-on's objects, and their prune is held, as after a typo or a failed conversion. */
+  readonly isUndeclared: boolean;
+}
+
 /**
  * Returns the add-on's upgrades that were not applied, and so are not in any revision.
  *
@@ -84,10 +92,18 @@ export async function unappliedOfAddon(
   ports: HistoryPorts,
   addon: string,
   changedIn: number,
-): Promise<Pick<HistoryReport, "failure" | "pending" | "attempts">> {
+): Promise<Pick<HistoryReport, "failure" | "pending" | "attempts"> & Obstacles> {
   const [{ report }, record] = await Promise.all([findStatusIfReadable(ports), readRecord(ports, addon)]);
-  const { stage, message = "", nextChart, pending } = report?.addons?.find(({ name }) => name === addon) ?? {};
-  const isPending = (pending === true && (report?.revision ?? changedIn) >= changedIn) || record?.next !== undefined;
+  const {
+    stage,
+    message = "",
+    nextChart,
+    pending,
+    objects,
+    held = 0,
+  } = report?.addons?.find(({ name }) => name === addon) ?? {};
+  const isCurrent = (report?.revision ?? changedIn) >= changedIn;
+  const isPending = (pending === true && isCurrent) || record?.next !== undefined;
   const chart = nextChart ?? record?.next?.chart;
   const upgrade = { message, ...(chart && { version: chart.version }) };
   const attempts = (record?.attempts ?? []).map(({ at, chart: tried, failure }) => ({
@@ -100,6 +116,8 @@ export async function unappliedOfAddon(
     ...(stage === "failed" && { failure: upgrade }),
     ...(isPending && { pending: upgrade }),
     ...(attempts.length > 0 && { attempts }),
+    isUndeclared: isCurrent && objects === 0 && held > 0,
+    isNewerBlocked: isPending && (chart !== undefined || ["failed", "paused", "rendering"].includes(stage ?? "")),
   };
 }
 

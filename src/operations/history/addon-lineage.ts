@@ -62,7 +62,11 @@ export async function readLineage(
     changes: changesByAddon(read[at - 1]?.all ?? new Map(), each.all),
   }));
   const names = read.flatMap(({ all }) => [...addonsOf(all)]);
-  const found = findAddon(text, names);
+  // Try former names last. Otherwise `web` would be ambiguous once `web.yaml` has become `web/`.
+  const former = new Set(steps.flatMap(({ changes }) => [...changes.values()].map(({ formerName }) => formerName)));
+  const newest = addonsOf(read.at(-1)?.all ?? new Map());
+  const current = names.filter((name) => name === text || newest.has(name) || !former.has(name));
+  const found = findAddon(text, current) ?? findAddon(text, names);
   const hidden = findAddon(
     text,
     revisions.flatMap(({ incomplete = [] }) => incomplete),

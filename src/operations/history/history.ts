@@ -16,7 +16,13 @@ export function history(settings: Settings, io: OperationIo, addon?: string): Pr
     const ports = historyPorts(settings, client, io);
     const report = await readHistory(ports, addon && listedName((await findStatusIfReadable(ports)).report, addon));
     if (report.addon === undefined) return report;
-    return { ...report, ...(await unappliedOfAddon(ports, report.addon, report.revisions.at(-1)?.revision ?? 0)) };
+    const changedIn = report.revisions.at(-1)?.revision ?? 0;
+    const {
+      isNewerBlocked: _,
+      isUndeclared: __,
+      ...unapplied
+    } = await unappliedOfAddon(ports, report.addon, changedIn);
+    return { ...report, ...unapplied };
   });
 }
 

@@ -1,6 +1,6 @@
 // Reads the inputs of `rollbackTarget`, which chooses the revision for `keelson rollback ADDON`.
 import type { Settings } from "../../config/index.ts";
-import { unrecordedSince } from "../../controllers/addon/index.ts";
+import { portableContentOf, unrecordedSince } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { ifUnreadable, isPackageNamespace } from "../../history/index.ts";
 import { equalJson, type KubeObject, parseJson, withoutMasks } from "../../object/index.ts";
@@ -53,13 +53,15 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   }
   const until = pin?.revision ?? Infinity;
   const newest = all.at(-1)?.revision;
-  const hasNewer =
-    pin === undefined && (await hasNewerVersion(ports, addon, { newest, changedIn: latestIn(lineage, until) }));
+  const newer =
+    pin === undefined
+      ? await readNewerVersion(ports, addon, { newest, changedIn: latestIn(lineage, until) })
+      : { hasNewer: false };
   // Start over if the leader has stored a revision since `all` was read. If that revision records the add-on's newer
-  // version, both `all` and `hasNewer` may have missed the version.
+  // version, both `all` and `newer` may have missed the version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
   const rejectedVersions = [...(rejected?.values() ?? [])];
-  const { stored, target } = await findTarget(ports, lineage, { until, hasNewer, rejected: rejectedVersions });
+  const { stored, target } = await findTarget(ports, lineage, { until, ...newer, rejected: rejectedVersions });
   const latest = latestIn(stored, until);
   if (target !== undefined && maySkipVersion(stored, target, latest, await isUninstalled(ports, stored))) {
     const message = `the previous version of ${addon} may have expired: name a revision from keelson history ${addon}`;
@@ -169,12 +171,12 @@ function afterPrunes(stored: readonly AddonInRevision[], revision: number): numb
  * Whether the add-on's objects that are in both revisions are the same, for the purpose of a rollback. Two kinds of change
  * create a revision but leave nothing to undo:
  * - Encrypting values. This only marks their fields as secret.
- * - Moving an object between packages. This only changes its labels.
+ * - Moving an object into, out of or between packages. This only changes its labels.
  */
 async function isSameVersion(ports: HistoryPorts, before?: AddonInRevision, after?: AddonInRevision): Promise<boolean> {
   if (before === undefined || after === undefined || hasOtherInput(after.name, before.summary, after.summary))
     return false;
-  const contentOf = (body: string): KubeObject => withoutMasks(parseJson(body) as KubeObject);
+  const contentOf = (body: string): KubeObject => portableContentOf(withoutMasks(parseJson(body) as KubeObject), "");
   const [first, second] = await Promise.all(
     [before, after].map(async ({ summary }) => {
       const stored = await storeOf(ports).load(summary.revision, ports.signal).catch(ifUnreadable);
@@ -189,13 +191,15 @@ async function isSameVersion(ports: HistoryPorts, before?: AddonInRevision, afte
  * Whether an add-on has a version that is not in the newest revision. Such a version is waiting to be applied, has failed,
  * or was only just applied.
  */
-async function hasNewerVersion(
+async function readNewerVersion(
   ports: HistoryPorts,
   addon: string,
   { newest, changedIn }: { readonly newest: number | undefined; readonly changedIn: number },
-): Promise<boolean> {
+): Promise<Pick<TargetFacts, "hasNewer" | "isNewerBlocked">> {
   // Check for a pending version first, then for a version that is applied but not yet stored as a revision. An upgrade
   // passes through these states in the same order, so we cannot miss it if it advances between the two checks.
-  if ((await unappliedOfAddon(ports, addon, changedIn)).pending !== undefined) return true;
-  return unrecordedSince(newest, await readUnrecorded(ports)).includes(addon);
+  const { pending, isNewerBlocked, isUndeclared } = await unappliedOfAddon(ports, addon, changedIn);
+  if (isUndeclared) return { hasNewer: true, isNewerBlocked: true };
+  const hasNewer = pending !== undefined || unrecordedSince(newest, await readUnrecorded(ports)).includes(addon);
+  return { hasNewer, isNewerBlocked };
 }

@@ -37,7 +37,8 @@ export async function readUntouched(
   { target, status }: { readonly target: Revision; readonly status: StatusReport | undefined },
 ): Promise<Untouched> {
   const restored = new Set(target.contents.map(({ key }) => key));
-  const { objects = [], waiting = [] } = status?.held ?? {};
+  const { objects = [], waiting = [], more, leftOut, moreWaiting } = status?.held ?? {};
+  const listsAllPrunes = status !== undefined && !more?.length && !leftOut && !moreWaiting;
   const pruned = new Set([...objects, ...waiting].map(({ object }) => refKey(object)));
   const storedAt = Math.floor(Date.parse(target.time) / 1_000) * 1_000;
   const signal = withTimeout(ports.signal, READ_WITHIN_MS);
@@ -47,8 +48,8 @@ export async function readUntouched(
     if (restored.has(object.key)) return undefined;
     if (isPruneDisabled(annotations)) return REASONS.protected;
     // The prune of an object that an edit has removed goes on, however old the object is.
-    const isRemoved = object.isLeaving === true || pruned.has(object.key);
-    return !isRemoved && Date.parse(creationTimestamp) < storedAt ? REASONS.older : undefined;
+    const mayBeRemoved = object.isLeaving === true || pruned.has(object.key) || !listsAllPrunes;
+    return !mayBeRemoved && Date.parse(creationTimestamp) < storedAt ? REASONS.older : undefined;
   };
   const limiter = new Limiter(PARALLEL);
   const reasons = await Promise.all(differing.map((each) => limiter.run(() => reasonOf(each))));

@@ -77,3 +77,17 @@ it.each([
 
   expect(maySkipVersion(stored, 1, 3)).toBe(skips);
 });
+
+it("keelson rollback ADDON undoes an upgrade that waited as a whole, although an object has moved out meanwhile", () => {
+  const [first, partial, last] = historyOf("a b c");
+  const withMoved = ({ members }: AddonInRevision, place = {}) =>
+    new Map([...members, ["ConfigMap/db/moved", { ...membersOf("m").get("ConfigMap/db/a")!, ...place }]]);
+  const summary = { ...partial!.summary, awaited: { db: storedVersionOf("db", withMoved(last!)) } };
+  const stored = [
+    first!,
+    { ...partial!, summary, members: withMoved(partial!), all: withMoved(partial!) },
+    { ...last!, all: withMoved(last!, { file: "web.yaml", package: undefined }) },
+  ];
+
+  expect(rollbackTarget(stored, { latest: 3, hasNewer: false, rejected: [] })).toBe(1);
+});

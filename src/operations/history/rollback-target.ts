@@ -4,7 +4,7 @@ import type { Rejections } from "../../controllers/addon/index.ts";
 import { fillsHistory } from "../../history/index.ts";
 import { outcomeOf } from "./addon-history.ts";
 import type { AddonInRevision } from "./addon-lineage.ts";
-import { hasRun, storedVersionOf, wasRejected } from "./stored-version.ts";
+import { hasRun, storedVersionOf, versionOfEntries, wasRejected } from "./stored-version.ts";
 
 /** The inputs for choosing the target, other than the add-on's history. */
 export interface TargetFacts {
@@ -15,32 +15,37 @@ export interface TargetFacts {
   readonly latest: number;
   /** True if the add-on has a newer version that is not in any revision yet. */
   readonly hasNewer: boolean;
+  /** True if no object of that version can be applied yet, for example because its render or a pre hook has failed. */
+  readonly isNewerBlocked?: boolean;
   /** The versions that were rolled back automatically, under any name. */
   readonly rejected: readonly Rejections[];
 }
 
 /** The revision of the last version that ran before the newest version; undefined if there is none. */
 export function rollbackTarget(stored: readonly AddonInRevision[], facts: TargetFacts): number | undefined {
-  const { latest, hasNewer, rejected } = facts;
+  const { latest, hasNewer, isNewerBlocked, rejected } = facts;
   const versions = [...stored.entries()].filter(
     ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
   );
   const isRejected = (version: AddonInRevision): boolean => rejected.some((each) => wasRejected(version, each));
+  const undone = isNewerBlocked ? undefined : versions.at(-1)?.[1];
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, version]) => {
     // Skip versions that were rolled back automatically, except the version that is running now. A user may have
     // deliberately restored that version with `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
-    const isAllowed = (isRunning || !isRejected(version)) && !isPartOf(version, versions.at(-1)?.[1]);
+    const isAllowed = (isRunning || !isRejected(version)) && !isPartOf(version, undone);
     return canRestore(version.members) && isApplied(stored, at) && !isContinued(stored, at, isRejected) && isAllowed;
   });
   return found?.[1].summary.revision;
 }
 
 /** Whether a revision has only a part of the `newest` version, because the other objects waited for a dependency. */
-function isPartOf({ summary, name }: AddonInRevision, newest: AddonInRevision | undefined): boolean {
+function isPartOf({ summary, name, members, all }: AddonInRevision, newest: AddonInRevision | undefined): boolean {
   const awaited = summary.awaited?.[name];
   if (awaited === undefined || newest === undefined) return false;
-  return awaited === (newest.summary.awaited?.[newest.name] ?? storedVersionOf(newest.name, newest.members));
+  // An object that has since moved in or out makes no new version.
+  const unmoved = [...newest.all].filter(([key]) => (all.has(key) ? members : newest.members).has(key));
+  return awaited === (newest.summary.awaited?.[newest.name] ?? versionOfEntries(unmoved));
 }
 
 /**

@@ -5,7 +5,12 @@ import { isFromCrds } from "../../source/index.ts";
 
 /** The digest that identifies an add-on's version. `members` is a revision's list of objects, with their digests. */
 export function storedVersionOf(addon: string, members: ReadonlyMap<string, IndexEntry>): Digest {
-  const own = [...members].filter(([, entry]) => addonOfEntry(entry) === addon && !entry.isLeaving);
+  return versionOfEntries([...members].filter(([, entry]) => addonOfEntry(entry) === addon));
+}
+
+/** The digest of the version that consists of these objects. */
+export function versionOfEntries(entries: readonly (readonly [key: string, IndexEntry])[]): Digest {
+  const own = entries.filter(([, { isLeaving }]) => !isLeaving);
   return versionDigest(own.map(([key, { mode, digest }]) => ({ kind: parseRefKey(key).kind, mode, digest })));
 }
 
