@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { renderedIn } from "./applied-versions.ts";
+import { loadText } from "../../../manifest/index.ts";
+import { renderedIn, stillRuns } from "./applied-versions.ts";
 
 /** Revisions 1, 2, … in which `db` has one object with each of these digests. */
 function find(digests: string, running: object) {
@@ -23,4 +24,18 @@ it.each([
   ["a rollback that names its input", "aba", { revision: 3, inputs: { db: "input" } }, 3],
 ])("finds the revision that names a chart's files after %s", async (_, digests, running, expected) => {
   expect((await find(digests, running)).revision.revision).toBe(expected);
+});
+
+it.each([
+  ["was never reconciled", {}, true],
+  ["was reconciled in another version", { "keelson.dev/applied": "other" }, false],
+])("judges an edit of an EnsureExists chart that %s, if the render lacks owesUpgrade", async (_, annotations, runs) => {
+  const [earlier, later] = ["a", "b"].map((value) => ({
+    isEnsureExists: true,
+    objects: loadText(`{apiVersion: v1, kind: ConfigMap, metadata: {name: db}, data: {a: ${value}}}`, "a.yaml").objects,
+  }));
+  const client = { discovery: { find: async () => ({}) }, get: async () => ({ metadata: { annotations } }) };
+  const context = { client, overridden: (objects: unknown) => objects };
+
+  expect(await stillRuns(earlier as never, [later as never], context as never)).toBe(runs);
 });

@@ -17,7 +17,6 @@ import {
   type Digest,
   groupVersionKindOf,
   holdsData,
-  isLongRunning,
   isWorkload,
   type KubeObject,
   MODE_LABEL,
@@ -27,6 +26,7 @@ import type { Term } from "../../../runtime/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { withOverrides } from "../candidates/pipeline.ts";
 import { inputKey } from "../versions/digests.ts";
+import { runsPods } from "../versions/successors.ts";
 import { precedesChart } from "./kept-versions.ts";
 import { byIdentity } from "./object-identity.ts";
 import { hasClaimTemplates } from "./passwords.ts";
@@ -259,24 +259,25 @@ export async function stillRuns(
     all.some(runs) && all.every((each) => each.live === undefined || runs(each));
   if (active.namespace !== earlier.namespace || active.isEnsureExists === true) {
     const located = await locateAll(own.filter((each) => !holdsData(groupVersionKindOf(each))));
-    return active.namespace === earlier.namespace ? runsAll(located) : located.some(runs);
+    if (active.namespace !== earlier.namespace) return located.some(runs);
+    // Objects that were only ever EnsureExists have no digest. No later render has updated them.
+    const existing = earlier.isEnsureExists === true ? located.flatMap(({ live }) => live ?? []) : [];
+    return (existing.length > 0 && existing.every((live) => appliedOf(live) === undefined)) || runsAll(located);
   }
   const changed = later.map(({ objects }) =>
     context.overridden(objects).filter((each) => !known.has(each.digest) && isReconciled(each)),
   );
   const telling = async (objects: readonly ManifestObject[]): Promise<readonly Located[]> =>
     (await locateAll([...byIdentity(objects).values()])).filter(({ live }) => !shared.includes(appliedOf(live) ?? ""));
-  const hasLongRunning = (objects: readonly ManifestObject[]): boolean =>
-    objects.map(groupVersionKindOf).some(isLongRunning);
   // If every later render changes a workload, check only the changed workloads. They are enough to show whether any later
   // render was applied.
-  const workloads = changed.every(hasLongRunning)
+  const workloads = changed.every((objects) => objects.some(runsPods))
     ? await telling(changed.flat().filter((each) => isWorkload(groupVersionKindOf(each))))
     : [];
-  if (!hasLongRunning(workloads.map(({ object }) => object))) return runsAll(await telling(changed.at(-1) ?? []));
+  if (!workloads.some(({ object }) => runsPods(object))) return runsAll(await telling(changed.at(-1) ?? []));
   if (workloads.some(({ live }) => live !== undefined)) return runsAll(workloads);
   // None of the changed workloads exists: they have new names, or an apiVersion that is not served.
-  return runsAll(await telling(own.filter((each) => isLongRunning(groupVersionKindOf(each)))));
+  return runsAll(await telling(own.filter(runsPods)));
 }
 
 /**

@@ -13,7 +13,7 @@ import { leftoverVersion, withLiveHookSecrets } from "./leftover-passwords.ts";
 import { hasLostNamespace, isRefreshed, isUpgradeDue, type Situation } from "./next-step.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import { type AliasedPackage, detailsOf, needsMasking, synced } from "./record-sync.ts";
-import { latestOf, withRender } from "./records.ts";
+import { latestOf, uninstalled, withRender } from "./records.ts";
 import { earlierOf, movedBack, returnedRecord, returnedToAdopted } from "./returned-record.ts";
 import { locate, mapInParallel } from "./take-over-managers.ts";
 
@@ -98,6 +98,24 @@ async function reinstalledRecord(
 }
 
 /**
+ * Undoes a reinstallation that has not got past its pre hooks, if the files are back at the version whose passwords the
+ * uninstall has left. Returns the record as of that uninstall.
+ */
+async function beforeReinstallation(
+  record: PackageRecord,
+  found: AliasedPackage,
+  context: ChangeContext,
+): Promise<PackageRecord | undefined> {
+  const { active, next, earlier = [] } = record;
+  if (active !== undefined || next === undefined || next.input === found.input) return undefined;
+  if (!earlier.some(({ input }) => input === found.input)) return undefined;
+  const removed = uninstalled({ ...record, active: (await earlierOf(record, context)).at(-1) });
+  const isLeft =
+    (await hasLeftovers(removed, context.term)) && (await leftoverVersion(removed, found, context)).isCurrent;
+  return isLeft ? removed : undefined;
+}
+
+/**
  * Whether a volume or a Secret with a generated password still exists after an uninstall. Asks the API server, because the
  * engine may not have listed the objects yet.
  */
@@ -124,7 +142,8 @@ export async function renderedRecord(
   context: ChangeContext,
 ): Promise<PackageRecord> {
   const { ports, term, isPlan } = context;
-  if (before.isUninstalled === true) return reinstalledRecord(before, found, context);
+  const removed = before.isUninstalled === true ? before : await beforeReinstallation(before, found, context);
+  if (removed !== undefined) return reinstalledRecord(removed, found, context);
   const returned = (await returnedRecord(before, found, context)) ?? (await returnedToAdopted(before, found, context));
   if (returned !== undefined) return withDueUpgrade(returned, found);
   const back = await movedBack(before, found, context);
