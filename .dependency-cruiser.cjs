@@ -88,7 +88,7 @@ const ENGINE = [
   ["live/lookups", "live/unserved-kinds", "live/self-check", "status", "object-status", "metric-values"],
   ["live/watches", "prune/removal-judge"],
   ["live/live-records", "prune/reads", "prune/memory", "prune/recall"],
-  ["prune/situation"],
+  ["prune/situation", "prune/protection"],
   ["objects"],
 ];
 

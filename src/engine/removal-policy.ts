@@ -1,3 +1,4 @@
+import type { ManifestObject } from "../manifest/index.ts";
 import type { Digest, ObjectRef } from "../object/index.ts";
 
 /** How to treat the objects that one add-on no longer declares. With an empty policy, the prune rules alone decide. */
@@ -116,6 +117,14 @@ export interface RemovalPolicies {
    * another node's. `pending` is then empty even if the source has new versions.
    */
   readonly isSuspended?: boolean;
+  /**
+   * Whether the source's version of a desired object, which may not be active, protects it from pruning. Undefined if the source
+   * lacks the object, or if only a render could tell.
+   */
+  readonly isProtectedInSource?: (object: {
+    readonly key: string;
+    readonly manifest: ManifestObject;
+  }) => boolean | undefined;
   /** More kinds, such as `Deployment.apps`, in which to look for removed objects. Default: none. */
   readonly kinds?: readonly string[] | undefined;
 }

@@ -46,7 +46,7 @@ export { describedFolders, findPackages, isInFolder, packageProblem } from "./pa
 export { hasStrayFiles, mergedInputOf } from "./packages/input-digest.ts";
 export { type InputParts, inputPartsOf, type ValueChange, valueChanges } from "./packages/input-parts.ts";
 export { kustomizationFiles, pathsAt } from "./packages/kustomization-files.ts";
-export { namesObject } from "./packages/named-objects.ts";
+export { namesObject, protectsObject } from "./packages/named-objects.ts";
 export { kustomizationIn, pathInPackage, unreadFiles } from "./packages/named-paths.ts";
 export { type ShownValue, shownValues } from "./packages/shown-values.ts";
 export { fileOfTemplate } from "./packages/subchart-paths.ts";

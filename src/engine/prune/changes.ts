@@ -30,6 +30,8 @@ export interface Version {
   readonly key: string;
   readonly digest: Digest;
   readonly addon: string | undefined;
+  /** True if it only records the source's version of a pinned add-on, and so cannot be the fix of an error. */
+  readonly isBehindPin?: true;
 }
 
 type Inputs = Pick<DesiredSet, "policies" | "objects" | "delayed" | "isHeld">;
@@ -256,7 +258,8 @@ export class Changes {
    * before the edit keep waiting.
    */
   joinedBy(version: Version): readonly number[] {
-    return this.#changesOf(version, "joined", [this.#current, ...this.#replaced, ...this.#hidden]);
+    const hidden = version.isBehindPin ? [] : this.#hidden;
+    return this.#changesOf(version, "joined", [this.#current, ...this.#replaced, ...hidden]);
   }
 
   /** A list of an earlier version. For a version of the current change, `current` is added to the lists of its add-on. */

@@ -102,8 +102,8 @@ const NO_PROBLEMS: ReadonlySet<string> = new Set();
 export class Inventory {
   readonly #entries: Map<string, Partial<InventoryEntry>> = new Map();
   /**
-   * The uids of objects that need a confirmation according to the stored state, but that this process has not seen in the
-   * cluster yet. Once an object is seen, its uid is removed here and `needsConfirmation` is set on its entry.
+   * The uids of objects whose deletion needs a confirmation, but that this process has not seen as removed yet. Once it has,
+   * the uid is removed here and `needsConfirmation` is set on the object's entry.
    */
   readonly #unseen: Set<string> = new Set();
   /** The keys of the objects whose `needsConfirmation` comes only from a stored state, and was not set by this process. */
@@ -188,6 +188,7 @@ export class Inventory {
    * which a follower with old files does not notice.
    */
   merge(state: MissingState): void {
+    this.#unseen.clear();
     for (const { key, knownBroken, sinceEmpty, isLeftOver, isRemoved = false, needsConfirmation } of state.missing) {
       if (this.#desired?.objects.has(key) === true) continue;
       const own = this.of(key);

@@ -1,14 +1,13 @@
 import { addonOf } from "../../manifest/index.ts";
-import { isPruneDisabled, parseRefKey } from "../../object/index.ts";
+import { parseRefKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { EngineState } from "../engine-types.ts";
-import type { LiveRecord } from "../live/record.ts";
-import type { Objects } from "../objects.ts";
 import type { Kept, Removal } from "../step.ts";
-import { isWholePackage, packageKey } from "./changes.ts";
+import { isWholePackage, packageKey, type Version } from "./changes.ts";
 import { Confirmations } from "./confirmations.ts";
 import type { Finding } from "./finding.ts";
 import { packageRef } from "./inventory.ts";
+import { awaitingProtection } from "./protection.ts";
 import { LASTING } from "./removal-source.ts";
 import { isPrunable, leavingIn, type Situation, unappliedIn } from "./situation.ts";
 import type { Unapplied } from "./unapplied.ts";
@@ -16,7 +15,7 @@ import type { Unapplied } from "./unapplied.ts";
 /** The part of the engine's state that is about removed objects. */
 export type PruneState = Pick<EngineState, "missing" | "confirmed" | "confirmedFindings" | "passedOver" | "changes">;
 
-type Pending = Pick<Unapplied, "key" | "digest" | "addon" | "state">;
+type Pending = Version & Pick<Unapplied, "state">;
 
 /** How much of the cluster is known when the state is stored. */
 export interface Knowledge {
@@ -47,6 +46,8 @@ export class PruneMemory {
   #suspended: readonly Pending[] = [];
   /** The keys of the objects that the source lacked, according to the last leader. This node's files may be older. */
   #wereMissing: ReadonlySet<string> = new Set();
+  /** The uids of the removed objects that the rule `not-confirmed` held in the last {@link state}. */
+  #notConfirmed: readonly string[] = [];
 
   constructor(situation: Situation, state: EngineState | undefined, isInitialSearch: boolean) {
     const { inventory, prune } = situation;
@@ -63,10 +64,9 @@ export class PruneMemory {
     // Discard the confirmed deletions of objects that are desired again, so that a later removal is evaluated from scratch.
     for (const row of this.confirmations.size > 0 ? objects.all : [])
       if (row.desired !== undefined && row.live !== undefined) this.confirmations.delete(row.live.uid);
-    const dropped = awaitingProtection(objects).filter(
-      ({ key }) => !desired.objects.has(key) && !desired.delayed?.has(key),
-    );
-    inventory.requireConfirmation(dropped.map(({ uid }) => uid));
+    // If a rollback declares a held object again, the inventory drops its entry. The hold must outlast that rollback.
+    inventory.requireConfirmation(this.#notConfirmed);
+    this.#noteProtections();
     const removed = [...objects.candidates].map(({ key }) => key);
     const isNewChange = this.#beginsChange(desired);
     if (isNewChange) changes.begin(changes.state(removed, this.#unapplied()));
@@ -128,6 +128,7 @@ export class PruneMemory {
     this.#isFirstChange = true;
     this.#undoubted = new Set();
     this.#suspended = [];
+    this.#notConfirmed = [];
     this.#situation.inventory.merge(missing);
     this.#situation.changes.includeHidden();
     this.#situation.inventory.requireConfirmation(passedOver);
@@ -141,7 +142,9 @@ export class PruneMemory {
     const ours = candidates.filter((live) => live.isProven || live.hasLastApplied || live.isRestored);
     const keys = [...[...ours, ...leavingIn(objects)].map(({ key }) => key), ...inventory.keys().filter(isUnavailable)];
     const unapplied = this.#unapplied();
+    const unprotected = this.#noteProtections();
     if (isComplete) inventory.retain(new Set(keys));
+    inventory.requireConfirmation(unprotected);
     const missing = inventory.state(keys, isComplete);
     const removed = missing.missing.map(({ key }) => key);
     const isOpen = removed[0] !== undefined && (source?.settlesAt(parseRefKey(removed[0])) ?? 0) > clock.monotonic();
@@ -157,8 +160,8 @@ export class PruneMemory {
     );
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
     const copies = this.#situation.changes.restored.filter((key) => this.#isCopy(key)).sort();
-    const unprotected = awaitingProtection(objects).map(({ uid }) => uid);
-    const passedOver = [...new Set([...inventory.unseen, ...removals.flatMap(passedOverUid), ...unprotected])].sort();
+    this.#notConfirmed = removals.flatMap(passedOverUid);
+    const passedOver = [...new Set([...inventory.unseen, ...this.#notConfirmed])].sort();
     const uids = new Set(ours.map(({ uid }) => uid));
     return {
       missing,
@@ -166,6 +169,14 @@ export class PruneMemory {
       ...(passedOver.length > 0 && { passedOver }),
       ...(changes && { changes: { ...changes, ...(copies.length > 0 && { copies }) } }),
     };
+  }
+
+  /** Requires a confirmation for the later deletion of each object that {@link awaitingProtection} finds. Returns their uids. */
+  #noteProtections(): readonly string[] {
+    const { objects, inventory } = this.#situation;
+    const uids = awaitingProtection(objects, new Set(inventory.unseen)).map(({ uid }) => uid);
+    inventory.requireConfirmation(uids);
+    return uids;
   }
 
   /**
@@ -235,7 +246,7 @@ function behindPins({ policies }: DesiredSet, known: readonly Pending[]): readon
     const [key, digest] = [packageKey(addon), policies?.of(addon).input];
     return digest === undefined || known.some((each) => each.key === key)
       ? []
-      : [{ key, digest, addon, state: "waiting" }];
+      : [{ key, digest, addon, state: "waiting", isBehindPin: true }];
   });
 }
 
@@ -256,20 +267,6 @@ function revisionCauseOf({ objects, policies }: DesiredSet, key: string): "rollb
 function passedOverUid(removal: Removal): readonly string[] {
   if (removal.kind !== "kept") return [];
   return removal.findings?.some(({ rule }) => rule === "not-confirmed") ? [removal.live.uid] : [];
-}
-
-/**
- * The objects whose manifests protect them from pruning, but are not applied because of a pause, an error or a dependency. If
- * such a manifest is removed next, the deletion needs a confirmation.
- */
-function awaitingProtection(objects: Objects): readonly LiveRecord[] {
-  const stuck = [...objects.open].filter(
-    ({ decision, failure }) => decision.kind === "paused" || failure !== undefined,
-  );
-  return [...stuck.flatMap(({ desired }) => desired ?? []), ...(objects.desired.delayed?.values() ?? [])]
-    .filter(({ mode, manifest }) => mode === "EnsureExists" || isPruneDisabled(manifest.annotations))
-    .flatMap(({ key }) => objects.get(key)?.live ?? [])
-    .filter((live) => live.isProven && !live.isPruneDisabled);
 }
 
 /**

@@ -55,7 +55,7 @@ export const PERMISSION_RULES: readonly Rule[] = [
   {
     name: "not-confirmed",
     doc: [
-      "It needed a confirmation for a reason that has ended, or the confirmation of other objects would have ended its hold. Or its last manifest protected it or made it `EnsureExists`, but was paused, was rejected or waited for a dependency. The manifests of a package count only once their render is active.",
+      "It needed a confirmation for a reason that has ended, or the confirmation of other objects would have ended its hold. Or its last manifest protected it or made it `EnsureExists`, but was [never applied](#protections-that-were-not-applied).",
       "needs confirmation",
     ],
     findAll: notConfirmed,

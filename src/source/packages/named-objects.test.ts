@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { FileError } from "../directory/file-system.ts";
 import type { PackageFile } from "../directory/package-tree.ts";
-import { namesObject } from "./named-objects.ts";
+import { namesObject, protectsObject } from "./named-objects.ts";
 
 const SETTINGS = { kind: "ConfigMap", name: "settings" };
 
@@ -38,4 +38,22 @@ test("a file that has changed since the snapshot may name any object", () => {
   };
   expect(namesObject(treeOf(read), SETTINGS)).toBe(true);
   expect(namesObject(treeOf(read, "chart/README.md"), SETTINGS)).toBe(false);
+});
+
+const KEEP = "    helm.sh/resource-policy: keep\n";
+
+test.each([
+  ["a literal name", "settings", KEEP, true],
+  ["a name from a template", "{{ .Release.Name }}", KEEP, true],
+  ["quotes and CRLF", "settings", '    "keelson.dev/prune": "disabled"\r\n', true],
+  ["a protection after a block", "settings", `{{- with .a }}\n    a: b\n{{- end }}\n${KEEP}`, true],
+  ["a conditional protection", "settings", `{{- if .keep }}\n${KEEP}{{- end }}\n`, false],
+  ["a comment", "settings", `#${KEEP}`, false],
+  ["another name", "other", KEEP, false],
+  ["a protection outside metadata", "settings", `data:\n${KEEP}`, false],
+])("protectsObject reads %s", (_, name, rest, isProtected) => {
+  const tree = treeOf(() => Buffer.from(`kind: ConfigMap\nmetadata:\n  name: ${name}\n  annotations:\n${rest}`));
+  const from = (file: string) => protectsObject(tree, { ...SETTINGS, origin: { file } } as never, []);
+  expect(from("db/chart/templates/a.yaml")).toBe(isProtected);
+  expect(from("db/chart/templates/b.yaml")).toBe(isProtected && name === "settings");
 });

@@ -53,6 +53,8 @@ export interface PackageView extends PackageContent {
   readonly isDeferred?: boolean | undefined;
   /** See `PendingVersion.mayDeclare`. */
   readonly mayDeclare?: ((ref: ObjectRef) => boolean) | undefined;
+  /** See `RemovalPolicies.isProtectedInSource`. */
+  readonly protects?: (object: ManifestObject) => boolean | undefined;
   /** See `RemovalPolicy.isHook`. */
   readonly isHook?: (ref: ObjectRef) => boolean;
   /**
@@ -71,6 +73,8 @@ export interface PackageView extends PackageContent {
    * - A rollback runs another render, and the files or values are still changing.
    */
   readonly isReplaced?: boolean | undefined;
+  /** True if a rollback has displaced the active render, which may return only once its dependencies are ready. */
+  readonly waitsAfterResume?: boolean;
   /** True if the package was uninstalled, so any remaining objects are leftovers. */
   readonly isUninstalled?: boolean | undefined;
   /** True if the package has just been added or has returned, and may still be incomplete. It has no objects meanwhile. */

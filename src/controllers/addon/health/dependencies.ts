@@ -191,10 +191,13 @@ export class Dependencies {
     const delayed = new Map(
       [...(this.#ports.engine.desired.delayed?.values() ?? [])].map((object) => [object.digest, object]),
     );
-    // An entry in `#released` allows one version of a package to be rendered. Drop it once that version is installed or
-    // removed from the source. The package then waits for its dependencies again if it is added back.
-    for (const [name, input] of this.#released)
-      if (!packages.some((each) => each.input === input && each.state !== "current")) this.#released.delete(name);
+    // An entry in `#released` allows one version of a package to be rendered. Drop it once that version is installed, rolled
+    // back or removed from the source. The package then waits for its dependencies again if it returns.
+    for (const [name, input] of this.#released) {
+      const isPinned = this.#ports.enforced()?.decisions.of(name).stage === "pinned";
+      if (isPinned || !packages.some((each) => each.input === input && each.state !== "current"))
+        this.#released.delete(name);
+    }
     return rules.dependencies.flatMap((dependency): readonly Waiter[] => {
       const { addon, manifest } = dependency;
       if (manifest === undefined)

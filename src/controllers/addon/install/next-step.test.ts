@@ -57,6 +57,13 @@ const ROWS: readonly Row[] = [
   { name: "and values that became secret", found: files("1", { secrets: "s" }), step: "sync" },
   { name: "and a renamed folder", found: files("1", { folder: "10-db" }), step: "sync" },
   { name: "an upgrade waits for its dependency", found: files("2"), awaited: "cni", obstacle: "dependency" },
+  { name: "so does a reinstallation", record: { isUninstalled: true }, awaited: "cni", obstacle: "dependency" },
+  {
+    name: "so does an edited EnsureExists chart that becomes Reconcile",
+    record: { active: render("1", { owesUpgrade: true }) },
+    awaited: "cni",
+    obstacle: "dependency",
+  },
   { name: "an upgrade waits for the end of a pause", found: files("2"), isPaused: true, obstacle: "pause" },
   { name: "so does a refresh", requests: { refresh: 5 }, isPaused: true, obstacle: "pause" },
   {

@@ -217,6 +217,17 @@ function matchesRunning({ name }: PackageRecord, { found, running }: Situation):
   return found?.kind === "valid" && running?.inputs?.[name] === inputKey(mergedOf(found));
 }
 
+/** Whether the files have the version that a user's rollback has displaced, and it must wait for its dependencies again. */
+export function waitsAfterResume({ name, active }: PackageRecord, situation: Situation): boolean {
+  const { found, running, isReviewed, awaited } = situation;
+  if (running === undefined || isReviewed !== true || awaited === undefined) return false;
+  if (found?.kind !== "valid" || active?.input !== found.input) return false;
+  const input = running.inputs?.[name] ?? running.otherInputs?.[name];
+  if (input !== undefined) return input !== inputKey(mergedOf(found));
+  const stored = new Set(running.contents.map(({ manifest }) => manifest.digest));
+  return active.objects.some(({ digest }) => !stored.has(digest));
+}
+
 /**
  * Why an installation or upgrade cannot begin; undefined if it can. Returning to a stored version that is running or partly
  * installed is never blocked.
@@ -233,7 +244,8 @@ export function obstacleOf(
     returnedTo(record, situation) !== undefined ||
     matchesRunning(record, situation);
   if (!isKnown && !isRefresh && barred.includes(inputKey(mergedOf(found)))) return "rejected";
-  if (isKnown && !isRefresh && !isUpgradeDue(record, found)) return undefined;
+  const isChange = record.isUninstalled === true || isUpgradeDue(record, found) || waitsAfterResume(record, situation);
+  if (isKnown && !isRefresh && !isChange) return undefined;
   // Do not render a paused chart or kustomization. The new render would become active without being applied. Suppose that
   // the user then reverts the edit and ends the pause: Keelson could apply the unwanted render before it has rendered the
   // reverted files. Plain release manifests are safe, because they are rendered at once. They wait only if they have

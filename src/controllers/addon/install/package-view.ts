@@ -7,10 +7,8 @@ import {
   type FoundPackage,
   isFromCrds,
   keptValuesOf,
-  namesObject,
   packageProblem,
   referencesOf,
-  renderManifests,
 } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { inputKey } from "../versions/digests.ts";
@@ -25,9 +23,11 @@ import {
   obstacleOf,
   returnsToChosen,
   type Situation,
+  waitsAfterResume,
 } from "./next-step.ts";
-import { identityOf, missingFrom } from "./object-identity.ts";
+import { identityOf } from "./object-identity.ts";
 import { passwordsLeftBy, passwordsOf } from "./passwords.ts";
+import { pendingObjectsOf } from "./pending-objects.ts";
 import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
 import { hookNames, hookRefs, hooksOf, isFromProgram, latestOf } from "./records.ts";
 
@@ -59,7 +59,7 @@ export interface PackageState {
 
 /** The view of a package that is in the directory. Pure. */
 export function viewOf(found: FoundPackage, state: PackageState): PackageView {
-  const { record, situation } = state;
+  const { record, situation, duringPause = record } = state;
   const { name } = record;
   const { folder, input } = found;
   // The view contains no objects while a take-over is in progress, or while a restored record is being verified.
@@ -77,6 +77,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
       rendered,
       problems: [],
       objects: [],
+      protects: () => true,
       ...(latestOf(record) === undefined ? { state: "unmanaged" } : ORPHANING),
     };
   const view = {
@@ -95,6 +96,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     isUninstalled: record.isUninstalled,
     isArriving: situation.isArriving || undefined,
     isReplaced: isReplaced(state),
+    waitsAfterResume: waitsAfterResume(record, situation),
     isPaused: situation.isPaused && isFromProgram(record.active),
     hook: startedHook(record),
     yieldsUntil: yieldsUntil(state),
@@ -102,7 +104,8 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     chart: (active ?? record.next)?.chart,
     nextChart: (active && record.next?.chart) ?? (active?.input === input ? undefined : chartOfPackage(found)),
     annotations: found.kind === "valid" ? found.annotations : undefined,
-    ...pendingObjectsOf(found, state),
+    ...pendingObjectsOf(found, duringPause, situation),
+    isDeferred: state.duringPause !== undefined,
     isHook: (ref: ObjectRef) => isHookOf(active, ref),
     blank: active?.blank,
     expiresAt: active?.expiry?.at,
@@ -115,19 +118,6 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     return { ...view, state: "failed", problems, message: `${place}: ${first.message}` };
   }
   return { ...view, ...progressOf(found, state) };
-}
-
-/** What the prune rules know about the objects of a version that is not applied yet. */
-function pendingObjectsOf(
-  found: FoundPackage,
-  { record, duringPause }: PackageState,
-): Pick<PackageView, "isDeferred" | "isGrowing" | "mayDeclare"> {
-  const stored = duringPause ?? record;
-  return {
-    isDeferred: duringPause && true,
-    isGrowing: mayGrow(found, stored),
-    mayDeclare: (ref) => mayDeclare(found, stored, ref),
-  };
 }
 
 function rendersAtOnce(found: FoundPackage): boolean {
@@ -283,33 +273,11 @@ function aliasesOf(found: FoundPackage | AliasedPackage): NonNullable<PackageVie
   return "aliasOf" in found && found.aliasOf !== undefined ? [found.legacyInput, found.aliasOf] : [found.legacyInput];
 }
 
-/**
- * Whether the pending version may have objects that the active version lacks. True if the files have yet to be rendered,
- * because their objects are then unknown.
- */
-function mayGrow(found: FoundPackage, { active, next }: PackageRecord): boolean {
-  if (active?.input === found.input) return false;
-  if (next?.input === found.input) return hasNew(next.objects, active);
-  return found.kind === "invalid" || found.tree !== undefined || hasNew(renderManifests(found), active);
-}
-
-/** Whether the package's current files may declare an object of this kind and name. Does not run Helm or kustomize. */
-function mayDeclare(found: FoundPackage, { active, next }: PackageRecord, ref: ObjectRef): boolean {
-  if (found.kind === "invalid") return false;
-  const render = [next, active].find((each) => each?.input === found.input);
-  if (render === undefined && found.tree !== undefined) return namesObject(found.tree, ref);
-  return (render?.objects ?? renderManifests(found)).some(({ kind, name }) => kind === ref.kind && name === ref.name);
-}
-
 function isHookOf(render: Render | undefined, { kind, namespace, name }: ObjectRef): boolean {
   const hooks = render?.hooks.filter(({ hooks: events }) => events?.some((event) => event.endsWith("-upgrade")));
   return hookRefs(render, hooks).some(
     (hook) => hook.kind === kind && hook.name === name && [hook.namespace, ""].includes(namespace),
   );
-}
-
-function hasNew(objects: readonly ManifestObject[], active: Render | undefined): boolean {
-  return missingFrom(active?.objects ?? [], objects).length > 0;
 }
 
 function problemsOf(found: FoundPackage, { record, situation, error }: PackageState): readonly Problem[] {

@@ -74,8 +74,8 @@ function isMoving({ addon, pin }: AddonRecord, { packages }: AddonSnapshot): boo
 function keysOf(view: PackageView, directory: AddonSnapshot): NonNullable<Candidate["keys"]> {
   const { name, state, stage, keys } = view;
   if (keys?.files === undefined || (state === "failed" && stage === undefined)) return [];
-  if (!progressOf(view).isReady) return [keys.files];
-  const digests = state === "failed" ? digestsOf(name, directory) : undefined;
+  if (!progressOf({ ...view, waitsAfterResume: false }).isReady) return [keys.files];
+  const digests = state === "failed" || view.waitsAfterResume ? digestsOf(name, directory) : undefined;
   return [digests?.input, digests?.render, digests?.key];
 }
 
@@ -99,8 +99,9 @@ export function packageSucceeding(addon: string, moves: Moves): string | undefin
  */
 function progressOf(view: PackageView | undefined): Candidate {
   if (view === undefined) return { stage: "current", isReady: true };
-  const { state, message: reason, rendered, input, waitsFor, isTakingOver, isReplaced } = view;
-  const isReady = state === "unmanaged" || waitsFor === "orphaning" || (rendered === input && isReplaced !== true);
+  const { state, message: reason, rendered, input, waitsFor, isTakingOver, isReplaced, waitsAfterResume } = view;
+  const isRendered = rendered === input && isReplaced !== true;
+  const isReady = state === "unmanaged" || waitsFor === "orphaning" || (isRendered && waitsAfterResume !== true);
   if (isTakingOver === true) return { stage: state === "failed" ? state : "taking-over", reason, isReady: false };
   if (state !== "progressing") return { stage: state, reason, isReady };
   return {

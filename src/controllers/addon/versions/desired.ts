@@ -1,6 +1,7 @@
 // Builds the engine's input from the version chosen for each add-on: the desired objects, and one policy per add-on for
 // pruning its objects. Pure.
 import type {
+  Declared,
   DesiredInput,
   PendingVersion,
   RemovalHold,
@@ -8,7 +9,7 @@ import type {
   RemovalPolicy,
   RemovalWait,
 } from "../../../engine/index.ts";
-import { addonOf } from "../../../manifest/index.ts";
+import { addonOf, isProtecting } from "../../../manifest/index.ts";
 import { type Digest, digestOf } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
@@ -53,7 +54,12 @@ export function desiredInput(
     return name === undefined ? byName.of(addon) : { ...byName.of(name), pinnedAs: name };
   };
   const declared = declaredOf(decisions, moves, objects);
-  const policies = { ...byName, of, withheld: withheldOf(declared, objects, { decisions, moves }) };
+  const policies = {
+    ...byName,
+    of,
+    withheld: withheldOf(declared, objects, { decisions, moves }),
+    ...(!isLagging && { isProtectedInSource: protectionsIn(objects, directory.packages) }),
+  };
   const releases = releasesOf({ directory, decisions });
   const { stage } = decisions.of();
   // If this node's files are older than those applied to the cluster, ignore the files and their errors.
@@ -67,6 +73,23 @@ export function desiredInput(
   // Compute `isSourceEmpty` from the source's objects, not from `declared`. A pinned add-on has objects even if the
   // directory is missing.
   return { ...input, policies, releases, declared, isSourceEmpty: input.declared.length === 0 };
+}
+
+/** See `RemovalPolicies.isProtectedInSource`. */
+function protectionsIn(
+  objects: Objects,
+  packages: readonly PackageView[],
+): NonNullable<RemovalPolicies["isProtectedInSource"]> {
+  let source: ReadonlyMap<string, Declared> | undefined;
+  return ({ key, manifest }) => {
+    source ??= new Map(objects.source.flatMap((each) => keysOf(each, objects).map((one) => [one, each])));
+    const declared = source.get(key);
+    const latest = declared?.manifest ?? manifest;
+    const view = packages.find(({ name }) => name === latest.package?.name);
+    // Prefer the declared manifest, because only that has the overrides.
+    if (declared !== undefined && (view?.rendered === view?.input || isProtecting(latest))) return isProtecting(latest);
+    return view?.protects?.(latest);
+  };
 }
 
 /** See `RemovalPolicies.withheld`. */
