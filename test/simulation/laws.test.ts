@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { IS_NIGHTLY } from "../nightly.ts";
 import { TEST_SEED } from "../seed.ts";
 import { generate, type History } from "./history.ts";
 import { VirtualMachine } from "./machine/virtual-machine.ts";
@@ -16,6 +17,11 @@ const REGRESSIONS: Record<string, History> = JSON.parse(
   readFileSync(new URL("regressions.json", import.meta.url), "utf8"),
 );
 
+/** The nightly run plays all stored histories. Other runs play the newest 40 and every eighth, which the seed chooses. */
+const CHOSEN = Object.entries(REGRESSIONS).filter(
+  (_, at, { length }) => IS_NIGHTLY || at >= length - 40 || (at + TEST_SEED) % 8 === 0,
+);
+
 const machine = new VirtualMachine();
 const run = (history: History, log: (line: string) => void = () => {}) =>
   play({ machine, history, skips: () => false, log });
@@ -30,7 +36,7 @@ describe("the simulation", { timeout: 600_000 }, () => {
     },
   );
 
-  it.each(Object.entries(REGRESSIONS))("%s", async (_, history) => {
+  it.each(CHOSEN)("%s", async (_, history) => {
     expect(await run(history)).toBeUndefined();
   });
 

@@ -23,6 +23,7 @@ const { values } = parseArgs({
     "no-shrink": { type: "boolean", default: false },
     environments: { type: "boolean", default: false },
     mutate: { type: "boolean", default: false },
+    stored: { type: "boolean", default: false },
     log: { type: "boolean", default: false },
   },
 });
@@ -32,16 +33,18 @@ const hasLog = values.log || (values.replay !== undefined && !values.shrink);
 const choices = Object.fromEntries(
   Object.entries(values.environments ? ALL_STEPS : STEPS).filter(([name]) => !skips(name)),
 );
-const stored: History[] = values.mutate ? Object.values(JSON.parse(readFileSync(REGRESSIONS, "utf8"))) : [];
-const histories: History[] =
-  values.replay === undefined
-    ? values.seed.split(",").flatMap((seed) =>
-        Array.from({ length: Number(values.count) }, (_, at) => ({
-          ...(values.mutate ? mutate(Number(seed) + at, stored, choices) : generate(Number(seed) + at, choices)),
-          ...(values.environments && { hasEnvironments: true as const }),
-        })),
-      )
-    : [JSON.parse(values.replay)].flat();
+const stored: History[] = Object.values(JSON.parse(readFileSync(REGRESSIONS, "utf8")));
+
+function chooseHistories(): History[] {
+  if (values.stored) return stored;
+  if (values.replay !== undefined) return [JSON.parse(values.replay)].flat();
+  return values.seed.split(",").flatMap((seed) =>
+    Array.from({ length: Number(values.count) }, (_, at) => ({
+      ...(values.mutate ? mutate(Number(seed) + at, stored, choices) : generate(Number(seed) + at, choices)),
+      ...(values.environments && { hasEnvironments: true as const }),
+    })),
+  );
+}
 
 const cpuSeconds = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
 
@@ -75,6 +78,7 @@ async function playAll(share: readonly History[]): Promise<Totals> {
   return { failed, steps, seconds: cpuSeconds() };
 }
 
+const histories = chooseHistories();
 const { failed, steps, seconds } = await inJobs(Number(values.jobs), histories, playAll);
 const from = `${histories.length} histories from seed ${histories[0]?.seed}`;
 console.log(`${failed} of ${from} failed; ${steps} steps in ${seconds.toFixed(1)} s of CPU time`);
