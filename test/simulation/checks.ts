@@ -291,7 +291,7 @@ export function checkEffects(simulation: Simulation): void {
         forbid(
           "Independence/dependency",
           `${addon.after} has an error`,
-          (effect) => effect.key === `Job/${id}-migrate` && effect.what === "succeeded",
+          (effect) => [`Job/${id}-migrate`, `Job/${id}-install`].includes(effect.key) && effect.what === "succeeded",
         );
       if (beliefs.isPinned(id) || beliefs.deletedByRollback.has(id)) continue;
       forbid("Truth/install-hook", "it was installed without its install hook or its Job", (effect) =>

@@ -29,8 +29,9 @@ function rollbackTarget(simulation: Simulation, addon: Addon): string | undefine
   const { isRemoved, hasTypo, release } = source.addons[addon.id]!;
   const lineage = beliefs.lineage.get(addon.id) ?? [];
   const running = simulation.running(addon);
-  if (isRemoved || hasTypo || beliefs.isHeld(addon.id) || addon.after !== undefined || lineage.at(-1) !== running)
+  if (isRemoved || beliefs.isHeld(addon.id) || addon.after !== undefined || lineage.at(-1) !== running)
     return undefined;
+  if (hasTypo) return running;
   // Make no prediction if the previous version may have been rolled back automatically at some point. `keelson rollback`
   // never returns to such a version, even if `keelson resume` has since applied it again.
   const mayBeRejected =

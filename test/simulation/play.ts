@@ -1,6 +1,8 @@
 import { BACKUP_STEPS } from "./backups.ts";
+import { BLOCKED_RETURNS } from "./blocked-returns.ts";
 import { checkEffects, checkOutcome, observe } from "./checks.ts";
 import { COMMAND_STEPS } from "./command-steps.ts";
+import { CONVERSION_STEPS } from "./conversions.ts";
 import { DETOURS } from "./detours.ts";
 import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
@@ -35,6 +37,8 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...MERGE_STEPS,
   ...STALLED_STEPS,
   ...PROTECTION_STEPS,
+  ...CONVERSION_STEPS,
+  ...BLOCKED_RETURNS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */

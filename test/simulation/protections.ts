@@ -2,16 +2,33 @@
 import { pathOf } from "./cluster.ts";
 import { NEIGHBOUR } from "./effects.ts";
 import { deliveryOf, tinyAddon } from "./files.ts";
-import { isIdle, upgrade } from "./round-trips.ts";
+import { isIdle, RETURN_MS, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed, FIRST, has, type Layout } from "./source.ts";
+import { type Addon, changed, FIRST, has, KINDS, type Layout, type Release } from "./source.ts";
 
 const GUARDED = `${NEIGHBOUR}-guarded`;
 
-const withPruneDisabled = (text: string): string =>
-  text.replace("annotations:", "annotations:\n    keelson.dev/prune: disabled");
+const withPruneDisabled = (text: string, n = 0): string =>
+  text.replace(
+    "annotations:",
+    `annotations:\n    ${n % 2 === 0 ? "keelson.dev/prune: disabled" : "helm.sh/resource-policy: keep"}`,
+  );
 
-/** A ConfigMap in an extra add-on of the disturbed run. `requireKept` checks whether it still exists, and removes both. */
+/** Checks that a ConfigMap of an extra add-on exists exactly if it `isProtected`, and then removes both. */
+async function requireKeptAndRemove(
+  simulation: Simulation,
+  { addon, name }: Record<"addon" | "name", string>,
+  isProtected: boolean,
+): Promise<void> {
+  const { disturbed: world } = simulation;
+  const isKept = (await world.cluster.get(pathOf("ConfigMap", name))) !== undefined;
+  simulation.require(isKept === isProtected, "Truth/protection", `${name} was wrongly ${isKept ? "kept" : "deleted"}`);
+  await world.cluster.delete(pathOf("ConfigMap", name));
+  world.neighbours.delete(addon);
+  await simulation.publishToBoth();
+}
+
+/** A ConfigMap in an extra add-on of the disturbed run. */
 function guardedObject(simulation: Simulation) {
   const { disturbed: world, machine } = simulation;
   const name = `guarded-${Math.floor(machine.now())}`;
@@ -19,17 +36,7 @@ function guardedObject(simulation: Simulation) {
     world.neighbours.set(GUARDED, { [`addons/${GUARDED}.yaml`]: [tinyAddon(GUARDED, name), ...more].join("---\n") });
     return simulation.publishToBoth();
   };
-  const requireKept = async (isProtected = true): Promise<void> => {
-    const isKept = (await world.cluster.get(pathOf("ConfigMap", name))) !== undefined;
-    simulation.require(
-      isKept === isProtected,
-      "Truth/protection",
-      `a removed object was wrongly ${isKept ? "kept" : "deleted"}`,
-    );
-    await world.cluster.delete(pathOf("ConfigMap", name));
-    world.neighbours.delete(GUARDED);
-    await simulation.publishToBoth();
-  };
+  const requireKept = (isProtected = true) => requireKeptAndRemove(simulation, { addon: GUARDED, name }, isProtected);
   return { text: tinyAddon(name, "1"), declare, requireKept };
 }
 
@@ -50,6 +57,7 @@ const protectWhilePaused: StepKind["play"] = async (simulation, _, { how, n = 0 
       ? text.replace("Reconcile", "EnsureExists")
       : withPruneDisabled(
           how === "waiting" ? text.replace("annotations:", "annotations:\n    keelson.dev/after: nothing") : text,
+          n,
         ),
   );
   const remove = async (): Promise<void> => {
@@ -86,6 +94,68 @@ const rollBackProtection: StepKind["play"] = async (simulation, _, { how }) => {
   }
   await declare();
   await requireKept(!isReverted);
+};
+
+/**
+ * Installs an extra add-on of the kind in `how`, protects one of its objects, and then removes that object. Meanwhile the obstacle
+ * in `how` keeps both versions from becoming active. The object must stay, unless the protection was reverted first (`n` ≥ 3).
+ */
+const protectInactiveVersion: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
+  const { disturbed: world, machine } = simulation;
+  if (!isIdle(simulation) || world.nodes.some(({ isDown }) => isDown)) return;
+  const [[kind, obstacle], id] = [how.split("-"), `${NEIGHBOUR}-${Math.floor(machine.now())}`];
+  const addon = { id, kind, traits: ["pre-hooks"] } as Addon;
+  const declare = async (release: Partial<Release>, isProtected = false): Promise<void> => {
+    const source = changed(simulation.source, id, { release: { ...FIRST.release, ...release } });
+    const files = Object.entries(deliveryOf(addon, source, world.layoutOf(addon), String).files);
+    const edit = (text: string): string =>
+      isProtected ? text.replace(/-extra\n[\s\S]*/, (rest) => withPruneDisabled(rest, n)) : text;
+    world.neighbours.set(id, Object.fromEntries(files.map(([path, text]) => [path, edit(text)])));
+    const publish = async (): Promise<void> => {
+      await simulation.publish(world);
+      if (n % 3 === 2) await world.keelson(["apply", "--yes"], world.leader);
+    };
+    await (n % 3 === 0 ? publish() : world.withoutDaemons(publish));
+    await simulation.settle();
+  };
+  const run = async (...args: readonly string[]): Promise<void> => {
+    const { code, err } = await simulation.order(world, args);
+    simulation.require(code === 0, "Truth/protection", `keelson ${args.join(" ")}: ${err}`);
+    await simulation.settle();
+  };
+  await declare({});
+  const rollback = ["rollback", id, String((await world.status())?.revision), "--yes"];
+  if (obstacle === "pause") await run("pause", id);
+  if (obstacle === "pin") await run(...rollback);
+  await declare({ flaw: obstacle === "hook" ? "pre-fails" : undefined }, true);
+  if (n >= 3) await declare({}).then(() => simulation.settle(RETURN_MS));
+  await declare({ extra: false });
+  if (obstacle !== "hook") await run(obstacle === "pin" ? "resume" : "unpause", id);
+  // A rollback declares the held object again, which must not end the hold.
+  if (n < 3) for (const args of [rollback, ["resume", id]]) await run(...args);
+  await requireKeptAndRemove(simulation, { addon: id, name: `${id}-extra` }, n < 3);
+};
+
+/**
+ * Installs an extra chart whose template builds its names, and protects one ConfigMap. An upgrade must still delete the other
+ * ConfigMap of that template. If `n` is odd, the chart is paused meanwhile.
+ */
+const dropBesideProtected: StepKind["play"] = async (simulation, _, { n = 0 }) => {
+  if (!isIdle(simulation)) return;
+  const { disturbed: world, machine } = simulation;
+  const id = `${NEIGHBOUR}-${Math.floor(machine.now())}`;
+  const [addon, template] = [{ id, kind: "chart", traits: [] } as const, `addons/${id}/chart/templates/objects.yaml`];
+  for (const extra of [true, false]) {
+    const source = changed(simulation.source, id, { release: { ...FIRST.release, extra } });
+    const { files } = deliveryOf(addon, source, world.layoutOf(addon), String);
+    const text = withPruneDisabled(files[template]!, n).replaceAll(`name: ${id}`, "name: {{ .Release.Name }}");
+    world.neighbours.set(id, { ...files, [template]: text });
+    await simulation.publishToBoth();
+    if (n % 2 === 1) await world.keelson([extra ? "pause" : "unpause", id]);
+    await simulation.settle();
+  }
+  await requireKeptAndRemove(simulation, { addon: id, name: `${id}-extra` }, false);
+  await requireKeptAndRemove(simulation, { addon: id, name: `${id}-config` }, true);
 };
 
 /**
@@ -155,6 +225,13 @@ export const PROTECTION_STEPS: Readonly<Record<string, StepKind>> = {
     variants: ["mode", "annotation", "waiting"],
     play: protectWhilePaused,
   },
+  "protect-inactive-version": {
+    weight: 1,
+    hasNumber: true,
+    variants: [...KINDS.flatMap((kind) => [`${kind}-pin`, `${kind}-pause`]), "chart-hook"],
+    play: protectInactiveVersion,
+  },
+  "drop-beside-protected": { weight: 1, hasNumber: true, play: dropBesideProtected },
   "roll-back-protection": { weight: 1, variants: ["removed", "reverted"], play: rollBackProtection },
   "switch-modes": { weight: 1, variants: MODE_SEQUENCES, play: switchModes },
   "upgrade-while-ensured": {

@@ -1,9 +1,9 @@
 // Simulation steps in which an upgrade or an uninstall reaches only some of an add-on's objects.
 import { pathOf } from "./cluster.ts";
-import { CONSUMER, consumerFiles } from "./files.ts";
+import { CONSUMER, consumerFiles, STAMP } from "./files.ts";
 import { isIdle, passwordOf, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { changed, has, type Layout } from "./source.ts";
+import { type Addon, changed, has, type Layout } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 
 /** Sets the add-on that objects with `keelson.dev/after` wait for. */
@@ -14,16 +14,17 @@ function setDependency(simulation: Simulation, state: "unready" | "ready" | "gon
   return simulation.publishToBoth();
 }
 
+function setObstacle({ worlds }: Simulation, addon: Addon, obstacle: Layout["obstacle"]): void {
+  for (const world of worlds) world.layouts.set(addon.id, { ...world.layoutOf(addon), obstacle });
+}
+
 /**
  * Makes an upgrade that meets an obstacle, and reverts it. The add-on must end up as it was, and run no hook for
  * that. If `n` is odd, it is rolled back first; with 3 or 5, only after the wait for a dependency has ended.
  */
 const undoStalledUpgrade: StepKind["play"] = async (simulation, addon, { how, n = 0 }) => {
   if (!isIdle(simulation)) return;
-  const [{ source, calm, worlds, beliefs }, { id }] = [simulation, addon];
-  const setObstacle = (obstacle: Layout["obstacle"]): void => {
-    for (const world of worlds) world.layouts.set(id, { ...world.layoutOf(addon), obstacle });
-  };
+  const [{ source, calm, beliefs }, { id }] = [simulation, addon];
   const stateOf = (): string => `${simulation.running(addon)} ${passwordOf(calm, addon)}`;
   // If only the ConfigMap waits, the upgrade runs, so a revert alone would be another upgrade.
   const [waits, isRolledBack] = [how === "dependency" || how === "config", n % 2 === 1 || how === "config"];
@@ -31,7 +32,7 @@ const undoStalledUpgrade: StepKind["play"] = async (simulation, addon, { how, n 
   const requireUndone = (check: string): void =>
     simulation.require(stateOf() === before, check, `${id} had ${before}, and has ${stateOf()}`);
   if (waits) await setDependency(simulation, "unready");
-  setObstacle(how as Layout["obstacle"]);
+  setObstacle(simulation, addon, how as Layout["obstacle"]);
   await upgrade(simulation, addon, "version");
   if (waits && [3, 5].includes(n)) await setDependency(simulation, "ready");
   const mark = calm.cluster.effects.all.length;
@@ -40,7 +41,7 @@ const undoStalledUpgrade: StepKind["play"] = async (simulation, addon, { how, n 
     await simulation.settle();
     requireUndone("Truth/rollback-target");
   }
-  setObstacle(undefined);
+  setObstacle(simulation, addon, undefined);
   await change(simulation, source, addon);
   await simulation.settle();
   if (isRolledBack) await simulation.command(["resume", "ADDON"], addon);
@@ -50,6 +51,26 @@ const undoStalledUpgrade: StepKind["play"] = async (simulation, addon, { how, n 
   const isMigrated = calm.cluster.effects.all.slice(mark).some(({ key }) => key === `Job/${id}-migrate`);
   simulation.require(!isMigrated, "Undo/partial-upgrade", `the revert of ${id} ran its migration`);
   if (waits) await setDependency(simulation, "gone");
+};
+
+/** Makes an upgrade of which only the ConfigMap waits, and a second one whose pre hook fails. A rollback must keep the first. */
+const failAfterStalledUpgrade: StepKind["play"] = async (simulation, addon) => {
+  if (!isIdle(simulation)) return;
+  await setDependency(simulation, "unready");
+  setObstacle(simulation, addon, "config");
+  await upgrade(simulation, addon, "version");
+  const stampOf = () => simulation.calm.cluster.effects.live(`Deployment/${addon.id}`)?.metadata.annotations[STAMP];
+  const before = stampOf();
+  await upgrade(simulation, addon, "pre-fails");
+  await simulation.command(["rollback", "ADDON", "--yes"], addon);
+  await simulation.settle();
+  simulation.require(stampOf() === before, "Truth/rollback-target", `${addon.id} ran ${before}, and runs ${stampOf()}`);
+  setObstacle(simulation, addon, undefined);
+  await upgrade(simulation, addon, "version");
+  await simulation.command(["resume", "ADDON"], addon);
+  simulation.beliefs.lineage.delete(addon.id);
+  await simulation.settle();
+  await setDependency(simulation, "gone");
 };
 
 /**
@@ -77,6 +98,11 @@ export const STALLED_STEPS: Readonly<Record<string, StepKind>> = {
     variants: ["dependency", "config", "version", "group", "name"],
     fits: (addon) => !has(addon, "auto-rollback") && !has(addon, "worker"),
     play: undoStalledUpgrade,
+  },
+  "fail-after-stalled-upgrade": {
+    weight: 1,
+    fits: (addon) => has(addon, "pre-hooks") && !has(addon, "auto-rollback"),
+    play: failAfterStalledUpgrade,
   },
   "return-while-terminating": {
     weight: 1,

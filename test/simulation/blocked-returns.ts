@@ -1,0 +1,50 @@
+// Simulation steps in which a dependency or a hook keeps a package from returning after a rollback or an uninstall.
+import { isIdle, passwordOf, RETURN_MS, upgrade } from "./round-trips.ts";
+import type { StepKind } from "./simulation.ts";
+import { changed, has, hasVolume } from "./source.ts";
+import { change, edited } from "./source-steps.ts";
+
+/** Rolls an upgrade back, and resumes it while its dependency has an error. The earlier version must run until that is fixed. */
+const resumeBeforeDependency: StepKind["play"] = async (simulation, addon) => {
+  const dependency = simulation.addons.find(({ id }) => id === addon.after);
+  if (dependency === undefined || !isIdle(simulation)) return;
+  const before = simulation.running(addon);
+  await upgrade(simulation, addon, "version");
+  for (const [verb, ...flags] of [["rollback", "--yes"], ["resume"]] as const) {
+    await simulation.command([verb, "ADDON", ...flags], addon);
+    simulation.beliefs.commanded(verb, addon.id);
+    await simulation.settle();
+    const running = simulation.running(addon);
+    simulation.require(running === before, "Independence/dependency", `${addon.id} runs ${running} after its ${verb}`);
+    await change(simulation, changed(simulation.source, dependency.id, { hasTypo: verb === "rollback" }), dependency);
+    await simulation.settle(RETURN_MS);
+  }
+};
+
+/**
+ * Uninstalls a chart with a volume, and accepts another version whose install hook fails. The version that ran must still return
+ * with its password.
+ */
+const revertFailedReinstallation: StepKind["play"] = async (simulation, addon) => {
+  const [{ source, addons, calm }, { id }] = [simulation, addon];
+  if (!isIdle(simulation) || !hasVolume(source, addon) || addons.some(({ after }) => after === id)) return;
+  const before = passwordOf(calm, addon);
+  for (const edit of [{ isRemoved: true }, { release: edited(simulation, addon, "pre-fails") }]) {
+    await change(simulation, changed(source, id, edit), addon);
+    await simulation.settle(RETURN_MS);
+  }
+  await simulation.both((world) => world.keelson(["adopt", `helm/${id}`]));
+  await simulation.settle();
+  await change(simulation, source, addon);
+  await simulation.settle(RETURN_MS);
+  simulation.require(passwordOf(calm, addon) === before, "Undo/reinstall", `${id} has lost the password of its volume`);
+};
+
+export const BLOCKED_RETURNS: Readonly<Record<string, StepKind>> = {
+  "resume-before-dependency": { weight: 2, fits: ({ after }) => after !== undefined, play: resumeBeforeDependency },
+  "revert-failed-reinstallation": {
+    weight: 1,
+    fits: (addon) => has(addon, "generated") && has(addon, "pre-hooks") && !has(addon, "delete-hook"),
+    play: revertFailedReinstallation,
+  },
+};

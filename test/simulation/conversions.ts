@@ -1,0 +1,113 @@
+// Simulation steps in which an add-on changes its kind, for example from a folder of manifests to a kustomization.
+import { pathOf } from "./cluster.ts";
+import { NEIGHBOUR } from "./effects.ts";
+import { deliveryOf, rollbackAfter, TOKEN } from "./files.ts";
+import { isIdle, RETURN_MS } from "./round-trips.ts";
+import type { StepKind } from "./simulation.ts";
+import { type Addon, changed, FIRST, isPackage, KINDS } from "./source.ts";
+
+/** Publishes a version or runs a command. Afterwards the version `runs` must run. */
+interface Phase {
+  readonly publishes?: number;
+  readonly command?: string;
+  readonly runs: number;
+  /** If true, `keelson wait` is not asked, because the source's version is kept from running. */
+  readonly isBlocked?: true;
+}
+
+/** The version whose image is missing. */
+const BROKEN = 9;
+const FIRST_TWO: readonly Phase[] = [
+  { publishes: 1, runs: 1 },
+  { publishes: 2, runs: 2 },
+];
+const SEQUENCES: Readonly<Record<string, readonly Phase[]>> = {
+  pin: [
+    ...FIRST_TWO,
+    { command: "rollback --yes", runs: 1 },
+    { publishes: 3, runs: 1 },
+    { command: "resume", runs: 3 },
+  ],
+  pause: [
+    ...FIRST_TWO,
+    { command: "pause", runs: 2, isBlocked: true },
+    { publishes: 3, runs: 2, isBlocked: true },
+    { command: "unpause", runs: 3 },
+  ],
+  failure: [
+    ...FIRST_TWO,
+    { publishes: BROKEN, runs: 2, isBlocked: true },
+    { publishes: 3, runs: 3 },
+    { command: "rollback --yes", runs: 2 },
+    { command: "resume", runs: 3 },
+  ],
+};
+
+/**
+ * Takes an extra add-on through one of the {@link SEQUENCES}. `how` names that, and the kinds before and after a conversion.
+ * The conversion follows phase `n`; with `n` = 5 it is part of the first upgrade. It must change no version, and recreate no object.
+ */
+const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
+  if (!isIdle(simulation)) return;
+  const { disturbed: world, machine } = simulation;
+  const id = `${NEIGHBOUR}-${Math.floor(machine.now())}`;
+  const [sequence = "", ...kinds] = how.split("-");
+  const [first, second] = kinds.map((kind) => ({ id, kind, traits: [] }) as Addon) as [Addon, Addon];
+  let [addon, version, uids] = [first, 1, ""];
+  // A package that becomes a plain folder needs another name: see docs/reference/laws.md.
+  const name = (): string => (isPackage(first) && !isPackage(addon) ? `${id}-plain` : id);
+  const publish = async (): Promise<void> => {
+    const source = changed(simulation.source, id, {
+      release: { ...FIRST.release, version, extra: version === 2, flaw: version === BROKEN ? "image" : undefined },
+    });
+    const { files } = deliveryOf(addon, source, { ...world.layoutOf(addon), folder: name() }, String);
+    // Give all kinds the same objects. So the rollback's timeout is not in the descriptor.
+    const policy = sequence === "failure" ? `$&    ${rollbackAfter}\n` : "$&";
+    const same = Object.entries(files).map(([path, text]) => [
+      path,
+      text.replace(TOKEN, "none").replace("annotations:\n", policy),
+    ]);
+    world.neighbours.set(id, Object.fromEntries(same));
+    await simulation.publishToBoth();
+    if (version === BROKEN) await simulation.settle();
+  };
+  const run = async (command: string): Promise<void> => {
+    const { code, err } = await simulation.order(world, [...command.split(" "), name()]);
+    simulation.require(code === 0, "Layout/conversion", `keelson ${command} ${name()}: ${err}`);
+  };
+  const requireRunning = async ({ runs, isBlocked }: Phase): Promise<void> => {
+    const paths = [pathOf("Deployment", id), pathOf("ConfigMap", `${id}-config`), pathOf("ConfigMap", `${id}-extra`)];
+    const [workload, config, extra] = await Promise.all(paths.map((path) => world.cluster.get(path)));
+    const live = `${workload?.metadata.uid} ${config?.metadata.uid}`;
+    uids ||= live;
+    const found = `v${workload?.spec.template.spec.containers[0].image.at(-1)}, extra ${extra !== undefined}, ${live}`;
+    const expected = `v${runs}, extra ${runs === 2}, ${uids}`;
+    simulation.require(found === expected, "Layout/conversion", `${id} has ${found} instead of ${expected}`);
+    if (!isBlocked) await run("wait --timeout=20s");
+  };
+  for (const [at, phase] of SEQUENCES[sequence]!.entries()) {
+    if (n === 5 && at === 1) addon = second;
+    version = phase.publishes ?? version;
+    if (phase.command !== undefined) await run(phase.command);
+    await publish();
+    await requireRunning(phase);
+    if (at !== n) continue;
+    addon = second;
+    await publish();
+    await requireRunning(phase);
+  }
+  world.neighbours.delete(id);
+  await simulation.publishToBoth();
+  await simulation.settle(RETURN_MS);
+};
+
+export const CONVERSION_STEPS: Readonly<Record<string, StepKind>> = {
+  convert: {
+    weight: 1,
+    hasNumber: true,
+    variants: KINDS.flatMap((from) =>
+      KINDS.flatMap((to) => (to === from ? [] : Object.keys(SEQUENCES).map((name) => `${name}-${from}-${to}`))),
+    ),
+    play: convert,
+  },
+};
