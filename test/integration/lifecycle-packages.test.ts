@@ -261,6 +261,7 @@ describeWithControlPlane("packages of release manifests", (plane) => {
     });
     const daemon = await startDaemon(plane(), { set: "still", revisions, files: write("1") });
     await daemon.converged();
+    await daemon.statusWhere("revision 1", ({ revision }) => revision === 1);
     await daemon.pause({ kind: "addon", addon: "still" });
     await daemon.rollback(99, "web/");
     await daemon.statusWhere("the pin is rejected", ({ pins }) => pins?.[0]?.refused !== undefined);
