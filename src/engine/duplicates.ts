@@ -1,5 +1,5 @@
 import { type ManifestObject, type Origin, treeOf } from "../manifest/index.ts";
-import { equalJson, MODE_LABEL, PACKAGE_LABEL } from "../object/index.ts";
+import { equalJson, portableContentOf } from "../object/index.ts";
 import { isFromCrds } from "../source/index.ts";
 
 /** One of several places that declare the same object. */
@@ -71,14 +71,6 @@ function isShared(declarations: readonly Declaration[]): boolean {
   const [first, ...others] = declarations.map(({ manifest }) => manifest);
   if (first === undefined) return false;
   const isEqual = (other: ManifestObject): boolean =>
-    other.body === first.body || equalJson(contentOf(other), contentOf(first));
+    other.body === first.body || equalJson(portableContentOf(treeOf(other), ""), portableContentOf(treeOf(first), ""));
   return others.every((other) => other !== undefined && isEqual(other));
-}
-
-/** An object without the fields that depend on where it is declared. */
-function contentOf(manifest: ManifestObject): unknown {
-  const tree = treeOf(manifest);
-  const { namespace: _namespace, labels = {}, ...metadata } = tree.metadata;
-  const { [MODE_LABEL]: _mode, [PACKAGE_LABEL]: _package, ...own } = labels;
-  return { ...tree, metadata: { ...metadata, labels: own } };
 }

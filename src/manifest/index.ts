@@ -22,7 +22,6 @@ export type { Finding, Normalised } from "./normalise.ts";
 export {
   addonOf,
   addonOfFile,
-  disablesPrune,
   inPackage,
   inPlaceOf,
   isProtecting,

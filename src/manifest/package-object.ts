@@ -3,7 +3,7 @@ import {
   detach,
   digestOf,
   groupVersionKindOf,
-  isPruneDisabled,
+  hasProtection,
   MODE_LABEL,
   PACKAGE_LABEL,
   parseJson,
@@ -76,13 +76,14 @@ export function refOfManifest(manifest: ManifestObject): ObjectRef {
   return { group, kind, namespace: namespaceOf(manifest) ?? "", name: manifest.name };
 }
 
-/** Whether an annotation protects the object from pruning. Helm's is not in `ManifestObject.annotations`. */
-export function disablesPrune(manifest: ManifestObject): boolean {
-  const mayHaveHelmPolicy = manifest.body.includes("resource-policy");
-  return isPruneDisabled(mayHaveHelmPolicy ? (treeOf(manifest).metadata.annotations ?? {}) : manifest.annotations);
-}
+/** Cached, because each saved state asks about every object of a pinned add-on. */
+const protecting = new WeakMap<ManifestObject, boolean>();
 
-/** Whether applying this manifest protects its object from pruning, by an annotation or by its mode. */
+/** Whether applying this manifest keeps its object from being pruned: by its mode, or by an annotation, even a mistyped one. */
 export function isProtecting(manifest: ManifestObject): boolean {
-  return manifest.labels[MODE_LABEL] === "EnsureExists" || disablesPrune(manifest);
+  const known =
+    protecting.get(manifest) ??
+    (manifest.labels[MODE_LABEL] === "EnsureExists" || hasProtection(treeOf(manifest).metadata));
+  protecting.set(manifest, known);
+  return known;
 }

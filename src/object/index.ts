@@ -67,7 +67,7 @@ export {
   withGivenUp,
   withoutLeaks,
 } from "./managed-fields/index.ts";
-export { isPruneDisabled, mistypedMarks } from "./marks.ts";
+export { hasProtection, isPruneDisabled, mistypedMarks } from "./marks.ts";
 export { isSecret, maskSecret, maskSecretPair } from "./mask-secret.ts";
 export { formsOf, maskedValuesOf, maskText } from "./mask-text.ts";
 export type { Leaf } from "./masked-fields.ts";
@@ -83,6 +83,7 @@ export {
 export { haveSameItems, memoizeByText } from "./memoize.ts";
 export { parseObjectHead } from "./object-head.ts";
 export { ParentRepair } from "./parent-repair.ts";
+export { portableContentOf } from "./portable-content.ts";
 export { parseReadyWhen, READY_WHEN_ANNOTATION, type ReadyWhen } from "./ready-when.ts";
 export {
   apiVersionOf,

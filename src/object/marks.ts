@@ -4,6 +4,7 @@ import { isJsonObject } from "./json.ts";
 import { fieldOf } from "./json-value.ts";
 import { isMaskAnnotation } from "./masked-fields.ts";
 import { parseReadyWhen, READY_WHEN_ANNOTATION } from "./ready-when.ts";
+import type { KubeObject } from "./types.ts";
 import {
   ADOPTED_ANNOTATION,
   AFTER_ANNOTATION,
@@ -62,6 +63,11 @@ export interface MistypedMark {
 /** Whether an annotation protects an object from being pruned. */
 export function isPruneDisabled(annotations: Readonly<Record<string, string>>): boolean {
   return annotations[PRUNE_ANNOTATION] === "disabled" || isValid(RESOURCE_POLICY, annotations[RESOURCE_POLICY]);
+}
+
+/** Whether an object is protected from pruning, or its author seems to have tried that. */
+export function hasProtection(metadata: Partial<Pick<KubeObject["metadata"], "annotations" | "labels">>): boolean {
+  return isPruneDisabled(metadata.annotations ?? {}) || mistypedMarks(metadata).length > 0;
 }
 
 /** Finds unknown `keelson.dev/*` keys and values, misspelled keys, and annotations that were written as labels. */

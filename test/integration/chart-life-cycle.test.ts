@@ -167,7 +167,10 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
   });
 
   it("keeps the result of a Job that expires, and takes hook objects with the package", async () => {
-    const kept = mark("kept", "pre-install", "helm.sh/resource-policy: keep");
+    const protections = { kept: "policy: keep", capital: "policy: Keep", mistyped: "polcy: keep" };
+    const kept = Object.entries(protections)
+      .map(([name, text]) => mark(name, "pre-install", `helm.sh/resource-${text}`))
+      .join("");
     const chart = await install(
       "expiring",
       VALUE + kept + mark("left", "pre-install") + job("pre", "pre-install", "ttlSecondsAfterFinished: 0,"),
@@ -183,7 +186,7 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     chart.daemon().remove("p");
 
     await chart.has("left", undefined);
-    expect(await chart.value("kept")).toBeDefined();
+    for (const name of Object.keys(protections)) expect(await chart.value(name), name).toBeDefined();
     expect(chart.daemon().journal).toEqual(
       expect.arrayContaining([
         expect.objectContaining({ action: "hook", result: "succeeded", cause: "pre-install hook of package expiring" }),

@@ -1,5 +1,5 @@
 // Decides whether an apply marks an object as adopted, which keeps it from being pruned. Pure.
-import { disablesPrune } from "../../manifest/index.ts";
+import { isProtecting } from "../../manifest/index.ts";
 import { holdsData } from "../../object/index.ts";
 import type { DesiredObject } from "../desired.ts";
 import type { SetIdentity } from "../set.ts";
@@ -30,8 +30,8 @@ function losesProtection(
 ): boolean {
   return (
     isRestored === true &&
-    live.isPruneDisabled &&
-    !disablesPrune(manifest) &&
+    (live.isPruneDisabled || live.mistypedMark !== undefined) &&
+    !isProtecting(manifest) &&
     (isOnlyRestored === true || holdsData(ref) || ref.kind === "Secret")
   );
 }

@@ -15,7 +15,7 @@ export function awaitingProtection(objects: Objects, before: ReadonlySet<string>
   const { delayed, policies } = objects.desired;
   const unprotected = ({ key }: DesiredObject): readonly LiveRecord[] => {
     const live = objects.get(key)?.live;
-    return live?.isProven && !live.isPruneDisabled ? [live] : [];
+    return live?.isProven && !live.isPruneDisabled && live.mistypedMark === undefined ? [live] : [];
   };
   const stuck = [...objects.open].flatMap(({ desired, decision, failure }) =>
     desired !== undefined && (decision.kind === "paused" || failure !== undefined) ? desired : [],

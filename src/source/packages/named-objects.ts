@@ -1,5 +1,6 @@
 // Searches a chart's templates or a kustomization's resources for an object, without rendering them.
 import { isProtecting, type ManifestObject } from "../../manifest/index.ts";
+import { hasProtection, MODE_LABEL } from "../../object/index.ts";
 import { FileError } from "../directory/file-system.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 
@@ -7,8 +8,9 @@ const KIND = /^kind:[ \t]*["']?(\w+)/m;
 /** The value of `metadata`: the rest of its line, and the following lines that are indented, comments or template actions. */
 const METADATA = /^metadata:.*(?:\n(?:[ \t#{].*)?$)*/m;
 const NAME = /(?:^|[{,])[ \t]*name:[ \t]*["']?([\w.:-]+)["']?[ \t]*(?:$|[,}#])/gm;
-const PROTECTION =
-  /^[^#\n]*(?:keelson\.dev\/prune["']?: *["']?disabled|helm\.sh\/resource-policy["']?: *["']?keep|\/mode["']?: *["']?EnsureExists)\b/m;
+/** A label or annotation with a prefix, whose value is one literal word. */
+const ENTRY = /(?<![\w.-])([\w.-]+\/[\w.-]+)["']?:[ \t]*["']?(\w+)["']?[ \t]*(?=$|[,}])/gm;
+const COMMENT = /(?:^|[ \t])#.*/gm;
 
 /** The documents of a file, each as `KIND NAME`, or only as `KIND` if a template builds its name. */
 type Documents = Readonly<Record<"all" | "protected", ReadonlySet<string>>>;
@@ -61,8 +63,9 @@ function documentsIn(bytes: Uint8Array): Documents {
 
 /** Whether `metadata` has a protection outside any conditional template block. */
 function isAlwaysProtected(metadata: string): boolean {
-  const found = PROTECTION.exec(metadata);
-  if (found === null) return false;
-  const before = metadata.slice(0, found.index + found[0].length);
-  return before.split(/\{\{-?\s*(?:if|with|range)\b/).length <= before.split(/\{\{-?\s*end\b/).length;
+  return [...metadata.replace(COMMENT, "").matchAll(ENTRY)].some(({ 1: key = "", 2: value = "", index, input }) => {
+    if (key === MODE_LABEL ? value !== "EnsureExists" : !hasProtection({ annotations: { [key]: value } })) return false;
+    const before = input.slice(0, index);
+    return before.split(/\{\{-?\s*(?:if|with|range)\b/).length <= before.split(/\{\{-?\s*end\b/).length;
+  });
 }

@@ -8,6 +8,7 @@ import {
   groupVersionKindOf,
   HOOK_ATTEMPT_ANNOTATION,
   HOOK_MANAGER,
+  hasProtection,
   type KubeObject,
   MODE_LABEL,
   stringifyJson,
@@ -135,7 +136,7 @@ export async function leaveHooks(
     const target = { namespace: resource.namespaced ? ref.namespace : "", name: ref.name };
     const found = { resource, target, live: await client.get(resource, target, { signal }).catch(unlessGone) };
     const { annotations = {} } = found.live?.metadata ?? {};
-    const isKept = annotations["helm.sh/resource-policy"] === "keep" || "keelson.dev/prune" in annotations;
+    const isKept = hasProtection(found.live?.metadata ?? {});
     const isHook = "helm.sh/hook" in annotations;
     const isApplied = found.live?.metadata.managedFields?.some(({ manager }) =>
       /^keelson(?:-package)?(?:\.|$)/.test(manager ?? ""),

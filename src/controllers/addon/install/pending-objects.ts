@@ -17,23 +17,32 @@ export function pendingObjectsOf(
     active?.input !== found.input && (objects === undefined || missingFrom(active?.objects ?? [], objects).length > 0);
   if (found.kind === "invalid") return { isGrowing: mayGrow(rendered), mayDeclare: () => false };
   const { tree } = found;
+  // If the active render has a protection that the object lacks, an override removes it. It will do so again.
+  const wasProtected = protectionsIn(active?.objects ?? []);
   if (rendered === undefined && tree !== undefined)
     return {
       isGrowing: true,
       mayDeclare: (ref) => namesObject(tree, ref),
       protects: (object) =>
-        (isRenderDelayed(situation) && protectsObject(tree, object, active?.objects ?? [])) || undefined,
+        (isRenderDelayed(situation) && !wasProtected(object) && protectsObject(tree, object, active?.objects ?? [])) ||
+        undefined,
     };
   const objects = rendered ?? renderManifests(found);
-  let index: ReadonlyMap<string, ManifestObject> | undefined;
+  const isProtected = protectionsIn(objects);
   return {
     isGrowing: mayGrow(objects),
     mayDeclare: (ref) => objects.some(({ kind, name }) => kind === ref.kind && name === ref.name),
-    protects(object) {
-      index ??= byIdentity(objects);
-      const manifest = index.get(identityOf(object));
-      return manifest && isProtecting(manifest);
-    },
+    protects: (object) => (wasProtected(object) ? undefined : isProtected(object)),
+  };
+}
+
+/** Returns a test for whether an object is protected in a render. Its result is undefined if the render lacks the object. */
+function protectionsIn(objects: readonly ManifestObject[]): (object: ManifestObject) => boolean | undefined {
+  let index: ReadonlyMap<string, ManifestObject> | undefined;
+  return (object) => {
+    index ??= byIdentity(objects);
+    const manifest = index.get(identityOf(object));
+    return manifest && isProtecting(manifest);
   };
 }
 
