@@ -112,6 +112,18 @@ it("does not let an old failure of an add-on hold a removal after a resume", () 
   expect(sameChangeAs({ key: old.key, addon: "a" }, changes)(failing)).toBe(false);
 });
 
+it.each([
+  { what: "a pin that begins", before: [], waits: false },
+  { what: "an edit of a pinned add-on", before: [version("b", "1")], waits: true },
+])("a hidden object waits for $what as its error ends: $waits", ({ before, waits }) => {
+  const changes = new Changes(new Inventory());
+  changes.begin(changes.state([old.key], []));
+  changes.begin(changes.state([old.key], before));
+  changes.includeHidden([old.key]);
+
+  expect(sameChangeAs({ key: old.key, addon: "a" }, changes)({ ...version("b", "2"), isBehindPin: true })).toBe(waits);
+});
+
 describe("the removal of a delayed upgrade", () => {
   const [a, b] = [version("a", "1"), version("b", "1")];
 

@@ -30,7 +30,7 @@ export interface Version {
   readonly key: string;
   readonly digest: Digest;
   readonly addon: string | undefined;
-  /** True if it only records the source's version of a pinned add-on, and so cannot be the fix of an error. */
+  /** True if it only records the source's version of a pinned add-on. */
   readonly isBehindPin?: true;
 }
 
@@ -258,7 +258,8 @@ export class Changes {
    * before the edit keep waiting.
    */
   joinedBy(version: Version): readonly number[] {
-    const hidden = version.isBehindPin ? [] : this.#hidden;
+    // An entry that only appears because a pin begins is no edit, so it cannot be the fix of an error.
+    const hidden = version.isBehindPin && !this.#earlier.has(version.key) ? [] : this.#hidden;
     return this.#changesOf(version, "joined", [this.#current, ...this.#replaced, ...hidden]);
   }
 
