@@ -1,18 +1,7 @@
-import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
-import { isKeelsonError } from "../../errors/index.ts";
-import {
-  describeChange,
-  FIRST_REVISION,
-  ifUnreadable,
-  type PackageRecord,
-  type RenderDetails,
-  RenderStore,
-  type RevisionSummary,
-} from "../../history/index.ts";
+import { describeChange, FIRST_REVISION, ifUnreadable, type RevisionSummary } from "../../history/index.ts";
 import { versionInRevision } from "../status/addon-name.ts";
-import { findStatusIfReadable } from "../status/stored-status.ts";
 import { type AddonInRevision, namesIn, precedesInstallation, readLineage } from "./addon-lineage.ts";
-import { type HistoryPorts, isoOf, storeOf } from "./history-ports.ts";
+import { type HistoryPorts, storeOf } from "./history-ports.ts";
 import type { AddonOutcome, HistoryReport } from "./reports.ts";
 import { storedVersionOf } from "./stored-version.ts";
 
@@ -72,65 +61,4 @@ async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevisi
   if (Object.hasOwn(charts, name)) return charts[name]?.version;
   const revision = await storeOf(ports).load(number, ports.signal).catch(ifUnreadable);
   return revision && versionInRevision(revision, name);
-}
-
-/** What keeps the source's version of an add-on from being applied. */
-interface Obstacles {
-  /** No object of the pending version can be applied yet, for example because its render or a pre hook has failed. */
-  readonly isNewerBlocked: boolean;
-  /** The source yields none of the add-on's objects, and their prune is held, as after a typo or a failed conversion. */
-  readonly isUndeclared: boolean;
-}
-
-/**
- * Returns the add-on's upgrades that were not applied, and so are not in any revision.
- *
- * `changedIn` is the last revision that changed the add-on. If the status is older than that revision, its `pending` flag is
- * ignored: the flag may refer to the upgrade that the revision already records.
- */
-export async function unappliedOfAddon(
-  ports: HistoryPorts,
-  addon: string,
-  changedIn: number,
-): Promise<Pick<HistoryReport, "failure" | "pending" | "attempts"> & Obstacles> {
-  const [{ report }, record] = await Promise.all([findStatusIfReadable(ports), readRecord(ports, addon)]);
-  const {
-    stage,
-    message = "",
-    nextChart,
-    pending,
-    objects,
-    held = 0,
-  } = report?.addons?.find(({ name }) => name === addon) ?? {};
-  const isCurrent = (report?.revision ?? changedIn) >= changedIn;
-  const isPending = (pending === true && isCurrent) || record?.next !== undefined;
-  const chart = nextChart ?? record?.next?.chart;
-  const upgrade = { message, ...(chart && { version: chart.version }) };
-  const attempts = (record?.attempts ?? []).map(({ at, chart: tried, failure }) => ({
-    time: isoOf(at),
-    outcome: failure === undefined ? ("abandoned" as const) : ("failed" as const),
-    ...(tried && { version: tried.version }),
-    ...(failure !== undefined && { message: failure }),
-  }));
-  return {
-    ...(stage === "failed" && { failure: upgrade }),
-    ...(isPending && { pending: upgrade }),
-    ...(attempts.length > 0 && { attempts }),
-    isUndeclared: isCurrent && objects === 0 && held > 0,
-    isNewerBlocked: isPending && (chart !== undefined || ["failed", "paused", "rendering"].includes(stage ?? "")),
-  };
-}
-
-async function readRecord(
-  { client, set, signal }: HistoryPorts,
-  addon: string,
-): Promise<PackageRecord<RenderDetails> | undefined> {
-  try {
-    const records = await new RenderStore({ client, set, namespace: SYSTEM_NAMESPACE }).outlines(signal);
-    return records.find(({ name }) => name === addon);
-  } catch (error) {
-    // Ignore `Forbidden`: the user may have access only to the namespace of the revisions.
-    if (!isKeelsonError(error, "Forbidden")) throw error;
-    return undefined;
-  }
 }

@@ -5,9 +5,10 @@ import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { listedName } from "../status/addon-status.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
-import { historyOfAddon, unappliedOfAddon } from "./addon-history.ts";
+import { historyOfAddon } from "./addon-history.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
+import { unappliedOfAddon } from "./newer-version.ts";
 import type { HistoryReport } from "./reports.ts";
 
 /** The revisions of the set. If `addon` is set, only that add-on's revisions, plus its upgrades that were not applied. */
@@ -17,12 +18,7 @@ export function history(settings: Settings, io: OperationIo, addon?: string): Pr
     const report = await readHistory(ports, addon && listedName((await findStatusIfReadable(ports)).report, addon));
     if (report.addon === undefined) return report;
     const changedIn = report.revisions.at(-1)?.revision ?? 0;
-    const {
-      isNewerBlocked: _,
-      isUndeclared: __,
-      ...unapplied
-    } = await unappliedOfAddon(ports, report.addon, changedIn);
-    return { ...report, ...unapplied };
+    return { ...report, ...(await unappliedOfAddon(ports, report.addon, changedIn)) };
   });
 }
 

@@ -1,17 +1,16 @@
 // Reads the inputs of `rollbackTarget`, which chooses the revision for `keelson rollback ADDON`.
 import type { Settings } from "../../config/index.ts";
-import { portableContentOf, unrecordedSince } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { ifUnreadable, isPackageNamespace } from "../../history/index.ts";
-import { equalJson, type KubeObject, parseJson, withoutMasks } from "../../object/index.ts";
+import { equalJson, type KubeObject, parseJson, portableContentOf, withoutMasks } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { addonsIn } from "../status/addon-status.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
-import { unappliedOfAddon } from "./addon-history.ts";
 import { type AddonInRevision, hasOtherInput, namesIn, readLineage } from "./addon-lineage.ts";
 import type { HistoryPorts } from "./history-ports.ts";
-import { controlOf, historyPorts, readUnrecorded, storeOf } from "./history-ports.ts";
+import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
+import { readNewerVersion } from "./newer-version.ts";
 import { maySkipVersion, rollbackTarget, type TargetFacts } from "./rollback-target.ts";
 import { storedVersionOf } from "./stored-version.ts";
 
@@ -53,10 +52,7 @@ async function findInCurrentHistory(ports: HistoryPorts, text: string): Promise<
   }
   const until = pin?.revision ?? Infinity;
   const newest = all.at(-1)?.revision;
-  const newer =
-    pin === undefined
-      ? await readNewerVersion(ports, addon, { newest, changedIn: latestIn(lineage, until) })
-      : { hasNewer: false };
+  const newer = pin === undefined ? await readNewerVersion(ports, addon, { newest, lineage }) : { hasNewer: false };
   // Start over if the leader has stored a revision since `all` was read. If that revision records the add-on's newer
   // version, both `all` and `newer` may have missed the version.
   if ((await storeOf(ports).list(ports.signal)).at(-1)?.revision !== newest) return undefined;
@@ -185,21 +181,4 @@ async function isSameVersion(ports: HistoryPorts, before?: AddonInRevision, afte
     }),
   );
   return first !== undefined && equalJson(first, second);
-}
-
-/**
- * Whether an add-on has a version that is not in the newest revision. Such a version is waiting to be applied, has failed,
- * or was only just applied.
- */
-async function readNewerVersion(
-  ports: HistoryPorts,
-  addon: string,
-  { newest, changedIn }: { readonly newest: number | undefined; readonly changedIn: number },
-): Promise<Pick<TargetFacts, "hasNewer" | "isNewerBlocked">> {
-  // Check for a pending version first, then for a version that is applied but not yet stored as a revision. An upgrade
-  // passes through these states in the same order, so we cannot miss it if it advances between the two checks.
-  const { pending, isNewerBlocked, isUndeclared } = await unappliedOfAddon(ports, addon, changedIn);
-  if (isUndeclared) return { hasNewer: true, isNewerBlocked: true };
-  const hasNewer = pending !== undefined || unrecordedSince(newest, await readUnrecorded(ports)).includes(addon);
-  return { hasNewer, isNewerBlocked };
 }

@@ -11,7 +11,8 @@ const GROUP_OVERHEAD = 120;
 export function groupedAddons(addons: readonly AddonStatus[], bytes: number): readonly AddonGroup[] {
   const groups = new Map<string, AddonGroup & { readonly addons: string[] }>();
   let left = bytes;
-  for (const { name, state, stage, asDeclared, healthy, pending, renamedTo, objects, converged, ready } of addons) {
+  for (const addon of addons) {
+    const { name, state, stage, asDeclared, healthy, pending, blocked, renamedTo, objects, converged, ready } = addon;
     const entry = `${objects} ${converged} ${ready} ${name}`;
     // Keep `renamedTo`: commands need it to find a pinned add-on by its new name.
     const shared = {
@@ -20,6 +21,7 @@ export function groupedAddons(addons: readonly AddonStatus[], bytes: number): re
       healthy,
       ...(stage && { stage }),
       ...(pending && { pending }),
+      ...(blocked && { blocked }),
       ...(renamedTo && { renamedTo }),
     };
     const id = JSON.stringify(shared);

@@ -122,7 +122,7 @@ function versionOf(
   name: string,
   input: AddonsInput,
   asDeclared: boolean,
-): Pick<AddonStatus, "stage" | "message" | "pending" | "hook" | "revision" | "chart" | "nextChart"> {
+): Pick<AddonStatus, "stage" | "message" | "pending" | "blocked" | "hook" | "revision" | "chart" | "nextChart"> {
   const { decisions, packages } = input;
   const { stage, reason, version, activates } = decisions.of(name);
   const view = packages.find((each) => each.name === name);
@@ -132,13 +132,13 @@ function versionOf(
   const wait = stage === "current" || stage === "waiting" ? describeWait(name, input) : undefined;
   const message =
     stage === "unmanaged" ? describeUnmanaged(asDeclared) : (wait ?? describeUpgrade(name, input) ?? reason);
-  const isPending =
-    (activates === undefined && (stage === "failed" || isUnderWay({ stage }))) || input.delayed?.has(name) === true;
+  const isBlocked = activates === undefined && (stage === "failed" || isUnderWay({ stage }));
   return {
     stage: wait === undefined ? stage : "waiting",
     ...(message !== undefined && { message }),
     ...(stage === "hooks" && view?.hook && { hook: view.hook }),
-    ...(isPending && { pending: true }),
+    ...((isBlocked || input.delayed?.has(name) === true) && { pending: true }),
+    ...(isBlocked && { blocked: true }),
     ...(version.kind === "revision" && { revision: version.revision.revision }),
     ...(chart && { chart }),
     ...(newest && !equalJson(newest, chart) && { nextChart: newest }),

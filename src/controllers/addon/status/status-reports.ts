@@ -189,6 +189,8 @@ export interface AddonStatus extends Addon {
   readonly message?: string;
   /** The source has another version of the add-on, which is not applied because it is waiting or has failed. */
   readonly pending?: true;
+  /** The whole `pending` version is waiting or has failed, not only some of its objects. */
+  readonly blocked?: true;
   /** The Helm hook that the add-on is waiting for. */
   readonly hook?: ObjectRef;
   /**
@@ -223,7 +225,7 @@ export interface AddonStatus extends Addon {
 
 /** A compact entry for add-ons that have the same state. It omits their messages and versions. */
 export interface AddonGroup
-  extends Pick<AddonStatus, "state" | "stage" | "asDeclared" | "healthy" | "pending" | "renamedTo"> {
+  extends Pick<AddonStatus, "state" | "stage" | "asDeclared" | "healthy" | "pending" | "blocked" | "renamedTo"> {
   /** One string for each add-on: `OBJECTS CONVERGED READY NAME`. */
   readonly addons: readonly string[];
 }

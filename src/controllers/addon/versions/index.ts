@@ -7,5 +7,4 @@
  * Within `controllers/addon`, it may import only `state`, `overrides` and `candidates`.
  */
 
-export { portableContentOf } from "./content.ts";
 export { versionDigest } from "./digests.ts";
