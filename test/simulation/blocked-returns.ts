@@ -1,5 +1,6 @@
 // Simulation steps in which a dependency or a hook keeps a package from returning after a rollback or an uninstall.
-import { isIdle, passwordOf, RETURN_MS, upgrade } from "./round-trips.ts";
+import { LAG_ENDS_MS } from "./outdated-nodes.ts";
+import { isIdle, passwordOf, upgrade } from "./round-trips.ts";
 import type { StepKind } from "./simulation.ts";
 import { changed, has, hasVolume } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
@@ -17,7 +18,7 @@ const resumeBeforeDependency: StepKind["play"] = async (simulation, addon) => {
     const running = simulation.running(addon);
     simulation.require(running === before, "Independence/dependency", `${addon.id} runs ${running} after its ${verb}`);
     await change(simulation, changed(simulation.source, dependency.id, { hasTypo: verb === "rollback" }), dependency);
-    await simulation.settle(RETURN_MS);
+    await simulation.settle(LAG_ENDS_MS);
   }
 };
 
@@ -31,12 +32,12 @@ const revertFailedReinstallation: StepKind["play"] = async (simulation, addon) =
   const before = passwordOf(calm, addon);
   for (const edit of [{ isRemoved: true }, { release: edited(simulation, addon, "pre-fails") }]) {
     await change(simulation, changed(source, id, edit), addon);
-    await simulation.settle(RETURN_MS);
+    await simulation.settle(LAG_ENDS_MS);
   }
   await simulation.both((world) => world.keelson(["adopt", `helm/${id}`]));
   await simulation.settle();
   await change(simulation, source, addon);
-  await simulation.settle(RETURN_MS);
+  await simulation.settle(LAG_ENDS_MS);
   simulation.require(passwordOf(calm, addon) === before, "Undo/reinstall", `${id} has lost the password of its volume`);
 };
 

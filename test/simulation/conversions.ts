@@ -1,15 +1,17 @@
 // Simulation steps in which an add-on changes its kind, for example from a folder of manifests to a kustomization.
-import { pathOf } from "./cluster.ts";
-import { NEIGHBOUR } from "./effects.ts";
-import { deliveryOf, rollbackAfter, TOKEN } from "./files.ts";
-import { isIdle, RETURN_MS } from "./round-trips.ts";
-import type { StepKind } from "./simulation.ts";
-import { type Addon, changed, FIRST, isPackage, KINDS } from "./source.ts";
 
-/** Publishes a version or runs a command. Afterwards the version `runs` must run. */
+import { ExtraAddon, mapFiles } from "./extra-addon.ts";
+import { rollbackAfter, TOKEN } from "./files.ts";
+import { LAG_ENDS_MS } from "./outdated-nodes.ts";
+import { isIdle } from "./round-trips.ts";
+import type { StepKind } from "./simulation.ts";
+import { type Addon, isPackage, KINDS } from "./source.ts";
+
+/** Publishes a version, runs a command or waits. Afterwards the version `runs` must run. */
 interface Phase {
   readonly publishes?: number;
   readonly command?: string;
+  readonly waitsMs?: number;
   readonly runs: number;
   /** If true, `keelson wait` is not asked, because the source's version is kept from running. */
   readonly isBlocked?: true;
@@ -34,6 +36,12 @@ const SEQUENCES: Readonly<Record<string, readonly Phase[]>> = {
     { publishes: 3, runs: 2, isBlocked: true },
     { command: "unpause", runs: 3 },
   ],
+  expiry: [
+    ...FIRST_TWO,
+    { command: "pause --for=90s", runs: 2, isBlocked: true },
+    { publishes: 3, runs: 2, isBlocked: true },
+    { waitsMs: 90_000, runs: 3 },
+  ],
   failure: [
     ...FIRST_TWO,
     { publishes: BROKEN, runs: 2, isBlocked: true },
@@ -49,35 +57,27 @@ const SEQUENCES: Readonly<Record<string, readonly Phase[]>> = {
  */
 const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
   if (!isIdle(simulation)) return;
-  const { disturbed: world, machine } = simulation;
-  const id = `${NEIGHBOUR}-${Math.floor(machine.now())}`;
-  const [sequence = "", ...kinds] = how.split("-");
-  const [first, second] = kinds.map((kind) => ({ id, kind, traits: [] }) as Addon) as [Addon, Addon];
-  let [addon, version, uids] = [first, 1, ""];
+  const [sequence, first, second] = how.split("-") as [string, Addon["kind"], Addon["kind"]];
+  const addon = new ExtraAddon(simulation, "Layout/conversion", first);
+  const { id } = addon;
+  let [version, uids] = [1, ""];
   // A package that becomes a plain folder needs another name: see docs/reference/laws.md.
-  const name = (): string => (isPackage(first) && !isPackage(addon) ? `${id}-plain` : id);
+  const name = (): string => (isPackage({ kind: first }) && !isPackage(addon) ? `${id}-plain` : id);
   const publish = async (): Promise<void> => {
-    const source = changed(simulation.source, id, {
-      release: { ...FIRST.release, version, extra: version === 2, flaw: version === BROKEN ? "image" : undefined },
-    });
-    const { files } = deliveryOf(addon, source, { ...world.layoutOf(addon), folder: name() }, String);
+    const flaw = version === BROKEN ? "image" : undefined;
+    const files = addon.filesOf({ version, extra: version === 2, flaw }, { folder: name() });
     // Give all kinds the same objects. So the rollback's timeout is not in the descriptor.
     const policy = sequence === "failure" ? `$&    ${rollbackAfter}\n` : "$&";
-    const same = Object.entries(files).map(([path, text]) => [
-      path,
-      text.replace(TOKEN, "none").replace("annotations:\n", policy),
-    ]);
-    world.neighbours.set(id, Object.fromEntries(same));
-    await simulation.publishToBoth();
+    await addon.publish(mapFiles(files, (text) => text.replace(TOKEN, "none").replace("annotations:\n", policy)));
     if (version === BROKEN) await simulation.settle();
   };
-  const run = async (command: string): Promise<void> => {
-    const { code, err } = await simulation.order(world, [...command.split(" "), name()]);
-    simulation.require(code === 0, "Layout/conversion", `keelson ${command} ${name()}: ${err}`);
-  };
+  const run = (command: string): Promise<void> => addon.order(...command.split(" "), name());
   const requireRunning = async ({ runs, isBlocked }: Phase): Promise<void> => {
-    const paths = [pathOf("Deployment", id), pathOf("ConfigMap", `${id}-config`), pathOf("ConfigMap", `${id}-extra`)];
-    const [workload, config, extra] = await Promise.all(paths.map((path) => world.cluster.get(path)));
+    const [workload, config, extra] = await Promise.all([
+      addon.get("Deployment"),
+      addon.get("ConfigMap", "-config"),
+      addon.get("ConfigMap", "-extra"),
+    ]);
     const live = `${workload?.metadata.uid} ${config?.metadata.uid}`;
     uids ||= live;
     const found = `v${workload?.spec.template.spec.containers[0].image.at(-1)}, extra ${extra !== undefined}, ${live}`;
@@ -86,19 +86,19 @@ const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => 
     if (!isBlocked) await run("wait --timeout=20s");
   };
   for (const [at, phase] of SEQUENCES[sequence]!.entries()) {
-    if (n === 5 && at === 1) addon = second;
+    if (n === 5 && at === 1) addon.kind = second;
     version = phase.publishes ?? version;
     if (phase.command !== undefined) await run(phase.command);
+    await simulation.machine.sleep(phase.waitsMs ?? 0);
     await publish();
     await requireRunning(phase);
     if (at !== n) continue;
-    addon = second;
+    addon.kind = second;
     await publish();
     await requireRunning(phase);
   }
-  world.neighbours.delete(id);
-  await simulation.publishToBoth();
-  await simulation.settle(RETURN_MS);
+  await addon.remove();
+  await simulation.settle(LAG_ENDS_MS);
 };
 
 export const CONVERSION_STEPS: Readonly<Record<string, StepKind>> = {

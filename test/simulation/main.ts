@@ -64,7 +64,9 @@ async function playAll(share: readonly History[]): Promise<Totals> {
     failed += 1;
     if (!hasLog) {
       mkdirSync(LOGS, { recursive: true });
-      writeFileSync(`${LOGS}/${history.seed}.log`, lines.join("\n"));
+      // Stored histories can share a seed.
+      const name = values.stored ? `${history.seed}-${stored.indexOf(history)}` : history.seed;
+      writeFileSync(`${LOGS}/${name}.log`, lines.join("\n"));
     }
     // Minimize a failure only if it looks new, because minimizing is slow. It is not new if an earlier failure broke the
     // same check after the same kind of step.

@@ -5,6 +5,7 @@ import type { Simulation } from "./simulation.ts";
 import { changed, isSameSource, type Source } from "./source.ts";
 import type { Node, World } from "./world.ts";
 
+/** A return to earlier files takes effect only once all nodes have reported them. */
 export const LAG_ENDS_MS = 21_000;
 const OWN_LEASE = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
 

@@ -10,6 +10,7 @@ import { FORMER_NAME_STEPS } from "./former-names.ts";
 import { LATE_CHART_STEPS } from "./late-charts.ts";
 import { LATE_OBJECT_STEPS } from "./late-objects.ts";
 import { MERGE_STEPS } from "./merges.ts";
+import { PARTIAL_ERROR_STEPS } from "./partial-errors.ts";
 import { PROTECTION_STEPS } from "./protections.ts";
 import { RACE_STEPS } from "./races.ts";
 import { REPLACEMENTS } from "./replacements.ts";
@@ -39,6 +40,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...PROTECTION_STEPS,
   ...CONVERSION_STEPS,
   ...BLOCKED_RETURNS,
+  ...PARTIAL_ERROR_STEPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */

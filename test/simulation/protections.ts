@@ -1,18 +1,31 @@
 // Simulation steps in which a user keeps Keelson from updating or deleting objects.
+
 import { pathOf } from "./cluster.ts";
 import { NEIGHBOUR } from "./effects.ts";
-import { deliveryOf, tinyAddon } from "./files.ts";
-import { isIdle, RETURN_MS, upgrade } from "./round-trips.ts";
+import { ExtraAddon, mapFiles } from "./extra-addon.ts";
+import { NAMESPACE, tinyAddon } from "./files.ts";
+import { LAG_ENDS_MS } from "./outdated-nodes.ts";
+import { isIdle, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { type Addon, changed, FIRST, has, KINDS, type Layout, type Release } from "./source.ts";
+import { has, KINDS, type Release } from "./source.ts";
 
 const GUARDED = `${NEIGHBOUR}-guarded`;
 
-const withPruneDisabled = (text: string, n = 0): string =>
-  text.replace(
-    "annotations:",
-    `annotations:\n    ${n % 2 === 0 ? "keelson.dev/prune: disabled" : "helm.sh/resource-policy: keep"}`,
-  );
+/** A protection that is almost right must protect too. */
+const PROTECTIONS: Readonly<Record<string, string>> = {
+  keelson: "keelson.dev/prune: disabled",
+  helm: "helm.sh/resource-policy: keep",
+  capital: "helm.sh/resource-policy: Keep",
+  value: "keelson.dev/prune: disable",
+  key: "helm.sh/resource-polcy: keep",
+};
+
+const withPruneDisabled = (text: string, n = 0, form = n % 2 === 0 ? "keelson" : "helm"): string =>
+  text.replace("annotations:", `annotations:\n    ${PROTECTIONS[form]}`);
+
+/** Protects only the extra ConfigMap. */
+const withExtraProtected = (files: Record<string, string>, n: number, form?: string): Record<string, string> =>
+  mapFiles(files, (text) => text.replace(/-extra\n[\s\S]*/, (rest) => withPruneDisabled(rest, n, form)));
 
 /** Checks that a ConfigMap of an extra add-on exists exactly if it `isProtected`, and then removes both. */
 async function requireKeptAndRemove(
@@ -74,14 +87,14 @@ const protectWhilePaused: StepKind["play"] = async (simulation, _, { how, n = 0 
  * Protects an object of an extra add-on, and removes it. A rollback to before the protection declares it again for a while. The
  * resume must not delete it. If the protection is `reverted` instead, a later removal must delete it.
  */
-const rollBackProtection: StepKind["play"] = async (simulation, _, { how }) => {
+const rollBackProtection: StepKind["play"] = async (simulation, _, { how = "" }) => {
   if (!isIdle(simulation)) return;
   const { disturbed: world } = simulation;
   const { text, declare, requireKept } = guardedObject(simulation);
   await declare(text);
   const revision = String((await world.status())?.revision);
-  await declare(withPruneDisabled(text));
-  const isReverted = how === "reverted";
+  await declare(withPruneDisabled(text, 0, how.split("-")[1]));
+  const isReverted = how.startsWith("reverted");
   if (!isReverted) await declare();
   for (const args of [
     ["rollback", GUARDED, revision, "--yes"],
@@ -101,39 +114,46 @@ const rollBackProtection: StepKind["play"] = async (simulation, _, { how }) => {
  * in `how` keeps both versions from becoming active. The object must stay, unless the protection was reverted first (`n` ≥ 3).
  */
 const protectInactiveVersion: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
-  const { disturbed: world, machine } = simulation;
+  const { disturbed: world } = simulation;
   if (!isIdle(simulation) || world.nodes.some(({ isDown }) => isDown)) return;
-  const [[kind, obstacle], id] = [how.split("-"), `${NEIGHBOUR}-${Math.floor(machine.now())}`];
-  const addon = { id, kind, traits: ["pre-hooks"] } as Addon;
-  const declare = async (release: Partial<Release>, isProtected = false): Promise<void> => {
-    const source = changed(simulation.source, id, { release: { ...FIRST.release, ...release } });
-    const files = Object.entries(deliveryOf(addon, source, world.layoutOf(addon), String).files);
-    const edit = (text: string): string =>
-      isProtected ? text.replace(/-extra\n[\s\S]*/, (rest) => withPruneDisabled(rest, n)) : text;
-    world.neighbours.set(id, Object.fromEntries(files.map(([path, text]) => [path, edit(text)])));
-    const publish = async (): Promise<void> => {
-      await simulation.publish(world);
-      if (n % 3 === 2) await world.keelson(["apply", "--yes"], world.leader);
-    };
-    await (n % 3 === 0 ? publish() : world.withoutDaemons(publish));
-    await simulation.settle();
-  };
-  const run = async (...args: readonly string[]): Promise<void> => {
-    const { code, err } = await simulation.order(world, args);
-    simulation.require(code === 0, "Truth/protection", `keelson ${args.join(" ")}: ${err}`);
-    await simulation.settle();
-  };
-  await declare({});
+  const [kind = "", obstacle, form] = how.split("-");
+  const addon = new ExtraAddon(simulation, "Truth/protection", kind, ["pre-hooks"]);
+  const { id } = addon;
+  await addon.publish(addon.filesOf(), n);
   const rollback = ["rollback", id, String((await world.status())?.revision), "--yes"];
-  if (obstacle === "pause") await run("pause", id);
-  if (obstacle === "pin") await run(...rollback);
-  await declare({ flaw: obstacle === "hook" ? "pre-fails" : undefined }, true);
-  if (n >= 3) await declare({}).then(() => simulation.settle(RETURN_MS));
-  await declare({ extra: false });
-  if (obstacle !== "hook") await run(obstacle === "pin" ? "resume" : "unpause", id);
+  if (obstacle === "pause") await addon.run("pause", id);
+  if (obstacle === "pin") await addon.run(...rollback);
+  const flaw = obstacle === "hook" ? "pre-fails" : undefined;
+  await addon.publish(withExtraProtected(addon.filesOf({ flaw }), n, form), n);
+  if (n >= 3) await addon.publish(addon.filesOf(), n).then(() => simulation.settle(LAG_ENDS_MS));
+  await addon.publish(addon.filesOf({ extra: false }), n);
+  if (obstacle !== "hook") await addon.run(obstacle === "pin" ? "resume" : "unpause", id);
   // A rollback declares the held object again, which must not end the hold.
-  if (n < 3) for (const args of [rollback, ["resume", id]]) await run(...args);
+  if (n < 3) for (const args of [rollback, ["resume", id]]) await addon.run(...args);
   await requireKeptAndRemove(simulation, { addon: id, name: `${id}-extra` }, n < 3);
+};
+
+/**
+ * Installs an extra add-on with a protection that an override removes. While the obstacle in `how` lasts, one upgrade keeps the
+ * object, and the next drops it. It must be deleted.
+ */
+const overrideProtection: StepKind["play"] = async (simulation, _, { how = "" }) => {
+  if (!isIdle(simulation)) return;
+  const [kind = "", obstacle] = how.split("-");
+  const addon = new ExtraAddon(simulation, "Truth/protection", kind, ["pre-hooks"]);
+  const { id } = addon;
+  const metadata = { name: `${id}-extra`, namespace: NAMESPACE, annotations: { "helm.sh/resource-policy": null } };
+  const override = { [`overrides/${id}.yaml`]: JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata }) };
+  const declare = (release: Partial<Release>): Promise<void> =>
+    addon.publish({ ...withExtraProtected(addon.filesOf(release), 0, "helm"), ...override });
+  await declare({});
+  if (obstacle === "pause") await addon.run("pause", id);
+  if (obstacle === "pin")
+    await addon.run("rollback", id, String((await simulation.disturbed.status())?.revision), "--yes");
+  await declare({ version: 2, flaw: obstacle === "hook" ? "pre-fails" : undefined });
+  await declare({ version: 3, extra: false });
+  if (obstacle !== "hook") await addon.run(obstacle === "pin" ? "resume" : "unpause", id);
+  await requireKeptAndRemove(simulation, { addon: id, name: metadata.name }, false);
 };
 
 /**
@@ -142,17 +162,15 @@ const protectInactiveVersion: StepKind["play"] = async (simulation, _, { how = "
  */
 const dropBesideProtected: StepKind["play"] = async (simulation, _, { n = 0 }) => {
   if (!isIdle(simulation)) return;
-  const { disturbed: world, machine } = simulation;
-  const id = `${NEIGHBOUR}-${Math.floor(machine.now())}`;
-  const [addon, template] = [{ id, kind: "chart", traits: [] } as const, `addons/${id}/chart/templates/objects.yaml`];
+  const addon = new ExtraAddon(simulation, "Truth/protection", "chart");
+  const { id } = addon;
+  const edit = (text: string, path: string): string =>
+    path.endsWith("/objects.yaml")
+      ? withPruneDisabled(text, n).replaceAll(`name: ${id}`, "name: {{ .Release.Name }}")
+      : text;
   for (const extra of [true, false]) {
-    const source = changed(simulation.source, id, { release: { ...FIRST.release, extra } });
-    const { files } = deliveryOf(addon, source, world.layoutOf(addon), String);
-    const text = withPruneDisabled(files[template]!, n).replaceAll(`name: ${id}`, "name: {{ .Release.Name }}");
-    world.neighbours.set(id, { ...files, [template]: text });
-    await simulation.publishToBoth();
-    if (n % 2 === 1) await world.keelson([extra ? "pause" : "unpause", id]);
-    await simulation.settle();
+    await addon.publish(mapFiles(addon.filesOf({ extra }), edit));
+    if (n % 2 === 1) await addon.run(extra ? "pause" : "unpause", id);
   }
   await requireKeptAndRemove(simulation, { addon: id, name: `${id}-extra` }, false);
   await requireKeptAndRemove(simulation, { addon: id, name: `${id}-config` }, true);
@@ -185,16 +203,10 @@ const upgradeWhileEnsured: StepKind["play"] = async (simulation, addon, { how, n
  */
 const switchModes: StepKind["play"] = async (simulation, _, { how = "" }) => {
   if (!isIdle(simulation)) return;
-  const { disturbed: world, machine } = simulation;
-  const id = `${NEIGHBOUR}-${Math.floor(machine.now())}`;
-  const addon: Addon = { id, kind: "chart", traits: ["generated", "pre-hooks"] };
+  const addon = new ExtraAddon(simulation, "Undo/mode", "chart", ["generated", "pre-hooks"]);
   const install = async ([mode, version]: string): Promise<readonly unknown[]> => {
-    const source = changed(simulation.source, id, { release: { ...FIRST.release, version: Number(version) } });
-    const layout: Layout = { ...world.layoutOf(addon), mistake: mode === "E" ? "mode" : undefined };
-    world.neighbours.set(id, deliveryOf(addon, source, layout, String).files);
-    await simulation.publishToBoth();
-    const paths = [pathOf("Secret", `${id}-generated`), pathOf("Job", `${id}-migrate`)];
-    const [secret, job] = await Promise.all(paths.map((path) => world.cluster.get(path)));
+    await addon.publish(addon.filesOf({ version: Number(version) }, { mistake: mode === "E" ? "mode" : undefined }));
+    const [secret, job] = await Promise.all([addon.get("Secret", "-generated"), addon.get("Job", "-migrate")]);
     return [secret?.data.password, job?.metadata.uid];
   };
   let [running, before] = ["R1", await install("E1")];
@@ -208,8 +220,7 @@ const switchModes: StepKind["play"] = async (simulation, _, { how = "" }) => {
     );
     [running, before] = [isUpgrade ? next : running, after];
   }
-  world.neighbours.delete(id);
-  await simulation.publishToBoth();
+  await addon.remove();
 };
 
 /** Every sequence of four versions that ends with Reconcile. */
@@ -217,6 +228,11 @@ const MODE_SEQUENCES: readonly string[] = [1, 2, 3].reduce(
   (tails) => ["E1", "E2", "E3", "R1", "R2"].flatMap((head) => tails.map((tail) => `${head}-${tail}`)),
   ["R1", "R2"],
 );
+
+const OBSTACLES: readonly string[] = [...KINDS.flatMap((kind) => [`${kind}-pin`, `${kind}-pause`]), "chart-hook"];
+
+const withEachProtection = (variants: readonly string[]): readonly string[] =>
+  variants.flatMap((each) => Object.keys(PROTECTIONS).map((form) => `${each}-${form}`));
 
 export const PROTECTION_STEPS: Readonly<Record<string, StepKind>> = {
   "protect-while-paused": {
@@ -228,11 +244,16 @@ export const PROTECTION_STEPS: Readonly<Record<string, StepKind>> = {
   "protect-inactive-version": {
     weight: 1,
     hasNumber: true,
-    variants: [...KINDS.flatMap((kind) => [`${kind}-pin`, `${kind}-pause`]), "chart-hook"],
+    variants: withEachProtection(OBSTACLES),
     play: protectInactiveVersion,
   },
+  "override-protection": { weight: 1, variants: OBSTACLES, play: overrideProtection },
   "drop-beside-protected": { weight: 1, hasNumber: true, play: dropBesideProtected },
-  "roll-back-protection": { weight: 1, variants: ["removed", "reverted"], play: rollBackProtection },
+  "roll-back-protection": {
+    weight: 1,
+    variants: withEachProtection(["removed", "reverted"]),
+    play: rollBackProtection,
+  },
   "switch-modes": { weight: 1, variants: MODE_SEQUENCES, play: switchModes },
   "upgrade-while-ensured": {
     weight: 1,

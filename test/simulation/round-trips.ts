@@ -8,9 +8,6 @@ import { type Addon, changed, has, hasVolume, isPackage } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
 import type { World } from "./world.ts";
 
-/** A return to earlier files takes effect only once all nodes have reported them. */
-export const RETURN_MS = 20_000;
-
 export const isIdle = (simulation: Simulation): boolean =>
   isPlain(simulation) && !simulation.beliefs.hasBrokenNeighbour && simulation.beliefs.refreshing.size === 0;
 

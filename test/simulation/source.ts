@@ -151,7 +151,7 @@ export interface Layout {
 
 export const FIRST: AddonSource = { release: { version: 1, note: "n0", extra: true }, replicas: 1 };
 
-export const isPackage = ({ kind }: Addon): boolean => kind !== "file" && kind !== "folder";
+export const isPackage = ({ kind }: Pick<Addon, "kind">): boolean => kind !== "file" && kind !== "folder";
 
 export const has = (addon: Addon, trait: Trait): boolean =>
   addon.traits.includes(trait) && (addon.kind === "chart" || COMMON_TRAITS.includes(trait));

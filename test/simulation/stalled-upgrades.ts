@@ -53,20 +53,31 @@ const undoStalledUpgrade: StepKind["play"] = async (simulation, addon, { how, n 
   if (waits) await setDependency(simulation, "gone");
 };
 
-/** Makes an upgrade of which only the ConfigMap waits, and a second one whose pre hook fails. A rollback must keep the first. */
-const failAfterStalledUpgrade: StepKind["play"] = async (simulation, addon) => {
-  if (!isIdle(simulation)) return;
+/**
+ * Makes an upgrade of which only the ConfigMap waits, and a second one that cannot begin. Either its pre hook fails, or it edits
+ * `values` while the package's dependency has an error. A rollback must keep the first upgrade.
+ */
+const failAfterStalledUpgrade: StepKind["play"] = async (simulation, addon, { how = "pre-fails" }) => {
+  const dependency = simulation.addons.find(({ id }) => how === "values" && id === addon.after);
+  if (!isIdle(simulation) || (how === "values" && dependency === undefined)) return;
+  const setTypo = async (hasTypo: boolean): Promise<void> => {
+    if (dependency === undefined) return;
+    await change(simulation, changed(simulation.source, dependency.id, { hasTypo }), dependency);
+    await simulation.settle();
+  };
   await setDependency(simulation, "unready");
   setObstacle(simulation, addon, "config");
   await upgrade(simulation, addon, "version");
   const stampOf = () => simulation.calm.cluster.effects.live(`Deployment/${addon.id}`)?.metadata.annotations[STAMP];
   const before = stampOf();
-  await upgrade(simulation, addon, "pre-fails");
+  await setTypo(true);
+  await upgrade(simulation, addon, how);
   await simulation.command(["rollback", "ADDON", "--yes"], addon);
   await simulation.settle();
   simulation.require(stampOf() === before, "Truth/rollback-target", `${addon.id} ran ${before}, and runs ${stampOf()}`);
   setObstacle(simulation, addon, undefined);
   await upgrade(simulation, addon, "version");
+  await setTypo(false);
   await simulation.command(["resume", "ADDON"], addon);
   simulation.beliefs.lineage.delete(addon.id);
   await simulation.settle();
@@ -101,7 +112,9 @@ export const STALLED_STEPS: Readonly<Record<string, StepKind>> = {
   },
   "fail-after-stalled-upgrade": {
     weight: 1,
-    fits: (addon) => has(addon, "pre-hooks") && !has(addon, "auto-rollback"),
+    variants: ["pre-fails", "values"],
+    fits: (addon, how) =>
+      (how === "values" ? addon.after !== undefined : has(addon, "pre-hooks")) && !has(addon, "auto-rollback"),
     play: failAfterStalledUpgrade,
   },
   "return-while-terminating": {

@@ -1,0 +1,51 @@
+// Simulation steps in which an error hides only some objects of a plain add-on.
+import { ExtraAddon, mapFiles } from "./extra-addon.ts";
+import { LAG_ENDS_MS } from "./outdated-nodes.ts";
+import { isIdle } from "./round-trips.ts";
+import type { StepKind } from "./simulation.ts";
+
+/** Every sequence of three edits after version 1. Each upgrades the add-on, or adds or fixes the error (`!`), or does both. */
+const SEQUENCES: readonly string[] = [1, 2, 3]
+  .reduce(
+    (all) =>
+      all.flatMap((states) => {
+        const version = Number.parseInt(states.at(-1)!, 10);
+        const next = [`${version}`, `${version}!`, `${version + 1}`, `${version + 1}!`];
+        return next.filter((each) => each !== states.at(-1)).map((each) => [...states, each]);
+      }),
+    [["1"]],
+  )
+  .map((states) => states.join("-"));
+
+/**
+ * Takes an extra add-on through the states in `how`, and rolls it back. If it has an error that its last upgrade had not, the
+ * version that runs must stay. Otherwise that upgrade must be undone. The hidden object must never be deleted.
+ */
+const rollBackPartialError: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
+  if (!isIdle(simulation) || simulation.disturbed.nodes.some(({ isDown }) => isDown)) return;
+  const addon = new ExtraAddon(simulation, "Truth/rollback-target", n < 3 ? "folder" : "file");
+  const states = how.split("-");
+  const uids = new Set<unknown>();
+  for (const [at, state] of states.entries()) {
+    const files = addon.filesOf({ version: Number.parseInt(state, 10) }, { isSplit: addon.kind === "folder" });
+    await addon.publish(state.endsWith("!") ? mapFiles(files, (text) => text.replace("{a: b}", "{a: b")) : files, n);
+    if (states.indexOf(state) < at) await simulation.settle(LAG_ENDS_MS);
+    uids.add((await addon.get("ConfigMap", "-extra"))?.metadata.uid);
+  }
+  const version = Number.parseInt(states.at(-1)!, 10);
+  const hasNewError = how.endsWith("!") && states.find((each) => each.startsWith(`${version}`)) === `${version}`;
+  const target = hasNewError ? version : version - 1;
+  await addon.run("rollback", addon.id, "--yes");
+  const { image } = (await addon.get("Deployment"))?.spec.template.spec.containers[0] ?? {};
+  simulation.require(image.endsWith(`:${target}`), "Truth/rollback-target", `after ${how}, ${image} runs`);
+  await addon.publish(addon.filesOf({ version: version + 1 }));
+  await addon.run("resume", addon.id);
+  uids.add((await addon.get("ConfigMap", "-extra"))?.metadata.uid);
+  simulation.require(uids.size === 1, "Undo/typo", `after ${how}, the hidden object was deleted`);
+  await addon.remove();
+  await simulation.settle(LAG_ENDS_MS);
+};
+
+export const PARTIAL_ERROR_STEPS: Readonly<Record<string, StepKind>> = {
+  "roll-back-partial-error": { weight: 1, hasNumber: true, variants: SEQUENCES, play: rollBackPartialError },
+};
