@@ -1,8 +1,9 @@
 // Decides which hook objects the removal of a package may delete. Pure.
 import type { HookRef, PackageRecord } from "../../../history/index.ts";
-import { groupVersionKindOf, holdsData } from "../../../object/index.ts";
+import { treeOf } from "../../../manifest/index.ts";
+import { groupVersionKindOf, hasProtection, holdsData } from "../../../object/index.ts";
 import type { Situation } from "./next-step.ts";
-import { hookObjectsOf } from "./records.ts";
+import { hookKey, hookObjectsOf, hookRefs } from "./records.ts";
 
 /**
  * Whether the removal of a package may delete a hook's object. If the package keeps running, because it is EnsureExists or a
@@ -10,8 +11,17 @@ import { hookObjectsOf } from "./records.ts";
  * An object that holds data never goes: that would need a confirmation, which hooks do not support.
  */
 export function isDisposable(ref: HookRef, record: PackageRecord, situation: Situation): boolean {
+  if (isProtectedInChart(ref, record)) return false;
   const keepsRunning = (record.active ?? record.next)?.isEnsureExists === true || situation.hasMovedWorkload === true;
   return keepsRunning ? ["Job", "Pod"].includes(ref.kind) : !holdsData(groupVersionKindOf(ref));
+}
+
+/** Whether the active or pending render protects the hook. The object lacks that protection if the hook has not run since. */
+function isProtectedInChart(ref: HookRef, record: PackageRecord): boolean {
+  return [record.active, record.next].some((render) => {
+    const hooks = render?.hooks.filter((hook) => hook.name === ref.name && hasProtection(treeOf(hook).metadata));
+    return hookRefs(render, hooks).some((each) => hookKey(each) === hookKey(ref));
+  });
 }
 
 /** For a plan: the hook objects that a pending removal may delete, each as `Secret db`. */

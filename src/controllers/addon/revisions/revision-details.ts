@@ -2,7 +2,6 @@ import type { DesiredSet } from "../../../engine/index.ts";
 import type { RevisionDraft, RevisionSummary, SetDifference } from "../../../history/index.ts";
 import { describeChange, FIRST_REVISION, sourceName } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
-import { addonAt, isAddonFile } from "../state/addon.ts";
 import { isUnderWay } from "../versions/decide.ts";
 import { activeChart, activeRender, type Decided } from "../versions/desired.ts";
 import { versionsOf } from "../versions/digests.ts";
@@ -40,7 +39,10 @@ export function describeVersions(desired: DesiredSet, decided: Decided, known: R
       const isRepeated = rollbackTo !== undefined && before?.rollbackTo === rollbackTo && isUnchanged(difference);
       return (isRepeated ? undefined : decided.cause) ?? causeOf(desired, difference, before);
     },
-    failedAddons: failedAddonsOf(desired, decided),
+    failedAddons: [...decided.decisions.in("failed")]
+      .filter((name) => name !== "")
+      .sort()
+      .slice(0, MAX_FAILED_ADDONS),
     unserved: unservedOf(desired),
     rollbackTo,
     charts: charts.length === 0 ? undefined : Object.fromEntries(charts),
@@ -54,17 +56,6 @@ export function describeVersions(desired: DesiredSet, decided: Decided, known: R
     isRequested: decided.cause !== undefined,
     artifact: activeArtifact(decided),
   };
-}
-
-function failedAddonsOf({ remarks }: DesiredSet, { decisions, directory }: Decided): readonly string[] {
-  const errors = remarks.flatMap(({ severity, origin }) => (severity === "error" ? origin : []));
-  const broken = [...directory.snapshot.problems, ...errors]
-    .flatMap(({ file }) => (isAddonFile(file) ? addonAt(file, directory.packages) : []))
-    .filter((name) => decisions.of(name).version.kind === "source");
-  return [...new Set([...decisions.in("failed"), ...broken])]
-    .filter((name) => name !== "")
-    .sort()
-    .slice(0, MAX_FAILED_ADDONS);
 }
 
 function awaitedOf({ objects, delayed }: DesiredSet): Pick<RevisionSummary, "awaited"> {
