@@ -65,7 +65,7 @@ export interface RevisionDraft extends StuckObjects {
   readonly layout?: Digest;
   readonly details?: Pick<
     RevisionSummary,
-    "renders" | "inputs" | "otherInputs" | "isUnfinished" | "awaited" | "limit" | "incomplete"
+    "renders" | "inputs" | "otherInputs" | "isUnfinished" | "awaited" | "errorDigests" | "limit" | "incomplete"
   >;
   /** The keys of the objects that were removed from the source, but are not pruned yet. Default: none. */
   readonly unpruned?: ReadonlySet<string>;

@@ -89,6 +89,8 @@ export interface RevisionSummary extends RevisionCounts {
    * dependency.
    */
   readonly isUnfinished?: true;
+  /** For each plain add-on whose files had errors: a digest of those errors. */
+  readonly errorDigests?: Readonly<Record<string, string>>;
   /** For each add-on with objects that wait for a dependency: the digest of its version once they are applied. */
   readonly awaited?: Readonly<Record<string, string>>;
   /** This revision and the previous revision were both caused by the same source change. */

@@ -4,17 +4,26 @@ import { LAG_ENDS_MS } from "./outdated-nodes.ts";
 import { isIdle } from "./round-trips.ts";
 import type { StepKind } from "./simulation.ts";
 
-/** Every sequence of three edits after version 1. Each upgrades the add-on, or adds or fixes the error (`!`), or does both. */
+/** Ways to break the manifest of the extra ConfigMap, by the sign that stands for each in a sequence. */
+const ERRORS: Readonly<Record<string, (text: string) => string>> = {
+  "": (text) => text,
+  "!": (text) => text.replace("{a: b}", "{a: b"),
+  "?": (text) => text.replace(/(-extra\n[\s\S]*)Reconcile/, "$1reconcile"),
+  _: (text) => (text.includes("-extra") ? "" : text),
+};
+
+/** Every sequence of three edits after version 1. Each upgrades the add-on, or changes its error, or does both. */
 const SEQUENCES: readonly string[] = [1, 2, 3]
   .reduce(
     (all) =>
       all.flatMap((states) => {
         const version = Number.parseInt(states.at(-1)!, 10);
-        const next = [`${version}`, `${version}!`, `${version + 1}`, `${version + 1}!`];
+        const next = Object.keys(ERRORS).flatMap((error) => [version + error, version + 1 + error]);
         return next.filter((each) => each !== states.at(-1)).map((each) => [...states, each]);
       }),
     [["1"]],
   )
+  .filter((states) => states.at(-1) !== "1")
   .map((states) => states.join("-"));
 
 /**
@@ -23,17 +32,18 @@ const SEQUENCES: readonly string[] = [1, 2, 3]
  */
 const rollBackPartialError: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
   if (!isIdle(simulation) || simulation.disturbed.nodes.some(({ isDown }) => isDown)) return;
-  const addon = new ExtraAddon(simulation, "Truth/rollback-target", n < 3 ? "folder" : "file");
+  const addon = new ExtraAddon(simulation, "Truth/rollback-target", n < 3 || how.includes("_") ? "folder" : "file");
   const states = how.split("-");
   const uids = new Set<unknown>();
   for (const [at, state] of states.entries()) {
     const files = addon.filesOf({ version: Number.parseInt(state, 10) }, { isSplit: addon.kind === "folder" });
-    await addon.publish(state.endsWith("!") ? mapFiles(files, (text) => text.replace("{a: b}", "{a: b")) : files, n);
-    if (states.indexOf(state) < at) await simulation.settle(LAG_ENDS_MS);
+    await addon.publish(mapFiles(files, ERRORS[state.slice(1)]!), n);
+    if (states[at - 1]?.[0] === state[0]) await simulation.settle(LAG_ENDS_MS);
     uids.add((await addon.get("ConfigMap", "-extra"))?.metadata.uid);
   }
   const version = Number.parseInt(states.at(-1)!, 10);
-  const hasNewError = how.endsWith("!") && states.find((each) => each.startsWith(`${version}`)) === `${version}`;
+  const upgrade = states.find((each) => each.startsWith(`${version}`));
+  const hasNewError = ![upgrade, `${version}`].includes(states.at(-1));
   const target = hasNewError ? version : version - 1;
   await addon.run("rollback", addon.id, "--yes");
   const { image } = (await addon.get("Deployment"))?.spec.template.spec.containers[0] ?? {};

@@ -58,9 +58,8 @@ export async function readNewerVersion(
 }
 
 /** Whether the add-on was edited after its `last` recorded change, and nothing of that edit can be applied. */
-function hasBlockedEdit({ blocked, kind, state, objects, held = 0 }: AddonStatus, last?: AddonInRevision): boolean {
-  // An error in plain files blocks only its own document. If the last change had an error already, it is that edit.
-  const hasNewError = kind !== "package" && state === "broken" && !last?.summary.failedAddons?.includes(last.name);
+function hasBlockedEdit({ blocked, errorDigest, objects, held = 0 }: AddonStatus, last?: AddonInRevision): boolean {
+  const hasNewError = errorDigest !== undefined && errorDigest !== last?.summary.errorDigests?.[last.name];
   return blocked === true || hasNewError || (objects === 0 && held > 0);
 }
 

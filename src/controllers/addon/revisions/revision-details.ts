@@ -2,14 +2,15 @@ import type { DesiredSet } from "../../../engine/index.ts";
 import type { RevisionDraft, RevisionSummary, SetDifference } from "../../../history/index.ts";
 import { describeChange, FIRST_REVISION, sourceName } from "../../../history/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
+import { errorDigests } from "../candidates/error-digests.ts";
 import { isUnderWay } from "../versions/decide.ts";
 import { activeChart, activeRender, type Decided } from "../versions/desired.ts";
 import { versionsOf } from "../versions/digests.ts";
 import { activeArtifact } from "./artifacts.ts";
 
-/** Maximum number of failed and of waiting add-ons that a revision's summary lists. The summary must fit into an annotation. */
+/** Limits for the lists of add-ons in a revision's summary, which must fit into an annotation. */
 const MAX_FAILED_ADDONS = 20;
-const MAX_AWAITED = 200;
+const MAX_DIGESTS = 200;
 
 type Details = Pick<
   RevisionDraft,
@@ -31,6 +32,7 @@ export function describeVersions(desired: DesiredSet, decided: Decided, known: R
       charts.flatMap(([name]) => [activeRender(name, decided)[field] ?? []].flat().map((each) => [name, each])),
     );
   const isUnfinished = decided.decisions.some(isUnderWay) || (desired.delayed?.size ?? 0) > 0;
+  const errors = [...errorDigests(decided.directory, desired.remarks)].slice(0, MAX_DIGESTS);
   const rollbackTo = stage === "pinned" && version.kind === "revision" ? version.revision.revision : undefined;
   return {
     cause: (difference: SetDifference, before: RevisionSummary | undefined) => {
@@ -51,6 +53,7 @@ export function describeVersions(desired: DesiredSet, decided: Decided, known: R
       ...(charts.length > 0 && { renders: ofRenders("id"), inputs: ofRenders("input") }),
       ...otherInputsOf(decided),
       ...awaitedOf(desired),
+      ...(errors.length > 0 && { errorDigests: Object.fromEntries(errors) }),
       ...(isUnfinished && { isUnfinished }),
     },
     isRequested: decided.cause !== undefined,
@@ -64,7 +67,7 @@ function awaitedOf({ objects, delayed }: DesiredSet): Pick<RevisionSummary, "awa
   const wanted = [...new Map([...objects, ...delayed]).values()].filter(({ manifest }) =>
     waiting.has(addonOf(manifest)),
   );
-  return { awaited: Object.fromEntries([...versionsOf(wanted)].slice(0, MAX_AWAITED)) };
+  return { awaited: Object.fromEntries([...versionsOf(wanted)].slice(0, MAX_DIGESTS)) };
 }
 
 function otherInputsOf(decided: Decided): Pick<RevisionSummary, "otherInputs"> {

@@ -28,6 +28,7 @@ export interface AddonsInput {
   readonly delayed?: ReadonlySet<string>;
   /** See {@link mistypedAddons}. */
   readonly mistyped?: ReadonlySet<string>;
+  readonly errorDigests?: ReadonlyMap<string, string>;
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
   /** Warnings to show in addition to the packages' own warnings. */
@@ -75,6 +76,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
       const asDeclared =
         engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
       const warnings = warned.get(name) ?? [];
+      const errorDigest = ["broken", "failed"].includes(state) ? input.errorDigests?.get(name) : undefined;
       const held = own.filter((part) => part.isHeld).length;
       const declaring = [...(input.moves ?? [])].flatMap(([{ manifest }, move]) =>
         move.addon === name ? addonOf(manifest) : [],
@@ -94,6 +96,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         ...active,
         ...(version !== undefined && { version }),
         ...(renamedTo.length > 0 && { renamedTo }),
+        ...(errorDigest && { errorDigest }),
         ...(held > 0 && { held }),
         ...(warnings.length === 0 ? {} : { warnings }),
       };

@@ -191,6 +191,8 @@ export interface AddonStatus extends Addon {
   readonly pending?: true;
   /** The whole `pending` version is waiting or has failed, not only some of its objects. */
   readonly blocked?: true;
+  /** Identifies the errors in the plain files of a broken or failed add-on. See `RevisionSummary.errorDigests`. */
+  readonly errorDigest?: string;
   /** The Helm hook that the add-on is waiting for. */
   readonly hook?: ObjectRef;
   /**

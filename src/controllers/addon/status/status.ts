@@ -13,6 +13,7 @@ import { addonOf } from "../../../manifest/index.ts";
 import { compareText, parseRefKey } from "../../../object/index.ts";
 import { adviceOn } from "../candidates/contested.ts";
 import type { ChangingFile } from "../candidates/directory-evidence.ts";
+import { errorDigests } from "../candidates/error-digests.ts";
 import type { DesiredAddons } from "../candidates/labels.ts";
 import { UNLABELLED_ADVICE } from "../candidates/labels.ts";
 import type { PackageView } from "../candidates/package-view.ts";
@@ -125,9 +126,16 @@ export function statusReport(input: StatusInput): StatusReport {
     overview === undefined || input.isUrgentOnly
       ? []
       : byUrgency(
-          addonStatuses({ ...input, files, engine, known: overview.known, packages, decisions, mistyped }).map(
-            shortened,
-          ),
+          addonStatuses({
+            ...input,
+            files,
+            engine,
+            known: overview.known,
+            packages,
+            decisions,
+            mistyped,
+            errorDigests: errorDigests(input, engine.remarks),
+          }).map(shortened),
         );
   const lists = {
     addons: input.isComplete ? byAddon : within(byAddon, BUDGET.addons),
