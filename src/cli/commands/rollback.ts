@@ -19,7 +19,7 @@ export const rollbackCommand: Command = {
   group: "act",
   summary: "roll back the set or one add-on to a revision",
   description:
-    "The leader applies the revision and pins it: changes to the directory wait until keelson resume. With ADDON, only this add-on is rolled back and the others follow the directory. Fails if the API server no longer serves a kind in the revision.",
+    "The leader applies the revision and pins it: changes to the directory wait until keelson resume. With ADDON, only this add-on is rolled back and the others follow the directory. Without REV, an edit that could not be applied counts as the newest version, so the running one is pinned; run the command again to go further back. Fails if the API server no longer serves a kind in the revision.",
   operands: [
     { name: "ADDON", help: "only this add-on; omit it to roll back the whole set" },
     { name: "REV", help: "number of a revision; with ADDON, the default is its previous version" },
