@@ -48,6 +48,7 @@ test.each([
   ["quotes and CRLF", "settings", '    "keelson.dev/prune": "disabled"\r\n', true],
   ["a protection after a block", "settings", `{{- with .a }}\n    a: b\n{{- end }}\n${KEEP}`, true],
   ["a value as Helm reads it", "settings", KEEP.replace("keep", "Keep # data"), true],
+  ["an action after the value", "settings", KEEP.replace("keep", "keep {{- include `a` . }}"), true],
   ["a mistyped key", "settings", KEEP.replace("policy", "polcy"), true],
   ["a mistyped value", "settings", "    {a: b, keelson.dev/prune: false}\n", true],
   ["a mode", "settings", "  labels: {addonmanager.kubernetes.io/mode: EnsureExists}\n", true],

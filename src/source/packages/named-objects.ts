@@ -9,7 +9,7 @@ const KIND = /^kind:[ \t]*["']?(\w+)/m;
 const METADATA = /^metadata:.*(?:\n(?:[ \t#{].*)?$)*/m;
 const NAME = /(?:^|[{,])[ \t]*name:[ \t]*["']?([\w.:-]+)["']?[ \t]*(?:$|[,}#])/gm;
 /** A label or annotation with a prefix, whose value is one literal word. */
-const ENTRY = /(?<![\w.-])([\w.-]+\/[\w.-]+)["']?:[ \t]*["']?(\w+)["']?[ \t]*(?=$|[,}])/gm;
+const ENTRY = /(?<![\w.-])([\w.-]+\/[\w.-]+)["']?:[ \t]*["']?(\w+)["']?[ \t]*(?=$|[,{}])/gm;
 const COMMENT = /(?:^|[ \t])#.*/gm;
 
 /** The documents of a file, each as `KIND NAME`, or only as `KIND` if a template builds its name. */
