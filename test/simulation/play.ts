@@ -7,6 +7,7 @@ import { DETOURS } from "./detours.ts";
 import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { FORMER_NAME_STEPS } from "./former-names.ts";
+import { HOOK_OBJECT_STEPS } from "./hook-objects.ts";
 import { LATE_CHART_STEPS } from "./late-charts.ts";
 import { LATE_OBJECT_STEPS } from "./late-objects.ts";
 import { MERGE_STEPS } from "./merges.ts";
@@ -41,6 +42,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...CONVERSION_STEPS,
   ...BLOCKED_RETURNS,
   ...PARTIAL_ERROR_STEPS,
+  ...HOOK_OBJECT_STEPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */

@@ -12,7 +12,7 @@ import { has, KINDS, type Release } from "./source.ts";
 const GUARDED = `${NEIGHBOUR}-guarded`;
 
 /** A protection that is almost right must protect too. */
-const PROTECTIONS: Readonly<Record<string, string>> = {
+export const PROTECTIONS: Readonly<Record<string, string>> = {
   keelson: "keelson.dev/prune: disabled",
   helm: "helm.sh/resource-policy: keep",
   capital: "helm.sh/resource-policy: Keep",
@@ -20,7 +20,7 @@ const PROTECTIONS: Readonly<Record<string, string>> = {
   key: "helm.sh/resource-polcy: keep",
 };
 
-const withPruneDisabled = (text: string, n = 0, form = n % 2 === 0 ? "keelson" : "helm"): string =>
+export const withPruneDisabled = (text: string, n = 0, form: string = n % 2 === 0 ? "keelson" : "helm"): string =>
   text.replace("annotations:", `annotations:\n    ${PROTECTIONS[form]}`);
 
 /** Protects only the extra ConfigMap. */
@@ -156,21 +156,6 @@ const overrideProtection: StepKind["play"] = async (simulation, _, { how = "" })
   await requireKeptAndRemove(simulation, { addon: id, name: metadata.name }, false);
 };
 
-/** Protects the Secret of a chart's install hook in an upgrade, which does not run that hook. The uninstall must keep it. */
-const protectHook: StepKind["play"] = async (simulation, _, { how, n = 0 }) => {
-  if (!isIdle(simulation)) return;
-  const addon = new ExtraAddon(simulation, "Truth/protection", "chart", ["hook-secret", "pre-hooks"]);
-  await addon.publish(addon.filesOf());
-  const files = addon.filesOf({ flaw: n % 2 === 0 ? undefined : "pre-fails" });
-  await addon.publish(
-    mapFiles(files, (text, path) => (path.endsWith("/token.yaml") ? withPruneDisabled(text, 0, how) : text)),
-  );
-  await addon.remove();
-  await simulation.settle(LAG_ENDS_MS);
-  const isKept = (await addon.get("Secret", "-token")) !== undefined;
-  simulation.require(isKept, "Truth/protection", `the Secret hook of ${addon.id} was deleted`);
-};
-
 /**
  * Installs an extra chart whose template builds its names, and protects one ConfigMap. An upgrade must still delete the other
  * ConfigMap of that template. If `n` is odd, the chart is paused meanwhile.
@@ -263,7 +248,6 @@ export const PROTECTION_STEPS: Readonly<Record<string, StepKind>> = {
     play: protectInactiveVersion,
   },
   "override-protection": { weight: 1, variants: OBSTACLES, play: overrideProtection },
-  "protect-hook": { weight: 1, hasNumber: true, variants: Object.keys(PROTECTIONS), play: protectHook },
   "drop-beside-protected": { weight: 1, hasNumber: true, play: dropBesideProtected },
   "roll-back-protection": {
     weight: 1,

@@ -1,9 +1,8 @@
 // Decides which hook objects the removal of a package may delete. Pure.
 import type { HookRef, PackageRecord } from "../../../history/index.ts";
-import { treeOf } from "../../../manifest/index.ts";
-import { groupVersionKindOf, hasProtection, holdsData } from "../../../object/index.ts";
+import { groupVersionKindOf, holdsData } from "../../../object/index.ts";
 import type { Situation } from "./next-step.ts";
-import { hookKey, hookObjectsOf, hookRefs } from "./records.ts";
+import { hookObjectsOf, isProtectedInChart } from "./records.ts";
 
 /**
  * Whether the removal of a package may delete a hook's object. If the package keeps running, because it is EnsureExists or a
@@ -14,14 +13,6 @@ export function isDisposable(ref: HookRef, record: PackageRecord, situation: Sit
   if (isProtectedInChart(ref, record)) return false;
   const keepsRunning = (record.active ?? record.next)?.isEnsureExists === true || situation.hasMovedWorkload === true;
   return keepsRunning ? ["Job", "Pod"].includes(ref.kind) : !holdsData(groupVersionKindOf(ref));
-}
-
-/** Whether the active or pending render protects the hook. The object lacks that protection if the hook has not run since. */
-function isProtectedInChart(ref: HookRef, record: PackageRecord): boolean {
-  return [record.active, record.next].some((render) => {
-    const hooks = render?.hooks.filter((hook) => hook.name === ref.name && hasProtection(treeOf(hook).metadata));
-    return hookRefs(render, hooks).some((each) => hookKey(each) === hookKey(ref));
-  });
 }
 
 /** For a plan: the hook objects that a pending removal may delete, each as `Secret db`. */

@@ -11,7 +11,7 @@ import {
 import { haveSameItems } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import { passwordsLeftBy } from "./passwords.ts";
-import { isRemoval, newRun } from "./records.ts";
+import { hookKey, hookRefs, isProtectedInChart, isRemoval, latestOf, newRun } from "./records.ts";
 
 /** A record keeps up to five applied versions: the active one and four earlier ones. */
 export const MAX_EARLIER = 4;
@@ -33,6 +33,8 @@ export interface HistoryContext {
  * - the active render, if it was replaced
  * - the generated passwords, if the new render drops a volume that may need them
  * - the pending upgrade, if it was abandoned
+ *
+ * The object of a protected hook is forgotten when the chart drops that hook, so that an uninstall does not delete it.
  */
 export function withHistory(changed: PackageRecord, before: PackageRecord, context: HistoryContext): PackageRecord {
   const identified = (render: Render | undefined): Render | undefined =>
@@ -58,9 +60,11 @@ export function withHistory(changed: PackageRecord, before: PackageRecord, conte
     ...(before.attempts ?? []),
     ...(dropped ? [{ at: context.now, chart: dropped.chart, failure }] : []),
   ];
+  const hooks = new Set(hookRefs(latestOf(record)).map(hookKey));
   const leftPasswords = passwordsLeftBy(before, record.active?.objects ?? []);
   return {
     ...record,
+    hookObjects: record.hookObjects?.filter((ref) => hooks.has(hookKey(ref)) || !isProtectedInChart(ref, before)),
     leftPasswords: leftPasswords.length === 0 ? undefined : leftPasswords,
     earlier: earlier.length === 0 ? undefined : earlier,
     attempts: attempts.length === 0 ? undefined : attempts.slice(-MAX_ATTEMPTS),

@@ -40,7 +40,7 @@ export interface LiveObjects {
     name: string,
     objects?: readonly ManifestObject[],
   ): Record<"hasSuccessor" | "hasMovedWorkload", boolean>;
-  /** Those of the hook objects that a workload needs, if that is desired or its prune is held. */
+  /** Those of the hook objects that an add-on declares, or that a workload needs which is desired or whose prune is held. */
   requiredOf(hooks: readonly HookRef[], term: Term): Promise<readonly HookRef[]>;
   /** Whether a user has confirmed the removal of a package that has delete hooks. */
   isRemovalConfirmed(name: string): boolean;
@@ -114,7 +114,9 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       );
       const needs = await findNeeds(term, { objects, toRemove: hooks.map(refOf) }, term.signal);
       const named = new Set(needs.flatMap((need) => (need.kind === "template" ? need.named : [])));
-      return hooks.filter((hook) => named.has(refKey(refOf(hook))));
+      return hooks.filter(
+        (hook) => named.has(refKey(refOf(hook))) || isDeclared(refOf(hook), engine.desired, enforced()),
+      );
     },
     isRemovalConfirmed(name) {
       const all = statuses(name);
@@ -146,6 +148,15 @@ export function liveObjects(engine: Engine, enforced: () => Decided | undefined)
       ),
     isUninstalled: (name) => engine.health.isSynced && statuses(name).every(staysForGood),
   };
+}
+
+/** Whether any add-on has a manifest for a hook's object, even one that is skipped, waits or is not rendered yet. */
+function isDeclared(ref: ObjectRef, desired: DesiredSet, decided: Decided | undefined): boolean {
+  // A hook's reference has a namespace even if its kind is cluster-scoped.
+  const keys = [ref, { ...ref, namespace: "" }].map(refKey);
+  const known = [desired.objects, desired.mentioned, desired.delayed, desired.policies?.withheld];
+  const unrendered = decided?.directory.packages.filter(({ rendered, input }) => rendered !== input) ?? [];
+  return keys.some((key) => known.some((each) => each?.has(key))) || unrendered.some((each) => each.mayDeclare?.(ref));
 }
 
 /**

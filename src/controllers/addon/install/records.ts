@@ -4,7 +4,7 @@
 import type { HookEvent, HookFailure, HookRef, HookRun, PackageRecord, Render } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { treeOf } from "../../../manifest/index.ts";
-import { compareText } from "../../../object/index.ts";
+import { compareText, hasProtection } from "../../../object/index.ts";
 
 /** Helm's order of kinds, for hooks of equal weight and name. Other kinds follow alphabetically. */
 const KINDS = (
@@ -153,6 +153,14 @@ export function afterFailure(
 export function hookObjectsOf({ hookObjects = [], active, next }: PackageRecord): readonly HookRef[] {
   const all = [...hookObjects, ...hookRefs(active), ...hookRefs(next)];
   return [...new Map(all.map((each) => [hookKey(each), each])).values()];
+}
+
+/** Whether the active or pending render protects the hook. The object lacks that protection if the hook has not run since. */
+export function isProtectedInChart(ref: HookRef, record: PackageRecord): boolean {
+  return [record.active, record.next].some((render) => {
+    const hooks = render?.hooks.filter((hook) => hook.name === ref.name && hasProtection(treeOf(hook).metadata));
+    return hookRefs(render, hooks).some((each) => hookKey(each) === hookKey(ref));
+  });
 }
 
 /** References to hooks of a render; by default to all of them. */
