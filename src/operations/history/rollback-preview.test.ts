@@ -18,3 +18,16 @@ it.each([
 
   expect(keys.has(OLD.key)).toBe(stays);
 });
+
+it.each([
+  ["keelson.dev/prune", "disabled", true],
+  ["keelson.dev/prune", "disable", true],
+  ["keelson.dev/after", "dns", false],
+])("judges whether an object with %s: %s stays", async (key, value, stays) => {
+  const get = async () => ({ metadata: { annotations: { [key]: value } } });
+  const ports = { client: { discovery: { find: async () => ({}) }, get }, signal: new AbortController().signal };
+
+  const { keys } = await readUntouched(ports as never, [OLD as never], { target: { contents: [] } } as never);
+
+  expect(keys.has(OLD.key)).toBe(stays);
+});

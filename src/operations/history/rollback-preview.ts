@@ -6,7 +6,7 @@ import type { Revision, RevisionObject } from "../../history/index.ts";
 import {
   describeRef,
   groupVersionKindOf,
-  isPruneDisabled,
+  hasProtection,
   type KubeObject,
   MODE_LABEL,
   refKey,
@@ -46,7 +46,7 @@ export async function readUntouched(
     const { labels = {}, annotations = {}, creationTimestamp = "" } = await readMetadata({ ...ports, signal }, object);
     if (labels[MODE_LABEL] === "EnsureExists") return REASONS.ensured;
     if (restored.has(object.key)) return undefined;
-    if (isPruneDisabled(annotations)) return REASONS.protected;
+    if (hasProtection({ labels, annotations })) return REASONS.protected;
     // The prune of an object that an edit has removed goes on, however old the object is.
     const mayBeRemoved = object.isLeaving === true || pruned.has(object.key) || !listsAllPrunes;
     return !mayBeRemoved && Date.parse(creationTimestamp) < storedAt ? REASONS.older : undefined;
