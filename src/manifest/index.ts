@@ -26,6 +26,7 @@ export {
   inPlaceOf,
   isProtecting,
   namespaceOf,
+  protectionsOf,
   refOfManifest,
   treeOf,
   withPackage,

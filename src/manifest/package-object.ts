@@ -3,10 +3,10 @@ import {
   detach,
   digestOf,
   groupVersionKindOf,
-  hasProtection,
   MODE_LABEL,
   PACKAGE_LABEL,
   parseJson,
+  protectionKeys,
   stringifyJson,
 } from "../object/index.ts";
 import type { ManifestObject, PackageRef } from "./snapshot.ts";
@@ -77,13 +77,19 @@ export function refOfManifest(manifest: ManifestObject): ObjectRef {
 }
 
 /** Cached, because each saved state asks about every object of a pinned add-on. */
-const protecting = new WeakMap<ManifestObject, boolean>();
+const protections = new WeakMap<ManifestObject, readonly string[]>();
 
-/** Whether applying this manifest keeps its object from being pruned: by its mode, or by an annotation, even a mistyped one. */
-export function isProtecting(manifest: ManifestObject): boolean {
-  const known =
-    protecting.get(manifest) ??
-    (manifest.labels[MODE_LABEL] === "EnsureExists" || hasProtection(treeOf(manifest).metadata));
-  protecting.set(manifest, known);
+/** The keys by which this manifest keeps its object from being pruned: its mode, or annotations, even mistyped ones. */
+export function protectionsOf(manifest: ManifestObject): readonly string[] {
+  const known = protections.get(manifest) ?? [
+    ...(manifest.labels[MODE_LABEL] === "EnsureExists" ? [MODE_LABEL] : []),
+    ...protectionKeys(treeOf(manifest).metadata),
+  ];
+  protections.set(manifest, known);
   return known;
+}
+
+/** Whether applying this manifest keeps its object from being pruned. */
+export function isProtecting(manifest: ManifestObject): boolean {
+  return protectionsOf(manifest).length > 0;
 }

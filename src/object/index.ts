@@ -67,7 +67,7 @@ export {
   withGivenUp,
   withoutLeaks,
 } from "./managed-fields/index.ts";
-export { hasProtection, isPruneDisabled, mistypedMarks } from "./marks.ts";
+export { hasProtection, isPruneDisabled, mistypedMarks, protectionKeys } from "./marks.ts";
 export { isSecret, maskSecret, maskSecretPair } from "./mask-secret.ts";
 export { formsOf, maskedValuesOf, maskText } from "./mask-text.ts";
 export type { Leaf } from "./masked-fields.ts";

@@ -60,14 +60,26 @@ export interface MistypedMark {
   readonly path: FieldPath;
 }
 
+type Marks = Partial<Pick<KubeObject["metadata"], "annotations" | "labels">>;
+
+const PROTECTIONS: readonly string[] = [PRUNE_ANNOTATION, RESOURCE_POLICY];
+
 /** Whether an annotation protects an object from being pruned. */
 export function isPruneDisabled(annotations: Readonly<Record<string, string>>): boolean {
-  return annotations[PRUNE_ANNOTATION] === "disabled" || isValid(RESOURCE_POLICY, annotations[RESOURCE_POLICY]);
+  return PROTECTIONS.some((key) => isValid(key, annotations[key]));
+}
+
+/** The keys of the labels and annotations that protect an object from pruning, or seem to be meant to. */
+export function protectionKeys(metadata: Marks): readonly string[] {
+  return [
+    ...PROTECTIONS.filter((key) => isValid(key, metadata.annotations?.[key])),
+    ...mistypedMarks(metadata).map(({ path }) => String(path.at(-1))),
+  ];
 }
 
 /** Whether an object is protected from pruning, or its author seems to have tried that. */
-export function hasProtection(metadata: Partial<Pick<KubeObject["metadata"], "annotations" | "labels">>): boolean {
-  return isPruneDisabled(metadata.annotations ?? {}) || mistypedMarks(metadata).length > 0;
+export function hasProtection(metadata: Marks): boolean {
+  return protectionKeys(metadata).length > 0;
 }
 
 /** Finds unknown `keelson.dev/*` keys and values, misspelled keys, and annotations that were written as labels. */

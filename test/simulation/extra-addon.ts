@@ -55,6 +55,15 @@ export class ExtraAddon {
     await this.#simulation.settle();
   }
 
+  /** Keeps the running version if `obstacle` is `pause` or `pin`. Returns the function that ends that. */
+  async hold(obstacle: string | undefined, id: string = this.id): Promise<() => Promise<void>> {
+    if (obstacle === "pause") await this.run("pause", id);
+    else if (obstacle === "pin")
+      await this.run("rollback", id, String((await this.#simulation.disturbed.status())?.revision), "--yes");
+    else return async () => {};
+    return () => this.run(obstacle === "pin" ? "resume" : "unpause", id);
+  }
+
   /** Reads the object whose name is the add-on's with this suffix. */
   get(kind: Parameters<typeof pathOf>[0], suffix = ""): ReturnType<Cluster["get"]> {
     return this.#simulation.disturbed.cluster.get(pathOf(kind, this.id + suffix));

@@ -38,8 +38,7 @@ const moveHookObject: StepKind["play"] = async (simulation, _, { how, n = 0 }) =
   const files = { [`addons/${host}/a.yaml`]: tinyAddon(host, "1") };
   await addon.publish({ ...addon.filesOf(), ...files });
   const before = (await addon.get("Secret", "-token"))?.metadata.uid;
-  if (how === "pause") await addon.run("pause", host);
-  if (how === "pin") await addon.run("rollback", host, String((await world.status())?.revision), "--yes");
+  const release = await addon.hold(how, host);
   const secret = tinyAddon(`${addon.id}-token`, "eHh4")
     .replace("ConfigMap", "Secret")
     .replace("Reconcile", { label: "reconcile", mode: "EnsureExists" }[String(how)] ?? "$&")
@@ -51,7 +50,7 @@ const moveHookObject: StepKind["play"] = async (simulation, _, { how, n = 0 }) =
     "Layout/hook-object",
     `the Secret hook of ${addon.id} was deleted`,
   );
-  if (how === "pause" || how === "pin") await addon.run(how === "pin" ? "resume" : "unpause", host);
+  await release();
   await addon.remove();
   await simulation.settle(LAG_ENDS_MS);
 };

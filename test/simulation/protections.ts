@@ -7,7 +7,7 @@ import { NAMESPACE, tinyAddon } from "./files.ts";
 import { LAG_ENDS_MS } from "./outdated-nodes.ts";
 import { isIdle, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { has, KINDS, type Release } from "./source.ts";
+import { has, KINDS } from "./source.ts";
 
 const GUARDED = `${NEIGHBOUR}-guarded`;
 
@@ -121,13 +121,12 @@ const protectInactiveVersion: StepKind["play"] = async (simulation, _, { how = "
   const { id } = addon;
   await addon.publish(addon.filesOf(), n);
   const rollback = ["rollback", id, String((await world.status())?.revision), "--yes"];
-  if (obstacle === "pause") await addon.run("pause", id);
-  if (obstacle === "pin") await addon.run(...rollback);
+  const release = await addon.hold(obstacle);
   const flaw = obstacle === "hook" ? "pre-fails" : undefined;
   await addon.publish(withExtraProtected(addon.filesOf({ flaw }), n, form), n);
   if (n >= 3) await addon.publish(addon.filesOf(), n).then(() => simulation.settle(LAG_ENDS_MS));
   await addon.publish(addon.filesOf({ extra: false }), n);
-  if (obstacle !== "hook") await addon.run(obstacle === "pin" ? "resume" : "unpause", id);
+  await release();
   // A rollback declares the held object again, which must not end the hold.
   if (n < 3) for (const args of [rollback, ["resume", id]]) await addon.run(...args);
   await requireKeptAndRemove(simulation, { addon: id, name: `${id}-extra` }, n < 3);
@@ -135,25 +134,55 @@ const protectInactiveVersion: StepKind["play"] = async (simulation, _, { how = "
 
 /**
  * Installs an extra add-on with a protection that an override removes. While the obstacle in `how` lasts, one upgrade keeps the
- * object, and the next drops it. It must be deleted.
+ * object, and the next drops it. It must be deleted, unless the first upgrade has added another protection (`n` is odd).
  */
-const overrideProtection: StepKind["play"] = async (simulation, _, { how = "" }) => {
+const overrideProtection: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
   if (!isIdle(simulation)) return;
   const [kind = "", obstacle] = how.split("-");
   const addon = new ExtraAddon(simulation, "Truth/protection", kind, ["pre-hooks"]);
   const { id } = addon;
   const metadata = { name: `${id}-extra`, namespace: NAMESPACE, annotations: { "helm.sh/resource-policy": null } };
   const override = { [`overrides/${id}.yaml`]: JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata }) };
-  const declare = (release: Partial<Release>): Promise<void> =>
-    addon.publish({ ...withExtraProtected(addon.filesOf(release), 0, "helm"), ...override });
-  await declare({});
-  if (obstacle === "pause") await addon.run("pause", id);
-  if (obstacle === "pin")
-    await addon.run("rollback", id, String((await simulation.disturbed.status())?.revision), "--yes");
-  await declare({ version: 2, flaw: obstacle === "hook" ? "pre-fails" : undefined });
-  await declare({ version: 3, extra: false });
-  if (obstacle !== "hook") await addon.run(obstacle === "pin" ? "resume" : "unpause", id);
-  await requireKeptAndRemove(simulation, { addon: id, name: metadata.name }, false);
+  const declare = (files: Record<string, string>): Promise<void> =>
+    addon.publish({ ...withExtraProtected(files, 0, "helm"), ...override });
+  await declare(addon.filesOf());
+  const release = await addon.hold(obstacle);
+  const [upgraded, isProtected] = [
+    addon.filesOf({ version: 2, flaw: obstacle === "hook" ? "pre-fails" : undefined }),
+    n % 2 === 1,
+  ];
+  await declare(isProtected ? withExtraProtected(upgraded, 0, "keelson") : upgraded);
+  await declare(addon.filesOf({ version: 3, extra: false }));
+  await release();
+  await requireKeptAndRemove(simulation, { addon: id, name: metadata.name }, isProtected);
+};
+
+/** Uninstalls an extra chart, which leaves a protected object behind. When the chart returns, its install hook must run again. */
+const reinstallBesideProtected: StepKind["play"] = async (simulation, _, { how, n = 0 }) => {
+  if (!isIdle(simulation) || simulation.disturbed.nodes.some(({ isDown }) => isDown)) return;
+  const addon = new ExtraAddon(simulation, "Truth/protection", "chart", ["pre-hooks"]);
+  const { id } = addon;
+  const files = withExtraProtected(addon.filesOf(), 0, how);
+  const hookRun = async (): Promise<unknown> => (await addon.get("Job", "-install"))?.metadata.uid;
+  await addon.publish(files);
+  const first = await hookRun();
+  await addon.remove();
+  simulation.require(
+    (await addon.get("ConfigMap", "-config")) === undefined,
+    "Truth/protection",
+    `${id} was not uninstalled`,
+  );
+  await simulation.settle(LAG_ENDS_MS);
+  await addon.publish(files, n);
+  await simulation.settle(LAG_ENDS_MS);
+  simulation.require(
+    ![undefined, first].includes(await hookRun()),
+    "Truth/protection",
+    `${id} skipped its install hook`,
+  );
+  await addon.remove();
+  await simulation.settle(LAG_ENDS_MS);
+  await requireKeptAndRemove(simulation, { addon: id, name: `${id}-extra` }, true);
 };
 
 /**
@@ -247,7 +276,13 @@ export const PROTECTION_STEPS: Readonly<Record<string, StepKind>> = {
     variants: withEachProtection(OBSTACLES),
     play: protectInactiveVersion,
   },
-  "override-protection": { weight: 1, variants: OBSTACLES, play: overrideProtection },
+  "override-protection": { weight: 1, hasNumber: true, variants: OBSTACLES, play: overrideProtection },
+  "reinstall-beside-protected": {
+    weight: 1,
+    hasNumber: true,
+    variants: Object.keys(PROTECTIONS),
+    play: reinstallBesideProtected,
+  },
   "drop-beside-protected": { weight: 1, hasNumber: true, play: dropBesideProtected },
   "roll-back-protection": {
     weight: 1,

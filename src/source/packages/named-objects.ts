@@ -1,5 +1,5 @@
 // Searches a chart's templates or a kustomization's resources for an object, without rendering them.
-import { isProtecting, type ManifestObject } from "../../manifest/index.ts";
+import { type ManifestObject, namespaceOf, protectionsOf } from "../../manifest/index.ts";
 import { hasProtection, MODE_LABEL } from "../../object/index.ts";
 import { FileError } from "../directory/file-system.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
@@ -12,28 +12,34 @@ const NAME = /(?:^|[{,])[ \t]*name:[ \t]*["']?([\w.:-]+)["']?[ \t]*(?:$|[,}#])/g
 const ENTRY = /(?<![\w.-])([\w.-]+\/[\w.-]+)["']?:[ \t]*["']?(\w+)["']?[ \t]*(?=$|[,{}])/gm;
 const COMMENT = /(?:^|[ \t])#.*/gm;
 
-/** The documents of a file, each as `KIND NAME`, or only as `KIND` if a template builds its name. */
-type Documents = Readonly<Record<"all" | "protected", ReadonlySet<string>>>;
+/** Maps each document of a file to the keys that protect it. A document is `KIND NAME`, or only `KIND` if a template builds its name. */
+type Documents = ReadonlyMap<string, readonly string[]>;
 
 /** Whether a YAML file of the package has a document with this literal `kind` and `metadata.name`. */
 export function namesObject(tree: PackageFiles, { kind, name }: Pick<ManifestObject, "kind" | "name">): boolean {
-  return search(tree, ({ all }) => all.has(`${kind} ${name}`)) ?? true;
+  return search(tree, (documents) => documents.has(`${kind} ${name}`)) ?? true;
 }
 
 /**
- * Whether the document of an object is protected from pruning, whatever the chart's values. If a template builds the name, any
- * such document of the object's kind and file counts, unless the last render (`rendered`) already has a protected one.
+ * Whether the document of an object has a protection from pruning that the last render (`rendered`) lacks, whatever the chart's
+ * values. If a template builds the name, any such document of the object's kind and file counts.
  */
 export function protectsObject(
   tree: PackageFiles,
-  { kind, name, origin }: ManifestObject,
+  object: ManifestObject,
   rendered: readonly ManifestObject[],
 ): boolean {
-  const isProtectedSibling = (each: ManifestObject): boolean =>
-    each.kind === kind && each.origin.file === origin.file && isProtecting(each);
+  const { kind, name, origin } = object;
+  const addsKey = (keys: readonly string[] | undefined, isOfDocument: (each: ManifestObject) => boolean): boolean =>
+    (keys ?? []).some(
+      (key) => !rendered.some((each) => each.kind === kind && isOfDocument(each) && protectionsOf(each).includes(key)),
+    );
   const protects = (documents: Documents, path: string): boolean =>
-    documents.protected.has(`${kind} ${name}`) ||
-    (documents.protected.has(kind) && origin.file.endsWith(`/${path}`) && !rendered.some(isProtectedSibling));
+    addsKey(
+      documents.get(`${kind} ${name}`),
+      (each) => each.name === name && namespaceOf(each) === namespaceOf(object),
+    ) ||
+    (origin.file.endsWith(`/${path}`) && addsKey(documents.get(kind), (each) => each.origin.file === origin.file));
   return search(tree, protects) ?? false;
 }
 
@@ -48,24 +54,22 @@ function search(tree: PackageFiles, matches: (documents: Documents, path: string
 }
 
 function documentsIn(bytes: Uint8Array): Documents {
-  const documents = { all: new Set<string>(), protected: new Set<string>() };
+  const documents = new Map<string, readonly string[]>();
   for (const text of new TextDecoder().decode(bytes).replaceAll("\r", "").split(/^---/m)) {
     const [kind, metadata = ""] = [KIND.exec(text)?.[1], METADATA.exec(text)?.[0]];
     if (kind === undefined) continue;
     const names = [...metadata.matchAll(NAME)].map(([, name]) => `${kind} ${name}`);
-    for (const each of names.length === 0 ? [kind] : names) {
-      documents.all.add(each);
-      if (isAlwaysProtected(metadata)) documents.protected.add(each);
-    }
+    for (const each of names.length === 0 ? [kind] : names)
+      documents.set(each, [...(documents.get(each) ?? []), ...unconditionalProtections(metadata)]);
   }
   return documents;
 }
 
-/** Whether `metadata` has a protection outside any conditional template block. */
-function isAlwaysProtected(metadata: string): boolean {
-  return [...metadata.replace(COMMENT, "").matchAll(ENTRY)].some(({ 1: key = "", 2: value = "", index, input }) => {
-    if (key === MODE_LABEL ? value !== "EnsureExists" : !hasProtection({ annotations: { [key]: value } })) return false;
+/** The keys of the protections in `metadata` that are outside any conditional template block. */
+function unconditionalProtections(metadata: string): readonly string[] {
+  return [...metadata.replace(COMMENT, "").matchAll(ENTRY)].flatMap(({ 1: key = "", 2: value = "", index, input }) => {
+    if (key === MODE_LABEL ? value !== "EnsureExists" : !hasProtection({ annotations: { [key]: value } })) return [];
     const before = input.slice(0, index);
-    return before.split(/\{\{-?\s*(?:if|with|range)\b/).length <= before.split(/\{\{-?\s*end\b/).length;
+    return before.split(/\{\{-?\s*(?:if|with|range)\b/).length <= before.split(/\{\{-?\s*end\b/).length ? key : [];
   });
 }

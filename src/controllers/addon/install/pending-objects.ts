@@ -1,12 +1,16 @@
 // Tells the prune rules about the objects in a package's files, without running Helm or kustomize. Pure.
 import type { PackageRecord } from "../../../history/index.ts";
-import { isProtecting, type ManifestObject } from "../../../manifest/index.ts";
+import { type ManifestObject, protectionsOf } from "../../../manifest/index.ts";
 import { type FoundPackage, namesObject, protectsObject, renderManifests } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import type { Situation } from "./next-step.ts";
 import { byIdentity, identityOf, missingFrom } from "./object-identity.ts";
 
-/** What is known about the objects of the package's current files, which may not be rendered yet. */
+/**
+ * What is known about the objects of the package's current files, which may not be rendered yet.
+ *
+ * Only a new protection counts. If the active render has one that the object lacks, an override removes it, and will do so again.
+ */
 export function pendingObjectsOf(
   found: FoundPackage,
   { active, next }: PackageRecord,
@@ -17,32 +21,33 @@ export function pendingObjectsOf(
     active?.input !== found.input && (objects === undefined || missingFrom(active?.objects ?? [], objects).length > 0);
   if (found.kind === "invalid") return { isGrowing: mayGrow(rendered), mayDeclare: () => false };
   const { tree } = found;
-  // If the active render has a protection that the object lacks, an override removes it. It will do so again.
-  const wasProtected = protectionsIn(active?.objects ?? []);
   if (rendered === undefined && tree !== undefined)
     return {
       isGrowing: true,
       mayDeclare: (ref) => namesObject(tree, ref),
       protects: (object) =>
-        (isRenderDelayed(situation) && !wasProtected(object) && protectsObject(tree, object, active?.objects ?? [])) ||
-        undefined,
+        (isRenderDelayed(situation) && protectsObject(tree, object, active?.objects ?? [])) || undefined,
     };
   const objects = rendered ?? renderManifests(found);
-  const isProtected = protectionsIn(objects);
+  const [before, after] = [protectionsIn(active?.objects ?? []), protectionsIn(objects)];
   return {
     isGrowing: mayGrow(objects),
     mayDeclare: (ref) => objects.some(({ kind, name }) => kind === ref.kind && name === ref.name),
-    protects: (object) => (wasProtected(object) ? undefined : isProtected(object)),
+    protects(object) {
+      const known = before(object) ?? [];
+      const isAdded = after(object)?.some((key) => !known.includes(key));
+      return isAdded || known.length === 0 ? isAdded : undefined;
+    },
   };
 }
 
-/** Returns a test for whether an object is protected in a render. Its result is undefined if the render lacks the object. */
-function protectionsIn(objects: readonly ManifestObject[]): (object: ManifestObject) => boolean | undefined {
+/** Returns a lookup of the keys that protect an object in a render. Its result is undefined if the render lacks the object. */
+function protectionsIn(objects: readonly ManifestObject[]): (object: ManifestObject) => readonly string[] | undefined {
   let index: ReadonlyMap<string, ManifestObject> | undefined;
   return (object) => {
     index ??= byIdentity(objects);
     const manifest = index.get(identityOf(object));
-    return manifest && isProtecting(manifest);
+    return manifest && protectionsOf(manifest);
   };
 }
 
