@@ -4,6 +4,7 @@ import type { Pause, PauseTarget } from "../../controllers/addon/index.ts";
 import {
   currentTargets,
   describeTarget,
+  matchingAddons,
   namesOf,
   pauseReport,
   removePauses,
@@ -43,7 +44,9 @@ async function requestUnpause(
   const declared = pauses.some(({ objects }) => objects !== undefined) ? await declaredIfReadable(ports) : [];
   const renamed = new Map(pauses.map((pause) => [pause.target, currentTargets(pause, declared)]));
   const namesOfTarget = (target: PauseTarget): readonly PauseTarget[] => [target, ...(renamed.get(target) ?? [])];
-  const paused = all.flatMap(namesOfTarget).flatMap((target) => (target.kind === "object" ? [] : [targetId(target)]));
+  const paused = all.map((target) =>
+    namesOfTarget(target).flatMap((each) => (each.kind === "object" ? [] : targetId(each))),
+  );
   const name = what === undefined ? undefined : await findPaused(ports, await fileOf(ports, what), paused);
   const named = what === undefined || name !== undefined ? undefined : parseObjectPattern(what);
   const pattern = named === undefined ? undefined : await asServed(client, named, signal);
@@ -62,8 +65,17 @@ async function requestUnpause(
   return { ended: ended.filter(({ until }) => until > now).map(pauseReport), ...(removed.length > 0 && { removed }) };
 }
 
-async function findPaused(ports: HistoryPorts, text: string, paused: readonly string[]): Promise<string | undefined> {
-  return findAddon(text, paused) ?? findAddon(await readListedName(ports, text), paused);
+/** `paused` has the names of each pause. `web` is not ambiguous if one pause covers `web/`, which has since become `web.yaml`. */
+async function findPaused(
+  ports: HistoryPorts,
+  text: string,
+  paused: readonly (readonly string[])[],
+): Promise<string | undefined> {
+  const find = (name: string): string | undefined => {
+    const matches = paused.flatMap((names) => matchingAddons(name, new Set(names)).slice(0, 1));
+    return matches.length === 1 ? matches[0] : findAddon(name, paused.flat());
+  };
+  return find(text) ?? find(await readListedName(ports, text));
 }
 
 /**
