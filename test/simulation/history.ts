@@ -51,6 +51,9 @@ export interface Choice {
   readonly fits?: (addon: Addon, how: string) => boolean;
 }
 
+/** How many values {@link Step.n} can have. */
+const NUMBERS = 6;
+
 export const fitsFlaw = (addon: Addon, how: string): boolean => !FLAWS.includes(how) || canHave(addon, how as Flaw);
 export const FLAWS: readonly string[] = [
   "image",
@@ -101,6 +104,31 @@ export function generate(seed: number, choices: Readonly<Record<string, Choice>>
   };
 }
 
+/** One history of a single step for each combination of a step's arguments. Random histories reach few of them if there are hundreds. */
+export function sweep(seed: number, name: string, { variants, hasNumber, fits }: Choice): History[] {
+  const random = new Random(seed);
+  const drawn = Array.from({ length: 200 }, () => random.pick(KINDS)).map((kind) => ({
+    id: "db",
+    kind,
+    traits: drawTraits(random, kind),
+  }));
+  const numbers = hasNumber ? Array.from({ length: NUMBERS }, (_, n) => ({ n })) : [{}];
+  const steps: Step[] = (variants?.map((how) => ({ how })) ?? [{}]).flatMap((variant) =>
+    numbers.map((number) => ({ do: name, addon: "db", ...variant, ...number })),
+  );
+  return steps.map((step, at) => {
+    const fitting = drawn.filter((addon) => fits?.(addon, step.how ?? "") !== false);
+    if (fitting.length === 0) throw new Error(`${name} ${step.how ?? ""} fits no add-on that stands alone`);
+    return {
+      seed: seed + at,
+      nodes: 2,
+      revisions: random.pick([3, 20]),
+      addons: [random.pick(fitting)],
+      steps: [step],
+    };
+  });
+}
+
 /** One step of this kind with random arguments, or none if the variant that was drawn does not apply to the add-on. */
 export function drawStep(random: Random, name: string, choice: Choice, addon: Addon): Step[] {
   const { variants, hasNumber, changesSource, fits } = choice;
@@ -111,7 +139,7 @@ export function drawStep(random: Random, name: string, choice: Choice, addon: Ad
       do: name,
       addon: addon.id,
       ...(how !== undefined && { how }),
-      ...(hasNumber && { n: random.below(6) }),
+      ...(hasNumber && { n: random.below(NUMBERS) }),
       ...(changesSource && random.chance(0.4) && { probe: random.pick(["plan", "wait"] as const) }),
     },
   ];

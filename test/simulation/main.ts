@@ -1,7 +1,7 @@
 // The program behind tools/simulate.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { generate, type History } from "./history.ts";
+import { generate, type History, sweep } from "./history.ts";
 import { inJobs, type Totals } from "./jobs.ts";
 import { VirtualMachine } from "./machine/virtual-machine.ts";
 import { mutate } from "./mutate.ts";
@@ -18,6 +18,7 @@ const { values } = parseArgs({
     count: { type: "string", default: "100" },
     jobs: { type: "string", default: "1" },
     replay: { type: "string" },
+    sweep: { type: "string" },
     without: { type: "string", default: "" },
     shrink: { type: "boolean", default: false },
     "no-shrink": { type: "boolean", default: false },
@@ -38,6 +39,11 @@ const stored: History[] = Object.values(JSON.parse(readFileSync(REGRESSIONS, "ut
 function chooseHistories(): History[] {
   if (values.stored) return stored;
   if (values.replay !== undefined) return [JSON.parse(values.replay)].flat();
+  if (values.sweep !== undefined) {
+    const choice = STEPS[values.sweep];
+    if (choice === undefined) throw new Error(`--sweep needs one of these steps: ${Object.keys(STEPS).join(", ")}`);
+    return sweep(Number(values.seed), values.sweep, choice);
+  }
   return values.seed.split(",").flatMap((seed) =>
     Array.from({ length: Number(values.count) }, (_, at) => ({
       ...(values.mutate ? mutate(Number(seed) + at, stored, choices) : generate(Number(seed) + at, choices)),
