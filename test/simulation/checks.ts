@@ -68,7 +68,7 @@ function skipsOnlyReruns(calm: readonly string[], disturbed: readonly string[]):
 /**
  * If a chart has both a dependency and a render error, the stages `failed` and `waiting` count as equal. A leader that has
  * tried to render the chart reports `failed`. After a failover, the new leader first waits for the dependency. The same goes
- * for the state of an add-on that is in sync apart from a prune, which may wait for that chart.
+ * for the state of an add-on that is in sync apart from a prune, which may wait for that chart, or for a paused one.
  */
 function unrenderedStatus(
   { source, disturbed, addons, beliefs }: Simulation,
@@ -76,7 +76,8 @@ function unrenderedStatus(
   { state, stage, objects, converged, ready }: NonNullable<ReturnType<typeof entryOf>>,
   held: StatusReport["held"] | undefined,
 ): string | undefined {
-  const hasRenderError = ({ id, after }: Addon) => after !== undefined && source.addons[id]!.release.flaw === "render";
+  const hasRenderError = ({ id, after }: Addon) =>
+    (after !== undefined || beliefs.paused.has(id)) && source.addons[id]!.release.flaw === "render";
   // A chart that returns after its uninstall can fail too, because it may need `keelson adopt`.
   const isReturning = wasUninstalled(disturbed, addon) && disturbed.cluster.effects.running(addon.id) === undefined;
   const failsToRender = hasRenderError(addon) || (addon.after !== undefined && isReturning);
