@@ -120,11 +120,13 @@ function isRevert({ sources, published, source, addons, disturbed }: Simulation)
       return changed(all, id, { hasTypo: false, ...(isRemoved && !hasOverride && { isRemoved }) });
     }, of);
   const isEdit = !isSameSource(visible(source), visible(sources.at(-2) ?? source));
-  // A new process cannot tell which version is behind a typo.
+  // A new process cannot tell which version, or which moved objects, are behind a typo. So a typo that returns is a revert too.
+  const broken = Object.keys(source.addons).filter((id) => source.addons[id]!.hasTypo);
   const readable = (of: Source): Source =>
-    Object.entries(source.addons).reduce((all, [id, own]) => (own.hasTypo ? changed(all, id, own) : all), visible(of));
+    broken.reduce((all, id) => changed(all, id, { isRemoved: true }), visible(of));
+  const mayMatch = (of: Source): boolean => isEdit || broken.some((id) => of.addons[id]!.hasTypo);
   return earlier.some(
-    (each) => isSameSource(each, source) || (isEdit && isSameSource(readable(each), readable(source))),
+    (each) => isSameSource(each, source) || (mayMatch(each) && isSameSource(readable(each), readable(source))),
   );
 }
 
