@@ -19,7 +19,7 @@ function manifestsOf(names: readonly string[], host: Addon, value: string): stri
  */
 const rollBackMerge: StepKind["play"] = async (simulation, addon, { how, n = 0 }) => {
   if (!isIdle(simulation)) return;
-  const { disturbed: world, machine, beliefs } = simulation;
+  const { disturbed: world, machine, beliefs, source } = simulation;
   const fresh = Math.floor(machine.now() / 1000);
   // These names sort before those of the add-on.
   const names = Array.from({ length: n % 2 === 0 ? 1 : 16 }, (_, at) => `a-${fresh}-${at}`);
@@ -44,8 +44,12 @@ const rollBackMerge: StepKind["play"] = async (simulation, addon, { how, n = 0 }
   placeIn(`${GUEST}-${fresh}`);
   await simulation.publishToBoth();
   simulation.require((await uids()) === before, "Layout/deleted", `the rollback of ${addon.id} deleted merged objects`);
-  // Fix the upgrade first. Removing an object of the rejected version would count as a fix, in one run only.
-  if (how === "automatic") await upgrade(simulation, addon, "version");
+  if (how === "automatic") {
+    // Without the merged objects, the rejected version counts as a new one, in one run only. So fix the upgrade before they are
+    // removed, and keep later steps from returning to it.
+    await upgrade(simulation, addon, "version");
+    simulation.sources.splice(-2, 1, source);
+  }
   world.neighbours.delete(GUEST);
   await simulation.publishToBoth();
 };
