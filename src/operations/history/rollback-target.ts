@@ -92,12 +92,11 @@ export function maySkipVersion(
 
 /**
  * Whether a rollback to this version could change anything. It cannot if all objects have the mode EnsureExists, because
- * Keelson never updates such objects.
+ * Keelson never updates such objects. A chart's `crds/` do not count: while its pre hooks run, they have the next version's mode.
  */
 function canRestore(members: AddonInRevision["members"]): boolean {
-  return (
-    hasRun(members) &&
-    [...members.values()].some((entry) => ![entry.mode, entry.package?.mode].includes("EnsureExists"))
+  return hasRun(
+    new Map([...members].filter(([, entry]) => ![entry.mode, entry.package?.mode].includes("EnsureExists"))),
   );
 }
 
