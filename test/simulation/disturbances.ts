@@ -124,7 +124,8 @@ function isRevert({ sources, published, source, addons, disturbed }: Simulation)
   const broken = Object.keys(source.addons).filter((id) => source.addons[id]!.hasTypo);
   const readable = (of: Source): Source =>
     broken.reduce((all, id) => changed(all, id, { isRemoved: true }), visible(of));
-  const mayMatch = (of: Source): boolean => isEdit || broken.some((id) => of.addons[id]!.hasTypo);
+  const newlyBroken = broken.filter((id) => !sources.at(-2)?.addons[id]?.hasTypo);
+  const mayMatch = (of: Source): boolean => isEdit || newlyBroken.some((id) => of.addons[id]!.hasTypo);
   return earlier.some(
     (each) => isSameSource(each, source) || (mayMatch(each) && isSameSource(readable(each), readable(source))),
   );
