@@ -94,6 +94,21 @@ describe("retention", () => {
     expect(kept("db/a=1 web/c=1", "db/a=2 web/c=1", ...awayAndBack)).toEqual([1, 2, 12]);
   });
 
+  it("counts no version while only a chart's CRDs have left EnsureExists", () => {
+    const entry = (mode: string) => ({
+      mode,
+      digest: mode,
+      file: "db/a.yaml",
+      package: { name: "db", isChart: true, mode },
+    });
+    const chart = (crd: string, rest: string) =>
+      new Map(Object.entries({ crd: entry(crd), rest: entry(rest) })) as never;
+    const ensured = chart("EnsureExists", "EnsureExists");
+
+    expect(compareVersions(ensured, chart("Reconcile", "EnsureExists")).contents.has("db")).toBe(false);
+    expect(compareVersions(ensured, chart("Reconcile", "Reconcile")).contents.has("db")).toBe(true);
+  });
+
   it("follows a rename", () => {
     expect(kept("db/a=1", "db/a=2", "20-db/a=2", "20-db/a=2 web/c=1")).toEqual([1, 2]);
   });

@@ -117,9 +117,12 @@ export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "una
 export function compareVersions(before: Members, after: Members): Omit<RevisionChanges, "revision"> {
   const changes = changesByAddon(before, after);
   const digests = new Map([...changes.keys()].map((addon): [string, Digest[]] => [addon, []]));
-  for (const entry of after.values())
-    if (!entry.isLeaving && entry.package?.mode !== "EnsureExists")
-      digests.get(addonOfEntry(entry))?.push(entry.digest);
+  for (const entry of after.values()) {
+    if (entry.isLeaving) continue;
+    // One such object is enough, because a chart's `crds/` change their mode before the pre hooks run.
+    if (entry.package?.mode === "EnsureExists") digests.delete(addonOfEntry(entry));
+    else digests.get(addonOfEntry(entry))?.push(entry.digest);
+  }
   const present = [...digests].filter(([, own]) => own.length > 0);
   const contents = new Map(present.map(([addon, own]) => [addon, digestOf(own.sort())]));
   const pruned = [...before].filter(([key, { isLeaving }]) => isLeaving && !after.has(key));
