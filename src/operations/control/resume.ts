@@ -1,5 +1,13 @@
 import type { Settings } from "../../config/index.ts";
-import { isAbout, namesOf, type Pin, pinReport, targetId, writeResume } from "../../controllers/addon/index.ts";
+import {
+  isAbout,
+  matchingAddons,
+  namesOf,
+  type Pin,
+  pinReport,
+  targetId,
+  writeResume,
+} from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
@@ -56,6 +64,8 @@ async function formerName(ports: HistoryPorts, text: string, pins: readonly Pin[
   const { report } = await findStatusIfReadable(ports);
   const name = pinnedName(report, text);
   const declared = report?.addons?.flatMap((each) => (each.objects > 0 ? each.name : [])) ?? [];
-  if (findAddon(name, declared) !== undefined) return name;
-  return pins.find(({ aliases = [] }) => findAddon(name, aliases) !== undefined)?.addon ?? name;
+  const pin = pins.find(({ aliases = [] }) => matchingAddons(name, new Set(aliases)).length > 0);
+  // Once the leader has seen the pin, the status lists the objects under the pin's name. Any under this name are another add-on's.
+  const isTaken = report?.pins?.some(({ addon }) => addon === pin?.addon) && findAddon(name, declared) !== undefined;
+  return isTaken ? name : (pin?.addon ?? name);
 }
