@@ -1,6 +1,6 @@
 // Follows one add-on through the stored revisions, including renames.
 
-import { addedSince } from "../../controllers/addon/index.ts";
+import { addedSince, matchingAddons } from "../../controllers/addon/index.ts";
 import { ifForbidden, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import {
   type AddonChange,
@@ -66,7 +66,16 @@ export async function readLineage(
   const former = new Set(steps.flatMap(({ changes }) => [...changes.values()].map(({ formerName }) => formerName)));
   const newest = addonsOf(read.at(-1)?.all ?? new Map());
   const current = names.filter((name) => name === text || newest.has(name) || !former.has(name));
-  const found = findAddon(text, current) ?? findAddon(text, names);
+  const latestName = (earlier: string): string =>
+    steps
+      .slice(read.findLastIndex(({ all }) => addonsOf(all).has(earlier)) + 1)
+      .reduce(
+        (name, { changes }) => [...changes].find(([, { formerName }]) => formerName === name)?.[0] ?? name,
+        earlier,
+      );
+  // Several former names of one add-on are one match.
+  const matches = new Map(matchingAddons(text, new Set(names)).map((name) => [latestName(name), name]));
+  const found = findAddon(text, current) ?? findAddon(text, matches.values());
   const hidden = findAddon(
     text,
     revisions.flatMap(({ incomplete = [] }) => incomplete),
@@ -75,10 +84,7 @@ export async function readLineage(
     const message = `${place} has no add-on ${hidden}, because an error hid its objects: fix its files (keelson status ${hidden})`;
     throw new KeelsonError("NotFound", message, { disposition: "user" });
   }
-  const named = found ?? requireAddon(await readListedName(ports, text), names, place);
-  let addon = named;
-  for (const { changes } of steps.slice(read.findLastIndex(({ all }) => addonsOf(all).has(named)) + 1))
-    addon = [...changes].find(([, { formerName }]) => formerName === addon)?.[0] ?? addon;
+  const addon = latestName(found ?? requireAddon(await readListedName(ports, text), names, place));
   const stored: AddonInRevision[] = [];
   let name = addon;
   for (const [at, { summary, all, changes, followsDamaged }] of [...steps.entries()].toReversed()) {
