@@ -1,7 +1,13 @@
 // Finds out whether the source has a version of an add-on that no revision records.
-import { type AddonStatus, SYSTEM_NAMESPACE, unrecordedSince } from "../../controllers/addon/index.ts";
+import {
+  type AddonStatus,
+  type StatusReport,
+  SYSTEM_NAMESPACE,
+  unrecordedSince,
+} from "../../controllers/addon/index.ts";
 import { ifForbidden } from "../../errors/index.ts";
 import { type PackageRecord, type RenderDetails, RenderStore } from "../../history/index.ts";
+import { isInFolder } from "../../source/index.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
 import type { AddonInRevision } from "./addon-lineage.ts";
 import { type HistoryPorts, isoOf, readUnrecorded } from "./history-ports.ts";
@@ -14,6 +20,8 @@ interface Progress {
   /** False if the status is older than the add-on's last change. It may then describe that very change as pending. */
   readonly isCurrent: boolean;
   readonly isPending: boolean;
+  /** True if the leader last reported a change of the add-on that waits for the end of a pin. */
+  readonly waitsForResume: boolean;
   readonly record: PackageRecord<RenderDetails> | undefined;
 }
 
@@ -41,7 +49,7 @@ export async function unappliedOfAddon(
 
 /**
  * Whether an add-on has a version that is not in the `newest` revision. Such a version is waiting to be applied, has failed,
- * or was only just applied.
+ * or was only just applied. Call this only if the add-on is not pinned. The leader may not have seen the resume yet.
  */
 export async function readNewerVersion(
   ports: HistoryPorts,
@@ -51,9 +59,10 @@ export async function readNewerVersion(
   const last = lineage.findLast(({ change }) => change !== undefined);
   // Check for a pending version first, then for a version that is applied but not yet stored as a revision. An upgrade
   // passes through these states in the same order, so we cannot miss it if it advances between the two checks.
-  const { status, isCurrent, isPending, record } = await readProgress(ports, addon, last?.summary.revision ?? 0);
-  if (record?.next !== undefined || (isCurrent && status !== undefined && hasBlockedEdit(status, last)))
-    return { hasNewer: true, isNewerBlocked: true };
+  const progress = await readProgress(ports, addon, last?.summary.revision ?? 0);
+  const { status, isCurrent, isPending, waitsForResume, record } = progress;
+  const isBlocked = waitsForResume || (status !== undefined && hasBlockedEdit(status, last));
+  if (record?.next !== undefined || (isCurrent && isBlocked)) return { hasNewer: true, isNewerBlocked: true };
   return { hasNewer: isPending || unrecordedSince(newest, await readUnrecorded(ports)).includes(addon) };
 }
 
@@ -61,6 +70,15 @@ export async function readNewerVersion(
 function hasBlockedEdit({ blocked, errorDigest, objects, held = 0 }: AddonStatus, last?: AddonInRevision): boolean {
   const hasNewError = errorDigest !== undefined && errorDigest !== last?.summary.errorDigests?.[last.name];
   return blocked === true || hasNewError || (objects === 0 && held > 0);
+}
+
+/** Whether a pin in the status keeps back a change of the add-on. If in doubt it does, so a rollback keeps the version that runs. */
+function hasChangeBehindPin({ pins = [], hold, addons = [] }: StatusReport, addon: string): boolean {
+  const own = pins.find((pin) => pin.addon === addon);
+  const { added = 0, changed = 0, removed = 0, objects = [], packages = [] } = (own ?? hold)?.waiting ?? {};
+  const otherPaths = own ? [] : addons.flatMap(({ name, path }) => (name === addon ? [] : (path ?? [])));
+  const ofOthers = objects.filter(({ file }) => otherPaths.some((path) => isInFolder(`${file}/`, path)));
+  return packages.includes(addon) || added + changed + removed > ofOthers.length;
 }
 
 async function readProgress(ports: HistoryPorts, addon: string, changedIn: number): Promise<Progress> {
@@ -77,6 +95,7 @@ async function readProgress(ports: HistoryPorts, addon: string, changedIn: numbe
     status,
     record,
     isCurrent,
+    waitsForResume: report !== undefined && hasChangeBehindPin(report, addon),
     isPending: (status?.pending === true && isCurrent) || record?.next !== undefined,
   };
 }
