@@ -11,6 +11,8 @@ import { type Addon, isPackage, KINDS } from "./source.ts";
 interface Phase {
   readonly publishes?: number;
   readonly command?: string;
+  /** Commands that all run before a daemon has seen the first. */
+  readonly unseen?: readonly string[];
   readonly waitsMs?: number;
   readonly runs: number;
   /** If true, `keelson wait` is not asked, because the source's version is kept from running. */
@@ -29,6 +31,19 @@ const SEQUENCES: Readonly<Record<string, readonly Phase[]>> = {
     { command: "rollback --yes", runs: 1 },
     { publishes: 3, runs: 1 },
     { command: "resume", runs: 3 },
+  ],
+  withdrawal: [
+    ...FIRST_TWO,
+    { unseen: ["rollback --yes", "resume"], runs: 2 },
+    { unseen: ["pause", "unpause"], runs: 2 },
+    { publishes: 3, runs: 3 },
+  ],
+  renewal: [
+    ...FIRST_TWO,
+    { command: "rollback --yes", runs: 1 },
+    { unseen: ["resume", "rollback --yes"], runs: 1 },
+    { unseen: ["resume", "pause"], runs: 1, isBlocked: true },
+    { command: "unpause", runs: 2 },
   ],
   pause: [
     ...FIRST_TWO,
@@ -52,12 +67,12 @@ const SEQUENCES: Readonly<Record<string, readonly Phase[]>> = {
 };
 
 /**
- * Takes an extra add-on through one of the {@link SEQUENCES}. `how` names that, and the kinds before and after a conversion.
- * The conversion follows phase `n`; with `n` = 5 it is part of the first upgrade. It must change no version, and recreate no object.
+ * Takes an extra add-on through one of the {@link SEQUENCES}. `how` names that, and the kinds that the add-on has in turn. The
+ * conversions follow phase `n`; with `n` = 5 the first is part of the first upgrade. They must change no version, and recreate no object.
  */
 const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
   if (!isIdle(simulation)) return;
-  const [sequence, first, second] = how.split("-") as [string, Addon["kind"], Addon["kind"]];
+  const [sequence, first, ...later] = how.split("-") as [string, Addon["kind"], ...Addon["kind"][]];
   const addon = new ExtraAddon(simulation, "Layout/conversion", first);
   const { id } = addon;
   let [version, uids] = [1, ""];
@@ -71,7 +86,8 @@ const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => 
     await addon.publish(mapFiles(files, (text) => text.replace(TOKEN, "none").replace("annotations:\n", policy)));
     if (version === BROKEN) await simulation.settle();
   };
-  const run = (command: string): Promise<void> => addon.order(...command.split(" "), name());
+  const argsOf = (command: string): string[] => [...command.split(" "), name()];
+  const run = (command: string): Promise<void> => addon.order(...argsOf(command));
   const requireRunning = async ({ runs, isBlocked }: Phase): Promise<void> => {
     const [workload, config, extra] = await Promise.all([
       addon.get("Deployment"),
@@ -86,28 +102,36 @@ const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => 
     if (!isBlocked) await run("wait --timeout=20s");
   };
   for (const [at, phase] of SEQUENCES[sequence]!.entries()) {
-    if (n === 5 && at === 1) addon.kind = second;
+    if (n === 5 && at === 1) addon.kind = later.shift()!;
     version = phase.publishes ?? version;
     if (phase.command !== undefined) await run(phase.command);
+    if (phase.unseen !== undefined) await addon.orderUnseen(phase.unseen.map(argsOf));
     await simulation.machine.sleep(phase.waitsMs ?? 0);
     await publish();
     await requireRunning(phase);
-    if (at !== n) continue;
-    addon.kind = second;
-    await publish();
-    await requireRunning(phase);
+    if (at !== (n === 5 ? 1 : n)) continue;
+    for (const kind of later) {
+      addon.kind = kind;
+      await publish();
+      await requireRunning(phase);
+    }
   }
   await addon.remove();
   await simulation.settle(LAG_ENDS_MS);
 };
 
+/** Every pair of kinds. In the others, two of the add-on's later names have the same short form. */
+const CONVERSIONS: readonly string[] = [
+  ...KINDS.flatMap((from) => KINDS.flatMap((to) => (to === from ? [] : `${from}-${to}`))),
+  "chart-file-folder",
+  "manifests-folder-file",
+];
+
 export const CONVERSION_STEPS: Readonly<Record<string, StepKind>> = {
   convert: {
     weight: 1,
     hasNumber: true,
-    variants: KINDS.flatMap((from) =>
-      KINDS.flatMap((to) => (to === from ? [] : Object.keys(SEQUENCES).map((name) => `${name}-${from}-${to}`))),
-    ),
+    variants: CONVERSIONS.flatMap((kinds) => Object.keys(SEQUENCES).map((name) => `${name}-${kinds}`)),
     play: convert,
   },
 };

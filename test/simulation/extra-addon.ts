@@ -4,6 +4,7 @@ import { NEIGHBOUR } from "./effects.ts";
 import { type Delivery, deliveryOf } from "./files.ts";
 import type { Simulation } from "./simulation.ts";
 import { type Addon, changed, FIRST, type Layout, type Release } from "./source.ts";
+import type { Ran } from "./world.ts";
 
 type Files = Delivery["files"];
 
@@ -46,7 +47,18 @@ export class ExtraAddon {
 
   /** Runs a command that must succeed, without waiting for its effects. */
   async order(...args: readonly string[]): Promise<void> {
-    const { code, err } = await this.#simulation.order(this.#simulation.disturbed, args);
+    this.#requireSuccess(args, await this.#simulation.order(this.#simulation.disturbed, args));
+  }
+
+  /** Runs commands that must succeed, while no daemon runs. */
+  orderUnseen(commands: readonly (readonly string[])[]): Promise<void> {
+    const { disturbed: world } = this.#simulation;
+    return world.withoutDaemons(async () => {
+      for (const args of commands) this.#requireSuccess(args, await world.keelson(args));
+    });
+  }
+
+  #requireSuccess(args: readonly string[], { code, err }: Ran): void {
     this.#simulation.require(code === 0, this.#check, `keelson ${args.join(" ")}: ${err}`);
   }
 

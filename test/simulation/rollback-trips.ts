@@ -5,6 +5,7 @@ import { isIdle, passwordOf, upgrade } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, has, type Source, stampOf } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
+import type { World } from "./world.ts";
 
 /**
  * Upgrades an add-on and rolls it back. If `how` is "reverted", also reverts the files. Then runs `keelson refresh` while
@@ -196,7 +197,40 @@ const undoOffline: StepKind["play"] = async (simulation, addon, { how, n = 0 }) 
   await simulation.machine.sleep(LAG_ENDS_MS);
 };
 
+/**
+ * Upgrades an add-on, and rolls it back: alone, with the whole set or automatically. Then resumes it, and rolls it back again
+ * before any daemon has seen the resume. The version from before the upgrade must keep running.
+ */
+const renewRollback: StepKind["play"] = async (simulation, addon, { how }) => {
+  if (!isIdle(simulation)) return;
+  const wanted = simulation.running(addon);
+  const before = await simulation.both(async (world) => String((await world.status())?.revision));
+  await upgrade(simulation, addon, how === "automatic" ? "image" : "version");
+  const scope = (world: World): string[] => (how === "set" ? [] : [world.nameOf(addon)]);
+  if (how !== "automatic")
+    await simulation.both((world) =>
+      world.keelson(["rollback", ...scope(world), before[simulation.worlds.indexOf(world)]!, "--yes"]),
+    );
+  await simulation.settle();
+  await simulation.both((world) =>
+    world.withoutDaemons(async () => {
+      await world.keelson(["resume", ...scope(world)]);
+      await world.keelson(["rollback", world.nameOf(addon), "--yes"]);
+    }),
+  );
+  for (const verb of ["resume", "rollback"]) simulation.beliefs.commanded(verb, addon.id);
+  await simulation.settle();
+  const running = simulation.running(addon);
+  simulation.require(running === wanted, "Writer/rollback-target", `${addon.id} runs ${running} instead of ${wanted}`);
+};
+
 export const ROLLBACK_TRIPS: Readonly<Record<string, StepKind>> = {
+  "renew-rollback": {
+    weight: 1,
+    variants: ["addon", "set", "automatic"],
+    fits: (addon, how) => how !== "automatic" || (has(addon, "auto-rollback") && addon.after === undefined),
+    play: renewRollback,
+  },
   "undo-offline": { weight: 2, hasNumber: true, variants: ["restart", "apply"], play: undoOffline },
   "refresh-under-pin": {
     weight: 1,
