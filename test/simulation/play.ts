@@ -13,6 +13,7 @@ import { LATE_OBJECT_STEPS } from "./late-objects.ts";
 import { MERGE_STEPS } from "./merges.ts";
 import { PARTIAL_ERROR_STEPS } from "./partial-errors.ts";
 import { PROTECTION_STEPS } from "./protections.ts";
+import { QUICK_COMMAND_STEPS } from "./quick-commands.ts";
 import { RACE_STEPS } from "./races.ts";
 import { REPLACEMENTS } from "./replacements.ts";
 import { ROLLBACK_TRIPS } from "./rollback-trips.ts";
@@ -43,6 +44,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...BLOCKED_RETURNS,
   ...PARTIAL_ERROR_STEPS,
   ...HOOK_OBJECT_STEPS,
+  ...QUICK_COMMAND_STEPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */
