@@ -53,7 +53,7 @@ function fixture(...newest: readonly string[]) {
       plan: () => ({ steps: [] }) as never,
       addonOf: () => "b.yaml",
     },
-    evidence: { wasElsewhere: () => false, invalidFiles: new Set() },
+    evidence: { wasElsewhere: () => false, mounts: new Set(), invalidFiles: new Set() },
     resolve: async () => set,
     retention: { prune: async () => {} },
     unrecorded: {
@@ -62,7 +62,7 @@ function fixture(...newest: readonly string[]) {
       declaring: async () => {},
       onRecorded: async () => {},
     },
-    enforced: () => ({ directory: directoryOf({}), decisions: new Decisions(), cause: undefined }),
+    enforced: () => ({ directory: directoryOf({ "b.yaml": "a: [" }), decisions: new Decisions(), cause: undefined }),
     changeLog: new ChangeLog(silentLogger),
     lag: { lag: undefined },
     ...{ digests, clock: new ManualClock(), log, instance: "test", limit: 10, onRevision: () => {} },

@@ -13,8 +13,8 @@ import { activeRender, type Decided } from "../versions/desired.ts";
 import { addonsLacking, leavingCopies, type Missing, withHidden, withLeaving } from "./hidden-objects.ts";
 import type { Retention } from "./retention.ts";
 import { describeVersions } from "./revision-details.ts";
-import { type SourcePorts, sourceBesideRevisions } from "./revision-source.ts";
-import { objectsOf, type SetDigests, sourceOf } from "./set-digests.ts";
+import { type SourcePorts, sourceOfRevision } from "./revision-source.ts";
+import { objectsOf } from "./set-digests.ts";
 import { stuckObjectsOf } from "./stuck-objects.ts";
 import { hasMovedObjects, isTakingOver, replacedRenders } from "./unrecorded-changes.ts";
 import type { UnrecordedVersions } from "./unrecorded-versions.ts";
@@ -22,9 +22,8 @@ import type { UnrecordedVersions } from "./unrecorded-versions.ts";
 /** The dependencies of {@link RevisionRecorder}. */
 export interface RevisionRecorderPorts extends SourcePorts {
   readonly store: Pick<RevisionStore, "list" | "load" | "members" | "record">;
-  readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "invalidFiles">;
+  readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "mounts" | "invalidFiles">;
   readonly engine: Pick<Engine, "desired" | "isBusy" | "status" | "plan" | "object" | "addonOf">;
-  readonly digests: SetDigests;
   readonly clock: Clock;
   /** The longest delay between retries. */
   readonly intervalMs?: number | undefined;
@@ -267,7 +266,7 @@ export class RevisionRecorder {
     this.#hiddenObjects = objects.filter(isHidden);
     if (hidden.size > 0 && engine.desired === desired) stuck = stuckObjectsOf(engine, this.#hiddenObjects);
     const incomplete = isLagging ? lag?.revision?.incomplete : addonsLacking(lacking, decided, this.#ports);
-    await this.#store({ desired, decided, objects, unpruned, incomplete, stuck }, before === undefined, signal);
+    await this.#store({ desired, decided, objects, unpruned, incomplete, stuck }, signal);
     const revision = this.newest;
     this.#settled = { desired, hidden: keys, revision };
     this.#baseline = desired;
@@ -275,16 +274,14 @@ export class RevisionRecorder {
     if (revision !== undefined) await this.#ports.unrecorded.onRecorded(revision, desired);
   }
 
-  /** Stores a revision. `isFirst` is true if no revision was stored for this desired set before. */
-  async #store(contents: Contents, isFirst: boolean, signal: AbortSignal): Promise<void> {
+  async #store(contents: Contents, signal: AbortSignal): Promise<void> {
     const { desired, decided, objects } = contents;
-    const { packageInputs, packages } = decided.directory;
-    const isWhole = isFirst && objects.length === desired.objects.size;
-    // Compute the source's digest from `objects`, which includes those that are missing because of an error. An error then
-    // does not change the digest, and so does not create a revision.
-    const own = isWhole ? this.#ports.digests.of(desired, packageInputs) : sourceOf(desired, objects, packageInputs);
-    const digest = packages.length === 0 && desired.delayed === undefined ? own.digest : setDigest(objects);
-    const source = (await sourceBesideRevisions(decided, this.#ports, signal)) ?? own;
+    const { packages } = decided.directory;
+    const source = await sourceOfRevision(contents, this.#ports, signal);
+    // Do not hash the objects again if the cached digest of the directory covers exactly these.
+    const isPlain =
+      packages.length === 0 && desired.delayed === undefined && objects.every(({ key }) => desired.objects.has(key));
+    const digest = isPlain ? this.#ports.digests.of(desired, {}).digest : setDigest(objects);
     const layout = layoutDigest(objects.map(({ key, manifest }) => [key, addonOf(manifest)]));
     const inputs = packages.map(({ name }) => activeRender(name, decided).input);
     const recorded = [digest, source.digest, layout, ...inputs, ...(contents.unpruned ?? [])].join(" ");
