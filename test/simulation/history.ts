@@ -53,6 +53,8 @@ export interface Choice {
 
 /** How many values {@link Step.n} can have. */
 const NUMBERS = 6;
+/** Every history may use a kind of step that has at least this weight. */
+const ALWAYS_USED = 10;
 
 export const fitsFlaw = (addon: Addon, how: string): boolean => !FLAWS.includes(how) || canHave(addon, how as Flaw);
 export const FLAWS: readonly string[] = [
@@ -74,7 +76,7 @@ export function generate(seed: number, choices: Readonly<Record<string, Choice>>
   const random = new Random(seed);
   const addons = generateAddons(random);
   const kinds = Object.entries(choices)
-    .filter(([, { weight }]) => weight >= 10 || random.chance(0.55))
+    .filter(([, { weight }]) => weight >= ALWAYS_USED || random.chance(0.55))
     .flatMap(([name, choice]) => {
       const some = random.some(choice.variants ?? [], 0.6);
       return Array.from({ length: choice.weight }, () => ({
@@ -102,6 +104,12 @@ export function generate(seed: number, choices: Readonly<Record<string, Choice>>
     addons,
     steps,
   };
+}
+
+/** Makes every history use all of these steps, in proportion to how often each is listed. */
+export function evenly(steps: readonly (readonly [name: string, Choice])[]): Record<string, Choice> {
+  const weightOf = (name: string): number => ALWAYS_USED * steps.filter(([each]) => each === name).length;
+  return Object.fromEntries(steps.map(([name, choice]) => [name, { ...choice, weight: weightOf(name) }]));
 }
 
 /** One history of a single step for each combination of a step's arguments. Random histories reach few of them if there are hundreds. */

@@ -1,7 +1,7 @@
 // The program behind tools/simulate.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { generate, type History, sweep } from "./history.ts";
+import { type Choice, evenly, generate, type History, sweep } from "./history.ts";
 import { inJobs, type Totals } from "./jobs.ts";
 import { VirtualMachine } from "./machine/virtual-machine.ts";
 import { mutate } from "./mutate.ts";
@@ -20,6 +20,7 @@ const { values } = parseArgs({
     replay: { type: "string" },
     sweep: { type: "string" },
     without: { type: "string", default: "" },
+    only: { type: "string" },
     shrink: { type: "boolean", default: false },
     "no-shrink": { type: "boolean", default: false },
     environments: { type: "boolean", default: false },
@@ -31,19 +32,22 @@ const { values } = parseArgs({
 const without = values.without.split(",");
 const skips = (name: string): boolean => without.includes(name);
 const hasLog = values.log || (values.replay !== undefined && !values.shrink);
-const choices = Object.fromEntries(
-  Object.entries(values.environments ? ALL_STEPS : STEPS).filter(([name]) => !skips(name)),
-);
+const available = values.environments ? ALL_STEPS : STEPS;
+const chosen =
+  values.only === undefined ? available : evenly(values.only.split(",").map((name) => [name, stepNamed(name)]));
+const choices = Object.fromEntries(Object.entries(chosen).filter(([name]) => !skips(name)));
 const stored: History[] = Object.values(JSON.parse(readFileSync(REGRESSIONS, "utf8")));
+
+function stepNamed(name: string): Choice {
+  const choice = available[name];
+  if (choice === undefined) throw new Error(`"${name}" is none of these steps: ${Object.keys(available).join(", ")}`);
+  return choice;
+}
 
 function chooseHistories(): History[] {
   if (values.stored) return stored;
   if (values.replay !== undefined) return [JSON.parse(values.replay)].flat();
-  if (values.sweep !== undefined) {
-    const choice = STEPS[values.sweep];
-    if (choice === undefined) throw new Error(`--sweep needs one of these steps: ${Object.keys(STEPS).join(", ")}`);
-    return sweep(Number(values.seed), values.sweep, choice);
-  }
+  if (values.sweep !== undefined) return sweep(Number(values.seed), values.sweep, stepNamed(values.sweep));
   return values.seed.split(",").flatMap((seed) =>
     Array.from({ length: Number(values.count) }, (_, at) => ({
       ...(values.mutate ? mutate(Number(seed) + at, stored, choices) : generate(Number(seed) + at, choices)),
