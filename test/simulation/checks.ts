@@ -111,7 +111,7 @@ function comparableStatus(
   // is itself an add-on, and a rollback of all add-ons may have removed that ConfigMap.
   const mayLackValues = beliefs.isSetPinned && hasDeclaredValues(disturbed.layoutOf(addon));
   // If the pinned revision does not have the chart either, that error is the only reason to list it.
-  if (entry === undefined || (mayLackValues && disturbed.cluster.effects.running(addon.id) === undefined))
+  if (entry === undefined || (mayLackValues && (entry.objects === 0 || !disturbed.cluster.effects.running(addon.id))))
     return "not listed";
   // Also ignore the state of a rolled-back add-on whose files do not parse. The disturbed run may have renamed its folder,
   // and without readable files Keelson cannot match the new folder to the add-on.
@@ -178,6 +178,8 @@ function isFree(simulation: Simulation, addon: Addon): boolean {
 function requireProgress(simulation: Simulation, [status]: Statuses): void {
   const { source, calm, addons } = simulation;
   for (const addon of addons.filter(({ id }) => simulation.beliefs.paused.has(id))) {
+    // A pinned set's revision may lack the add-on: see versions.md.
+    if (simulation.beliefs.isSetPinned && simulation.sources.some((each) => each.addons[addon.id]!.isRemoved)) continue;
     const isListed = simulation.running(addon) === undefined || entryOf(status, calm, addon) !== undefined;
     simulation.require(isListed, "Truth/status", `${addon.id} is paused and runs, but the status does not list it`);
   }
