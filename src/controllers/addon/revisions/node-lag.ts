@@ -19,7 +19,7 @@ export interface Lag {
   readonly node?: string;
   /** The directory that `node` has: `newest` if it matches the newest revision, `news` if no revision records it yet. */
   readonly has: "newest" | "news";
-  /** The add-ons that have changed since the newest revision. */
+  /** The add-ons that have changed since the newest revision, or may have. Nothing is written to them. */
   readonly unrecorded?: readonly string[];
 }
 
@@ -29,7 +29,7 @@ export interface LagInput {
   /** Digest of this node's directory. */
   readonly directory: Digest;
   /** Oldest first. */
-  readonly revisions: readonly Pick<RevisionSummary, "revision" | "digest">[];
+  readonly revisions: readonly Pick<RevisionSummary, "revision" | "digest" | "unapplied">[];
   /** Digests of the nodes' directories, by node. */
   readonly noted: ReadonlyMap<string, string>;
   /** The shortened digests of past directories, including those whose revisions were deleted. */
@@ -67,5 +67,8 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
   const ahead = others.find(([, digest]) => digest === newest.digest && !isNewest);
   if (ahead !== undefined) return { ...lag, node: ahead[0], has: "newest" };
   const further = others.find(([, digest]) => !isKnown(digest));
-  return further === undefined ? undefined : { ...lag, node: further[0], has: "news" };
+  if (further === undefined) return undefined;
+  // The newer files may have withdrawn a version that is not applied yet, or hide it behind an error.
+  const unknown = [...changed, ...(newest.unapplied ?? [])];
+  return { ...lag, node: further[0], has: "news", ...(unknown.length > 0 && { unrecorded: unknown }) };
 }

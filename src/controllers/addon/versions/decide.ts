@@ -112,7 +112,7 @@ export interface Lagging {
   readonly reason: string;
   /** The newest revision; undefined if it cannot be read. */
   readonly revision: Revision | undefined;
-  /** The add-ons that have changed since that revision. */
+  /** The add-ons that have changed since that revision, or may have. */
   readonly unrecorded?: readonly string[] | undefined;
 }
 
