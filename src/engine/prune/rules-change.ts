@@ -63,7 +63,7 @@ export const CHANGE_RULES: readonly ObjectRule[] = [
  * If a rollback removed the object, only the manifests of its own add-on count. If a user requested that rollback, so do
  * those of other add-ons that a user has rolled back. After a rollback, the deletion never waits for:
  * - objects that wait for a dependency, because that dependency may be the upgrade that is being rolled back;
- * - the files of a package that a user has pinned, because they are applied only after the package is resumed.
+ * - the files of an add-on that a user has pinned, readable or not, because they are applied only after it is resumed.
  */
 export function unappliedFor(object: Removed, { unappliedWith, policies }: PruneFacts): readonly Unapplied[] {
   const all = unappliedWith?.(object) ?? [];
@@ -72,7 +72,8 @@ export function unappliedFor(object: Removed, { unappliedWith, policies }: Prune
   if (policy.isReviewed !== true && (policy.keepsData !== true || addon === undefined)) return all;
   const isRolledBackToo = (other: string | undefined): boolean =>
     other === addon || (policy.isReviewed === true && policies?.of(other).isReviewed === true);
-  const isPinned = (each: Unapplied): boolean => policy.isReviewed === true && isWholePackage(each);
+  const isPinned = (each: Unapplied): boolean =>
+    policy.isReviewed === true && (isWholePackage(each) || each.isHidden === true);
   return all.filter((each) => each.isDelayed !== true && !isPinned(each) && isRolledBackToo(each.addon));
 }
 

@@ -18,6 +18,8 @@ export interface Unapplied extends Version, Pick<PendingVersion, "mayDeclare"> {
   readonly isNew: boolean;
   /** The object or package is not applied because it is waiting for a dependency. */
   readonly isDelayed?: boolean;
+  /** The object is not desired, because its file is empty or unreadable. */
+  readonly isHidden?: true;
   /** The file that declares the object. Undefined if this entry stands for a whole package. */
   readonly file: string | undefined;
   readonly package: string | undefined;
@@ -114,7 +116,8 @@ function hiddenOf({ objects, delayed }: DesiredSet, changes: Changes, source: Re
     if (doubt === undefined) return [];
     const [file, reason] = [source.fileOf?.(ref), `${describeRef(ref)} is not applied: ${doubt}`];
     const addon = known ?? (file === undefined ? undefined : addonOfFile(file));
-    return [{ key, digest, addon, isNew: true, file: file ?? "", package: undefined, state: "failed", reason }];
+    const version = { key, digest, addon, file: file ?? "", package: undefined, reason };
+    return [{ ...version, isNew: true, isHidden: true, state: "failed" }];
   });
 }
 
