@@ -20,7 +20,9 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   if (machine.previous === undefined || !isPlain(simulation)) return;
   // It records a chart that fails to render like a revert, which makes the files of a node that is down look newer.
   const isNodeDown = world.nodes.some(({ isDown }) => isDown);
-  if ((how === "objects" || isNodeDown) && simulation.beliefs.hasBrokenNeighbour) return;
+  // It can also count that chart as a part of the next change, whose prunes are then held.
+  const removesObjects = how === "objects" || (has(addon, "versioned") && ["version", "image"].includes(how));
+  if ((removesObjects || isNodeDown) && simulation.beliefs.hasBrokenNeighbour) return;
   await world.stop(leader);
   world.start(leader, machine.previous);
   await simulation.settle();
