@@ -160,7 +160,7 @@ export class PruneMemory {
     );
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
     const copies = this.#situation.changes.restored.filter((key) => this.#isCopy(key)).sort();
-    this.#notConfirmed = removals.flatMap(passedOverUid);
+    this.#notConfirmed = this.#unconfirmedOf(removals, isOpen);
     const passedOver = [...new Set([...inventory.unseen, ...this.#notConfirmed])].sort();
     const uids = new Set(ours.map(({ uid }) => uid));
     return {
@@ -169,6 +169,26 @@ export class PruneMemory {
       ...(passedOver.length > 0 && { passedOver }),
       ...(changes && { changes: { ...changes, ...(copies.length > 0 && { copies }) } }),
     };
+  }
+
+  /**
+   * The uids for `EngineState.passedOver`, the stored list of objects that need a confirmation. The previous Keelson release
+   * does not know `needsConfirmation`, and would delete them without that list.
+   *
+   * While files are changing, the objects of a pending package are not added. If it is being copied back, their hold has ended
+   * only a moment before they are desired again, and must not carry over to its next upgrade.
+   */
+  #unconfirmedOf(removals: readonly Removal[], isChanging: boolean): readonly string[] {
+    const { pending = [] } = this.#situation.objects.desired.policies ?? {};
+    const [before, changing] = [
+      new Set(this.#notConfirmed),
+      new Set(isChanging ? pending.map(({ addon }) => addon) : []),
+    ];
+    return removals
+      .filter((removal) => removal.kind === "kept" || removal.kind === "waiting")
+      .filter(({ findings }) => findings?.some(({ rule }) => rule === "not-confirmed"))
+      .filter(({ live }) => before.has(live.uid) || !changing.has(live.package ?? ""))
+      .map(({ live }) => live.uid);
   }
 
   /** Requires a confirmation for the later deletion of each object that {@link awaitingProtection} finds. Returns their uids. */
@@ -257,16 +277,6 @@ function revisionCauseOf({ objects, policies }: DesiredSet, key: string): "rollb
   const { isReviewed, keepsData } = policies.of(addonOf(manifest));
   if (isReviewed === true || keepsData === true) return "rollback";
   return policies.isSuspended === true ? "lag" : undefined;
-}
-
-/**
- * Returns the object's uid if it belongs in `EngineState.passedOver`, the stored list of objects that need a confirmation.
- * The list exists for the previous Keelson release, which may read this state but does not know `needsConfirmation`. Without
- * the list, that release would delete the object without a confirmation.
- */
-function passedOverUid(removal: Removal): readonly string[] {
-  if (removal.kind !== "kept") return [];
-  return removal.findings?.some(({ rule }) => rule === "not-confirmed") ? [removal.live.uid] : [];
 }
 
 /**
