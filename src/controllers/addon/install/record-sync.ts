@@ -12,6 +12,7 @@ import {
   referencesOf,
   renderManifests,
 } from "../../../source/index.ts";
+import { isFromProgram } from "./records.ts";
 
 /** The number of input aliases that a record keeps. */
 const MAX_ALIASES = 20;
@@ -114,6 +115,7 @@ export function isBehind(render: Render | undefined, found: AliasedPackage): boo
   return (
     render.legacyInput !== found.legacyInput ||
     mergedOf(render) !== mergedOf(found) ||
+    (found.tree !== undefined && !isFromProgram(render)) ||
     !equalJson(render.optionalValues ?? {}, found.optionalValues ?? {}) ||
     needsMasking(render, found)
   );

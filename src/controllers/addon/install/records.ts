@@ -61,7 +61,7 @@ export function latestOf({ next, active }: PackageRecord): Render | undefined {
 
 /**
  * Whether Helm or kustomize made a render. Such a render has the field `files`, unless an earlier Keelson release stored it.
- * In that case, a chart is still recognized by the field `chart`, but a kustomization is not recognized.
+ * In that case, a chart is still recognized by the field `chart`, and a kustomization gets `files` once the source matches it.
  */
 export function isFromProgram(render: Render | undefined): boolean {
   return (render?.chart ?? render?.files) !== undefined;
