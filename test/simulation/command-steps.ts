@@ -110,8 +110,8 @@ async function rollbackFar(simulation: Simulation, addon: Addon): Promise<void> 
     const rows: { revision: number; outcome: string }[] = code === 0 ? JSON.parse(out).revisions : [];
     const revision = String(rows.find(({ outcome }) => outcome === "superseded")?.revision);
     const preview = await world.keelson(["rollback", world.nameOf(addon), revision, "--dry-run"]);
-    // Match changed values, and the version stamp of objects that the rollback creates.
-    const changes = preview.out.match(/^ *[-+] (?: *example\.test\/stamp: )?\S+$/gm)?.join();
+    // Match changed values, and the version stamp and replicas of objects that the rollback creates.
+    const changes = preview.out.match(/^ *[-+] (?: *(?:example\.test\/stamp|replicas): )?\S+$/gm)?.join();
     return { revision, changes: preview.code === 0 ? changes : undefined };
   });
   if (targets[0]!.changes === undefined || targets[0]!.changes !== targets[1]!.changes) return;

@@ -47,13 +47,15 @@ function stepNamed(name: string): Choice {
 function chooseHistories(): History[] {
   if (values.stored) return stored;
   if (values.replay !== undefined) return [JSON.parse(values.replay)].flat();
+  return drawHistories().map((history) => ({ ...history, ...(values.environments && { hasEnvironments: true }) }));
+}
+
+function drawHistories(): History[] {
   if (values.sweep !== undefined) return sweep(Number(values.seed), values.sweep, stepNamed(values.sweep));
-  return values.seed.split(",").flatMap((seed) =>
-    Array.from({ length: Number(values.count) }, (_, at) => ({
-      ...(values.mutate ? mutate(Number(seed) + at, stored, choices) : generate(Number(seed) + at, choices)),
-      ...(values.environments && { hasEnvironments: true as const }),
-    })),
-  );
+  return values.seed
+    .split(",")
+    .flatMap((first) => Array.from({ length: Number(values.count) }, (_, at) => Number(first) + at))
+    .map((seed) => (values.mutate ? mutate(seed, stored, choices) : generate(seed, choices)));
 }
 
 const cpuSeconds = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;

@@ -83,6 +83,8 @@ export async function lag(simulation: Simulation, n: number): Promise<void> {
   if (n % 2 === 0) await world.elect(leader);
   node.isDown = false;
   world.deliver();
+  // For a few seconds after the lag has ended, the status offers no held prune for confirmation.
+  if (world.leader === node && held.length > 0) await simulation.machine.sleep(LAG_ENDS_MS);
 }
 
 /**

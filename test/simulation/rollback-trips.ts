@@ -207,15 +207,19 @@ const renewRollback: StepKind["play"] = async (simulation, addon, { how }) => {
   const before = await simulation.both(async (world) => String((await world.status())?.revision));
   await upgrade(simulation, addon, how === "automatic" ? "image" : "version");
   const scope = (world: World): string[] => (how === "set" ? [] : [world.nameOf(addon)]);
+  const run = async (world: World, args: readonly string[]): Promise<void> => {
+    const { code, err } = await world.keelson(args);
+    simulation.require(code === 0, "Writer/rollback-target", `${world.name}: keelson ${args.join(" ")}: ${err}`);
+  };
   if (how !== "automatic")
     await simulation.both((world) =>
-      world.keelson(["rollback", ...scope(world), before[simulation.worlds.indexOf(world)]!, "--yes"]),
+      run(world, ["rollback", ...scope(world), before[simulation.worlds.indexOf(world)]!, "--yes"]),
     );
   await simulation.settle();
   await simulation.both((world) =>
     world.withoutDaemons(async () => {
-      await world.keelson(["resume", ...scope(world)]);
-      await world.keelson(["rollback", world.nameOf(addon), "--yes"]);
+      await run(world, ["resume", ...scope(world)]);
+      await run(world, ["rollback", world.nameOf(addon), "--yes"]);
     }),
   );
   for (const verb of ["resume", "rollback"]) simulation.beliefs.commanded(verb, addon.id);
