@@ -57,10 +57,13 @@ async function sourceOfFiles(
   const runsFiles = !decisions.some(({ version }) => version.kind === "revision");
   const files = runsFiles ? desired : await resolve(directory.addons.input, signal);
   const own = digests.of(files, directory.packageInputs);
+  // A pinned object has the file name from its revision. If that file is gone, the invalid one may be its new name.
+  const declaring = new Set(runsFiles ? [] : [...files.objects.values()].map(({ origin }) => origin.file));
+  const mayHide = (file: string): boolean => evidence.invalidFiles.has(file) || !declaring.has(file);
   const isHidden = ({ key, manifest }: RevisionObject): boolean =>
     manifest.package === undefined &&
     !files.objects.has(key) &&
-    (!desired.objects.has(key) || evidence.invalidFiles.has(manifest.origin.file));
+    (!desired.objects.has(key) || mayHide(manifest.origin.file));
   if (!objects.some(isHidden) || digests.ofFiles(directory, files, evidence.mounts) === own.digest) return own;
   // Count the hidden objects as declared, so that an error creates no revision. Under a pin, their source's version is unknown.
   return runsFiles
