@@ -132,21 +132,25 @@ export function withLeaving(
  *
  * An error counts as the cause in two cases:
  * - The object's file has an error (`faulty`).
- * - The object's whole add-on is missing from the desired set, and some of the add-on's objects are in `hidden`.
+ * - The object's whole add-on is missing from the desired set, and some of the add-on's objects are in `hidden`. Those that
+ *   had left before this object do not count.
  */
 function hiddenWithoutPrune(
   members: Members,
   unapplied: readonly string[],
   { desired, hidden, faulty }: { desired: DesiredSet; hidden: ReadonlySet<string>; faulty: ReadonlySet<string> },
 ): readonly string[] {
-  const withHidden = addonsOf(new Map([...members].filter(([key]) => hidden.has(key))));
+  const missing = [...members].filter(([key]) => hidden.has(key));
+  const withHidden = addonsOf(new Map(missing));
+  const withNewlyHidden = addonsOf(new Map(missing.filter(([, { isLeaving }]) => isLeaving !== true)));
   const withDesired = new Set([...desired.objects.values()].map(({ manifest }) => addonOf(manifest)));
   return [...members].flatMap(([key, entry]) => {
     const addon = addonOfEntry(entry);
     const isAwaited = unapplied.includes(addon) && entry.isLeaving !== true;
     if (desired.objects.has(key) || !(isAwaited || entry.mode === "EnsureExists" || key.startsWith("Job.batch/")))
       return [];
-    return faulty.has(entry.file) || (withHidden.has(addon) && !withDesired.has(addon)) ? key : [];
+    const isAddonHidden = (entry.isLeaving ? withHidden : withNewlyHidden).has(addon) && !withDesired.has(addon);
+    return faulty.has(entry.file) || isAddonHidden ? key : [];
   });
 }
 
