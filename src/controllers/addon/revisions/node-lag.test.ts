@@ -67,3 +67,18 @@ describe("a directory without a stored revision", () => {
     expect(of(NEW, { "cp-2": NEW }, { unrecorded })).toBeUndefined();
   });
 });
+
+it.each([
+  { third: "b", unrecorded: undefined },
+  { third: "typo", unrecorded: ["db"] },
+])("applies an unapplied version only if no node has further files: $third", ({ third, unrecorded }) => {
+  const revisions = [
+    { revision: 1, digest: "a" },
+    { revision: 2, digest: "b", unapplied: ["db"] },
+  ];
+  const noted = new Map(Object.entries({ second: "b", third }));
+
+  const lag = lagOf({ node: "first", directory: "a", revisions, noted });
+
+  expect(lag).toEqual({ own: 1, newest: 2, node: "second", has: "newest", unrecorded });
+});

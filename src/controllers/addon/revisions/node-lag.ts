@@ -59,16 +59,17 @@ export function lagOf({ node, directory, revisions, noted, expired = [], unrecor
   const others = [...noted].filter(
     ([name]) => name !== node && (!isNewest || (changed.length > 0 && name === unrecorded?.node)),
   );
-  const lag = {
+  const ahead = others.find(([, digest]) => digest === newest.digest && !isNewest);
+  const further = others.find(([, digest]) => !isKnown(digest));
+  const [newer] = ahead ?? further ?? [];
+  if (newer === undefined) return undefined;
+  // Files that are in no revision may have withdrawn a version that is not applied yet, or hide it behind an error.
+  const unknown = [...changed, ...((further && newest.unapplied) ?? [])];
+  return {
     own: revisionOf(directory),
     newest: newest.revision,
-    ...(changed.length > 0 && { unrecorded: changed }),
+    node: newer,
+    has: ahead === undefined ? "news" : "newest",
+    ...(unknown.length > 0 && { unrecorded: unknown }),
   };
-  const ahead = others.find(([, digest]) => digest === newest.digest && !isNewest);
-  if (ahead !== undefined) return { ...lag, node: ahead[0], has: "newest" };
-  const further = others.find(([, digest]) => !isKnown(digest));
-  if (further === undefined) return undefined;
-  // The newer files may have withdrawn a version that is not applied yet, or hide it behind an error.
-  const unknown = [...changed, ...(newest.unapplied ?? [])];
-  return { ...lag, node: further[0], has: "news", ...(unknown.length > 0 && { unrecorded: unknown }) };
 }
