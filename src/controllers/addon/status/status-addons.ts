@@ -14,6 +14,7 @@ import { activeChart } from "../versions/desired.ts";
 import type { KnownObjects } from "./status-files.ts";
 import { byUrgency } from "./status-files.ts";
 import type { AddonStatus, FileState, FileStatus } from "./status-reports.ts";
+import { type UnappliedEdit, withUnappliedEdit } from "./unapplied-edits.ts";
 
 /** The data from which each add-on's status is computed. */
 export interface AddonsInput {
@@ -29,6 +30,8 @@ export interface AddonsInput {
   /** See {@link mistypedAddons}. */
   readonly mistyped?: ReadonlySet<string>;
   readonly errorDigests?: ReadonlyMap<string, string>;
+  /** What is known about an add-on's last edit without its files. Set if this leader's are outdated. */
+  readonly knownEditOf?: ((addon: string) => UnappliedEdit | undefined) | undefined;
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
   /** Warnings to show in addition to the packages' own warnings. */
@@ -100,7 +103,8 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         ...(held > 0 && { held }),
         ...(warnings.length === 0 ? {} : { warnings }),
       };
-    });
+    })
+    .map((each) => (input.knownEditOf ? withUnappliedEdit(each, input.knownEditOf(each.name)) : each));
 }
 
 /**

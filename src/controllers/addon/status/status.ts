@@ -86,6 +86,7 @@ export interface StatusInput {
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
   readonly warnings?: AddonsInput["warnings"];
+  readonly knownEditOf?: AddonsInput["knownEditOf"];
   /** Needed for the status of each file. */
   readonly overview?: StatusOverview;
   /** Computes only the parts in {@link urgentContent}, which avoids iterating over all objects. Default false. */
