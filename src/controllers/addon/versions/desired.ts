@@ -117,8 +117,15 @@ function withheldOf(
  * changes the input, and `keelson refresh` changes the rendered manifests.
  */
 function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredInput["releases"] {
+  const views = new Map(decided.directory.packages.map((view) => [view.name, view]));
+  // A chart that runs a revision may be missing from this node's files.
+  const revisions = [...decided.decisions.all.values()].flatMap(({ version }) =>
+    version.kind === "revision" ? version.revision : [],
+  );
+  const stored = [...new Set(revisions)].flatMap(({ renders = {} }) => Object.keys(renders));
   return new Map(
-    decided.directory.packages.flatMap(({ name, renderId, succeededJobs, state, rendered, input: files }) => {
+    [...new Set([...views.keys(), ...stored])].flatMap((name) => {
+      const { renderId, succeededJobs, state, rendered, input: files } = views.get(name) ?? {};
       // Return no release id while the package's record is waiting for a `sync` step (an update without a render). For a
       // record from an earlier Keelson release, that step adds the `merged` input digest, which could change the id.
       if (state === "rendering" && rendered === files && decided.decisions.of(name).version.kind === "source")
