@@ -94,7 +94,7 @@ export class SourceMemory {
     // The objects of invalid files also show a rename, because the same change may have fixed those files.
     if (previous !== undefined)
       this.followRenames(
-        () => new Map([...this.#declaredIn(wereInvalid), ...plainPlacement(previous.objects.values())]),
+        () => new Map([...this.#hiddenBy(wereInvalid, desired), ...plainPlacement(previous.objects.values())]),
       );
     for (const key of before.keys()) if (!this.#since.has(key)) return true;
     return false;
@@ -306,13 +306,19 @@ export class SourceMemory {
     else for (const key of this.#lost) if (desired.objects.has(key)) this.#lost.delete(key);
   }
 
-  /** The missing objects that one of `files` has last declared, each with that file. */
-  #declaredIn(files: ReadonlySet<string>): readonly (readonly [key: string, { readonly file: string }])[] {
-    return this.#inventory
-      .withOrigin()
-      .flatMap((key) =>
-        this.#inventory.of(key).files.flatMap((file) => (files.has(file) ? [[key, { file }] as const] : [])),
-      );
+  /**
+   * The missing objects that one of the `invalid` files was hiding, each with the file that last declared it. That is another
+   * file if it was renamed while it was invalid or pinned.
+   */
+  #hiddenBy(
+    invalid: ReadonlySet<string>,
+    { objects }: DesiredSet,
+  ): readonly (readonly [key: string, { readonly file: string }])[] {
+    return this.#inventory.withOrigin().flatMap((key) => {
+      const [{ files }, now] = [this.#inventory.of(key), objects.get(key)?.origin.file];
+      const file = files.findLast((each) => invalid.has(each)) ?? (now && invalid.has(now) ? files[0] : undefined);
+      return file === undefined ? [] : [[key, { file }] as const];
+    });
   }
 
   /**
