@@ -1,19 +1,11 @@
 import type { Settings } from "../../config/index.ts";
-import {
-  isAbout,
-  matchingAddons,
-  namesOf,
-  type Pin,
-  pinReport,
-  targetId,
-  writeResume,
-} from "../../controllers/addon/index.ts";
+import { isAbout, namesOf, type Pin, pinReport, targetId, writeResume } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts, Request } from "../history/history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-ports.ts";
-import { findAddon } from "../status/addon-name.ts";
+import { findAddon, findByAnyName } from "../status/addon-name.ts";
 import { pinnedName } from "../status/addon-status.ts";
 import { findStatusIfReadable, rejectOlderDaemon } from "../status/stored-status.ts";
 import { knownAddon } from "./pause-target.ts";
@@ -64,7 +56,11 @@ async function formerName(ports: HistoryPorts, text: string, pins: readonly Pin[
   const { report } = await findStatusIfReadable(ports);
   const name = pinnedName(report, text);
   const declared = report?.addons?.flatMap((each) => (each.objects > 0 ? each.name : [])) ?? [];
-  const pin = pins.find(({ aliases = [] }) => matchingAddons(name, new Set(aliases)).length > 0);
+  const alias = findByAnyName(
+    name,
+    pins.map(({ aliases = [] }) => aliases),
+  );
+  const pin = pins.find(({ aliases }) => alias !== undefined && aliases?.includes(alias));
   // Once the leader has seen the pin, the status lists the objects under the pin's name. Any under this name are another add-on's.
   const isTaken = report?.pins?.some(({ addon }) => addon === pin?.addon) && findAddon(name, declared) !== undefined;
   return isTaken ? name : (pin?.addon ?? name);

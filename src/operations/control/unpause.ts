@@ -4,7 +4,6 @@ import type { Pause, PauseTarget } from "../../controllers/addon/index.ts";
 import {
   currentTargets,
   describeTarget,
-  matchingAddons,
   namesOf,
   pauseReport,
   removePauses,
@@ -18,7 +17,7 @@ import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts, Request } from "../history/history-ports.ts";
 import { controlOf, historyPorts, storeOf } from "../history/history-ports.ts";
 import { asServed } from "../served-kind.ts";
-import { findAddon } from "../status/addon-name.ts";
+import { findAddon, findByAnyName } from "../status/addon-name.ts";
 import { readListedName } from "../status/listed-addon.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { declaredIfReadable, fileOf, noneIfUnreadable } from "./pause-target.ts";
@@ -65,17 +64,13 @@ async function requestUnpause(
   return { ended: ended.filter(({ until }) => until > now).map(pauseReport), ...(removed.length > 0 && { removed }) };
 }
 
-/** `paused` has the names of each pause. `web` is not ambiguous if one pause covers `web/`, which has since become `web.yaml`. */
+/** `paused` has the names of each pause. */
 async function findPaused(
   ports: HistoryPorts,
   text: string,
   paused: readonly (readonly string[])[],
 ): Promise<string | undefined> {
-  const find = (name: string): string | undefined => {
-    const matches = paused.flatMap((names) => matchingAddons(name, new Set(names)).slice(0, 1));
-    return matches.length === 1 ? matches[0] : findAddon(name, paused.flat());
-  };
-  return find(text) ?? find(await readListedName(ports, text));
+  return findByAnyName(text, paused) ?? findByAnyName(await readListedName(ports, text), paused);
 }
 
 /**
