@@ -9,8 +9,8 @@ import type { Node, World } from "./world.ts";
 export const LAG_ENDS_MS = 21_000;
 const OWN_LEASE = { ADDON_MANAGER_LEADER_ELECTION: "lease" };
 
-/** The source that each node had when it went down. */
-const lastSources = new WeakMap<Node, Source>();
+/** The source that each node had when it went down, also {@link withoutTypos}. */
+const lastSources = new WeakMap<Node, Record<"source" | "readable", Source>>();
 
 /** The source without its typos, and without the edits that were made after them. */
 function withoutTypos({ source, sources }: Simulation): Source {
@@ -49,26 +49,27 @@ async function requireReconciled(simulation: Simulation, world: World, before: r
 
 /**
  * Simulates a node that misses file updates. If all nodes are up, stops a follower. Otherwise restarts the stopped node,
- * makes it the leader while it still has its old files, and only then gives it the new files.
+ * makes it the leader while it still has its old files, and only then gives it the new files. `meanwhile` runs while it leads.
  */
-export async function lag(simulation: Simulation, n: number): Promise<void> {
+export async function lag(simulation: Simulation, n: number, meanwhile?: () => Promise<unknown>): Promise<void> {
   const { disturbed: world } = simulation;
   const { leader } = world;
   const node = world.nodes.find(({ isDown }) => isDown);
   if (node === undefined) {
     const follower = followers(world)[0]!;
     follower.isDown = true;
-    lastSources.set(follower, simulation.source);
+    lastSources.set(follower, { source: simulation.source, readable: withoutTypos(simulation) });
     return world.stop(follower);
   }
   const held = await heldIn(world);
   // A node that has missed only a typo does not lag, and would do what the typo delays: see docs/reference/laws.md. Give it
   // the files first.
-  const last = lastSources.get(node) ?? simulation.source;
-  const hasMissedTypo = !isSameSource(last, simulation.source) && isSameSource(last, withoutTypos(simulation));
+  const last = lastSources.get(node)?.source ?? simulation.source;
+  const hasTypo = simulation.addons.some(({ id }) => simulation.source.addons[id]!.hasTypo);
+  const hasMissedTypo = hasTypo && !isSameSource(last, simulation.source) && !hasOutdatedNode(simulation);
   if (hasMissedTypo && (held.length > 0 || (await delaysRequest(simulation)))) world.copy(node, leader.files);
   // An error that returns with the files counts as new, and so holds more prunes: see docs/reference/prune.md.
-  const losesFiles = n === 5 && !simulation.addons.some(({ id }) => simulation.source.addons[id]!.hasTypo);
+  const losesFiles = n === 5 && !hasTypo;
   if (losesFiles) {
     // Make the other nodes lose their add-on files, as if a volume were unmounted.
     const overrides = Object.entries(world.checkout.files).filter(([path]) => path.startsWith("overrides/"));
@@ -79,12 +80,20 @@ export async function lag(simulation: Simulation, n: number): Promise<void> {
   world.start(node);
   await world.elect(node);
   await simulation.settle();
+  await meanwhile?.();
   if (losesFiles) await requireReconciled(simulation, world, held);
   if (n % 2 === 0) await world.elect(leader);
   node.isDown = false;
   world.deliver();
   // For a few seconds after the lag has ended, the status offers no held prune for confirmation.
   if (world.leader === node && held.length > 0) await simulation.machine.sleep(LAG_ENDS_MS);
+}
+
+/** Whether a node is down and has missed more than a rename or a typo. Those alone cause no lag: see high-availability.md. */
+export function hasOutdatedNode(simulation: Simulation): boolean {
+  const node = simulation.disturbed.nodes.find(({ isDown }) => isDown);
+  const last = node && lastSources.get(node)?.readable;
+  return last !== undefined && !isSameSource(last, withoutTypos(simulation));
 }
 
 /**
