@@ -182,7 +182,7 @@ export class ActiveVersions {
     const setPin = stage === "pinned" ? records.control.setPin : undefined;
     const cause = setPin === undefined ? this.#cause : describeRollback(setPin);
     const decided = { directory, decisions, moves, cause };
-    const facts = { guards, isLagging: lag.lag !== undefined };
+    const facts = { guards, lag: lag.lag };
     const input = { ...desiredInput(decided, objects, facts), cause: stage === "lagging" ? reason : cause };
     this.running.update(input.declared, objects, decided);
     this.#byInput.set(input, decided);

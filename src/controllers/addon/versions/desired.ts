@@ -16,7 +16,14 @@ import type { PackageView } from "../candidates/package-view.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import { addonNamed } from "../state/addon.ts";
 import { declaredOf, keysOf, type Moves, type Objects, pinnedNames } from "./coverage.ts";
-import { type Decision, type Decisions, isAwaitingPin, type RevisionVersion, type Stage } from "./decide.ts";
+import {
+  type Decision,
+  type Decisions,
+  isAwaitingPin,
+  type Lagging,
+  type RevisionVersion,
+  type Stage,
+} from "./decide.ts";
 
 /** The parts of a `RemovalPolicy` that can change while the desired objects stay the same. */
 export interface RemovalGuards {
@@ -35,6 +42,12 @@ export interface RemovalGuards {
   waitOf(addon: string | undefined): RemovalWait | undefined;
 }
 
+interface Context {
+  readonly guards: RemovalGuards;
+  /** Set if this node's files are outdated. */
+  readonly lag?: Lagging | undefined;
+}
+
 const NOTHING: DesiredInput = { declared: [], mentioned: [], broken: [], isMissing: false, reduced: new Map() };
 const DEFERRED = { state: "progressing", message: "waiting for the end of its pause" } as const;
 const PROGRESS = { rendering: "soon", progressing: "waiting", failed: "failed" } as const;
@@ -44,11 +57,12 @@ const addonsByRevision = new WeakMap<RevisionVersion["revision"], ReadonlySet<st
 export function desiredInput(
   { directory, decisions, moves = new Map() }: Decided,
   objects: Objects,
-  { guards, isLagging }: { readonly guards: RemovalGuards; readonly isLagging: boolean },
+  context: Context,
 ): DesiredInput {
+  const isLagging = context.lag !== undefined;
   const { input } = directory.addons;
   const pinnedAs = pinnedNames({ decisions, moves }, objects.source);
-  const byName = policiesOf(directory.packages, decisions, guards, pinnedInputs(decisions, objects.source, pinnedAs));
+  const byName = policiesOf(directory.packages, decisions, context, pinnedInputs(decisions, objects.source, pinnedAs));
   const of: RemovalPolicies["of"] = (addon) => {
     const name = pinnedAs.get(addon ?? "");
     return name === undefined ? byName.of(addon) : { ...byName.of(name), pinnedAs: name };
@@ -156,7 +170,7 @@ function pinnedInputs(
 function policiesOf(
   packages: readonly PackageView[],
   decisions: Decisions,
-  guards: RemovalGuards,
+  { guards, lag }: Context,
   pinned: ReadonlyMap<string, Digest>,
 ): RemovalPolicies {
   const isFollowing = !["pinned", "lagging"].includes(decisions.of().stage);
@@ -167,7 +181,7 @@ function policiesOf(
     const isPackage = addonNamed(addon, packages).kind === "package";
     // Call `holdOf` in only two cases: the source's version of the package is active, or the package was removed from the
     // source. A removed package may have delete hooks that must run before its objects are pruned.
-    const isRemoved = view === undefined && !isInNewerSource(addon, { version, stage });
+    const isRemoved = view === undefined && !staysInstalled(addon, { version, stage }, lag?.revision);
     const hold = isPackage && (isRemoved || version.kind === "source") ? guards.holdOf(addon) : undefined;
     const always = {
       isPresent: view !== undefined,
@@ -215,9 +229,14 @@ function policiesOf(
   };
 }
 
-/** Whether this node's files are outdated, and the newer ones have the package. */
-function isInNewerSource(name: string, { version, stage }: Decision): boolean {
-  return stage === "lagging" && version.kind === "revision" && version.revision.source?.packages[name] !== undefined;
+/**
+ * Whether a package is not being uninstalled although this node's files lack it: a user has pinned a revision that has it, or
+ * the files are outdated and those of the `newest` revision have it.
+ */
+function staysInstalled(name: string, { version, stage }: Decision, newest: Lagging["revision"]): boolean {
+  if (version.kind !== "revision") return false;
+  if (stage === "pinned" && addonsIn(version.revision).has(name)) return true;
+  return (stage === "lagging" ? version.revision : newest)?.source?.packages[name] !== undefined;
 }
 
 /**
