@@ -133,9 +133,10 @@ export class RemovalJudge {
 
   /** In how many milliseconds a missing object counts as really removed: 0 if it does now, Infinity if an error may hide it. */
   leavesInMs(key: string): number {
-    const { source, clock } = this.#ports;
+    const { source, clock, objects } = this.#ports;
     const ref = parseRefKey(key);
-    if (source === undefined) return 0;
+    // While the whole set is pinned, the source does not decide what is desired.
+    if (source === undefined || objects.desired.isHeld) return 0;
     if (source.protectedBy(ref) !== undefined || source.doubtOf(ref) !== undefined) return Infinity;
     return Math.max(0, source.settlesAt(ref) - clock.monotonic());
   }
