@@ -144,9 +144,15 @@ function hiddenWithoutPrune(
   const withHidden = addonsOf(new Map(missing));
   const withNewlyHidden = addonsOf(new Map(missing.filter(([, { isLeaving }]) => isLeaving !== true)));
   const withDesired = new Set([...desired.objects.values()].map(({ manifest }) => addonOf(manifest)));
+  // A pin has replaced the unapplied version. It may have another name than the add-on.
+  const isPinned = ([key]: readonly [string, unknown]): boolean => {
+    const { manifest } = desired.objects.get(key) ?? {};
+    return manifest !== undefined && desired.policies?.pinned?.includes(addonOf(manifest)) === true;
+  };
+  const pinned = addonsOf(new Map([...members].filter(isPinned)));
   return [...members].flatMap(([key, entry]) => {
     const addon = addonOfEntry(entry);
-    const isAwaited = unapplied.includes(addon) && entry.isLeaving !== true;
+    const isAwaited = unapplied.includes(addon) && !pinned.has(addon) && entry.isLeaving !== true;
     if (desired.objects.has(key) || !(isAwaited || entry.mode === "EnsureExists" || key.startsWith("Job.batch/")))
       return [];
     const isAddonHidden = (entry.isLeaving ? withHidden : withNewlyHidden).has(addon) && !withDesired.has(addon);
