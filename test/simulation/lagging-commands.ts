@@ -22,7 +22,10 @@ async function whileLagging(simulation: Simulation, act: () => Promise<unknown>)
 const commandDuringLag: StepKind["play"] = async (simulation, addon, { how = "", ...step }) => {
   const [name = "", variant = ""] = how.split("/");
   const act = (): Promise<unknown> => COMMAND_STEPS[name]!.play(simulation, addon, { ...step, how: variant });
-  await (hasOutdatedNode(simulation) ? whileLagging(simulation, act) : act());
+  // Commands accept the name of a removed add-on if the leader's files still have it: see high-availability.md.
+  const isNameGone =
+    simulation.running(addon) === undefined && !["rollback", "rollback-set", "resume/all"].includes(how);
+  await (hasOutdatedNode(simulation) && !isNameGone ? whileLagging(simulation, act) : act());
   if (!isNodeDown(simulation)) await lag(simulation, 0);
 };
 
