@@ -177,7 +177,7 @@ export class ActiveVersions {
     if (search !== undefined) return search.then(() => this.declare());
     this.#isStale = false;
     records.activate(decisions);
-    evidence.suspend(stage === "lagging" ? reason : undefined);
+    evidence.suspend(stage === "lagging" ? reason : undefined, lag.lag !== undefined);
     pauses.suspendAlso("versions", suspendedByUnknownVersions(decisions));
     const setPin = stage === "pinned" ? records.control.setPin : undefined;
     const cause = setPin === undefined ? this.#cause : describeRollback(setPin);

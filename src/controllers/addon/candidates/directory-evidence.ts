@@ -102,10 +102,13 @@ export class DirectoryEvidence implements RemovalSource {
     if (this.#memory.advance(desired, isSeparate ? { ...facts, change: undefined } : facts)) this.#endedAt = now;
   }
 
-  /** Suspends all deletions for this reason. Undefined ends the suspension. */
-  suspend(reason: string | undefined): void {
+  /**
+   * Suspends all deletions for this reason. Undefined ends the suspension. `isOutdated` says whether this node's files are
+   * outdated, which they can be without a suspension while the whole set is pinned.
+   */
+  suspend(reason: string | undefined, isOutdated: boolean): void {
     this.#suspended = reason;
-    this.#memory.suspend(reason !== undefined);
+    this.#memory.suspend(isOutdated);
   }
 
   protectedBy(ref: ObjectRef): string | undefined {
