@@ -53,7 +53,7 @@ export class ChangingPackages {
   /**
    * Whether a package may still be incomplete (see {@link isBeingWritten}), and whether it is arriving. It is arriving if it
    * has just been added to the directory or has returned to it, and its files are still being written. After a rollback, a
-   * package that matches its last `render` is arriving for the whole wait.
+   * package that matches its last `render` is arriving for the whole wait. So is one that may match once its values arrive.
    */
   check(
     found: FoundPackage,
@@ -63,7 +63,8 @@ export class ChangingPackages {
     const isBeingWritten = this.isBeingWritten(found, render, isRolledBack);
     const seen = this.#seen?.get(found.name ?? "");
     if (seen?.isArriving !== true) return { isBeingWritten, isArriving: false };
-    const isArriving = isBeingWritten && (render?.input === found.input || this.#hasUnsettledFiles(found));
+    const mayMatch = render?.input === found.input || (isRolledBack && found.kind !== "valid");
+    const isArriving = isBeingWritten && (mayMatch || this.#hasUnsettledFiles(found));
     this.#seen?.set(found.name ?? "", { ...seen, isArriving });
     return { isBeingWritten, isArriving };
   }
