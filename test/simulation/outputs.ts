@@ -132,10 +132,10 @@ export async function checkPlan(
   if (waiting.length === 0) await simulation.deletions.checkPlan(world, held);
   const [planned, due] = [linesOf(() => true), linesOf((addon) => !waiting.includes(addon))];
   const effects = simulation.effectsIn(world).filter(({ what }) => what !== "started");
-  // Count a planned `wait` as a deletion: the object waits for another object's deletion, and is deleted next.
+  // A planned `wait` ends in a deletion if the object exists. Otherwise the object is created once its CRD is: see plans.md.
   const later = steps
     .filter(({ action }) => action === "wait")
-    .map(({ object }) => `${object.kind}/${object.name} deleted`);
+    .map((step) => `${step.object.kind}/${step.object.name} ${"uid" in step ? "deleted" : "created"}`);
   // An object whose kind is not pruned has the step `keep`, and a finding which says that it goes with its Namespace.
   const goesWithNamespace = (at: number): boolean =>
     planned.includes(held.findings?.[at]?.until?.replace(/^Namespace (.*) is /, "Namespace/$1 ") ?? "");
