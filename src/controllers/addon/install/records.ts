@@ -105,10 +105,11 @@ export function withStart(record: PackageRecord, run: HookRun, now: number): Pac
   };
 }
 
-/** The record of a package whose objects were deleted. It keeps the last render. */
+/** The record of a package whose objects were deleted. It keeps the last render, whose Jobs a reinstallation runs again. */
 export function uninstalled(record: PackageRecord): PackageRecord {
   const ended = { next: undefined, run: undefined, owesHooks: false, owesCleanup: undefined, isInstalled: false };
-  return { ...record, ...ended, active: record.active ?? record.next, isUninstalled: true };
+  const last = record.active ?? record.next;
+  return { ...record, ...ended, active: last && { ...last, succeededJobs: undefined }, isUninstalled: true };
 }
 
 /** The record after all hooks of a run have succeeded. */
